@@ -6,8 +6,8 @@
 mod shared;
 
 use fabkube_generate::desired::Desired;
-use fabkube_live::deploy::{self, Options};
-use fabkube_live::reconcile::observed::{self, Compared, Ledger, Object, Pod};
+use fabkube_live::deploy::{self, DeployOptions};
+use fabkube_live::reconcile::observed::{self, Compared, ObjectState, ObservedLedger, ObservedPod};
 use fabkube_live::reconcile::{Observed, plan};
 use fabkube_model::diag::Problems;
 use fabkube_model::project::Project;
@@ -48,7 +48,7 @@ fn desired(orgs: u32) -> Desired {
     assert!(init.output().unwrap().status.success());
 
     let problems = &mut Problems::new();
-    let options = Options::new(Project::in_dir(dir.path()));
+    let options = DeployOptions::new(Project::in_dir(dir.path()));
     deploy::prepare(options, problems).unwrap().desired
 }
 
@@ -56,14 +56,14 @@ fn outdated(desired: &Desired) -> Observed {
     let mut observed = Observed::default();
     let objects = desired.objects().iter();
     observed.inventory.objects = objects
-        .map(|object| (object.clone(), Object::Same))
+        .map(|object| (object.clone(), ObjectState::Same))
         .collect();
     for workload in &desired.workloads {
-        let pod = Pod {
+        let pod = ObservedPod {
             is_outdated: true,
-            ..Pod::default()
+            ..ObservedPod::default()
         };
-        let found = observed::Workload {
+        let found = observed::ObservedWorkload {
             pods: vec![pod],
             ..Default::default()
         };
@@ -72,11 +72,11 @@ fn outdated(desired: &Desired) -> Observed {
 
     let channel = &desired.channels[0];
     for node in &desired.nodes {
-        let ledger = Ledger {
+        let ledger = ObservedLedger {
             height: 1,
-            ..Ledger::default()
+            ..ObservedLedger::default()
         };
-        let found = observed::Node {
+        let found = observed::ObservedNode {
             version: None,
             ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
             packages: Some(Ok(BTreeMap::new())),
@@ -89,11 +89,14 @@ fn outdated(desired: &Desired) -> Observed {
         observed.nodes.insert(node.key.clone(), found);
     }
     let comparison = channel.genesis.clone().unwrap().comparison.unwrap();
-    let found = observed::Channel {
+    let found = observed::ObservedChannel {
         height: 1,
         comparison: Some(Ok(Compared {
             sequence: 0,
-            current: fabkube_generate::channel::Current::new(&channel.name, Config::default()),
+            current: fabkube_generate::channel::RunningConfig::new(
+                &channel.name,
+                Config::default(),
+            ),
             comparison,
         })),
         ..Default::default()

@@ -1,6 +1,6 @@
 //! What the targets share.
 
-use fabkube_live::deploy::{self, AppliedBy, Options, Prepared};
+use fabkube_live::deploy::{self, AppliedBy, DeployOptions, Prepared};
 use fabkube_model::diag::Problems;
 use fabkube_model::project::Project;
 use std::path::Path;
@@ -20,7 +20,7 @@ pub fn project() -> Project {
 thread_local! {
     /// The same network, as `fabkube apply` has it.
     pub static SAMPLE: Prepared = {
-        let mut options = Options::new(project());
+        let mut options = DeployOptions::new(project());
         options.applied_by = AppliedBy::Others;
         let mut problems = Problems::new();
         deploy::prepare(options, &mut problems)

@@ -6,15 +6,17 @@ use clap::ValueEnum;
 use fabkube_generate::pipeline;
 use fabkube_model::advice;
 use fabkube_model::advice::Advice;
-use fabkube_model::command::{self, Selection};
+use fabkube_model::command::{self, ProjectSelection};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, Mode, NamedPath};
+use fabkube_model::fs::{self, Dir, FileMode, NamedPath};
 use fabkube_model::input::choices::DatabaseKind;
 use fabkube_model::input::sources::misplaced;
 use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::project::Project;
 use fabkube_model::scaffold::sample::{self, Sample};
-use fabkube_model::scaffold::{self, Chaincode, Channel, Choices, Consensus, NewFile, Origin};
+use fabkube_model::scaffold::{
+    self, ChaincodeChoice, Choices, CodeOrigin, ConsensusChoice, NewChannel, ProjectFile,
+};
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
@@ -52,10 +54,10 @@ pub(super) struct Args {
     /// A channel with all organizations, or only with those after `=`; repeatable (default:
     /// mychannel)
     #[arg(long = "channel", value_name = "NAME[=ORG,ORG]", value_parser = channel)]
-    channels: Vec<Channel>,
+    channels: Vec<NewChannel>,
     /// A chaincode for all channels, with the folder of its sources or with its image
     #[arg(long, value_name = "NAME=FOLDER|IMAGE", value_parser = chaincode)]
-    chaincode: Option<Chaincode>,
+    chaincode: Option<ChaincodeChoice>,
     /// Where to push the chaincode's image; not needed with kind, k3d or minikube
     #[arg(long, value_name = "HOST/PATH")]
     registry: Option<String>,
@@ -85,25 +87,25 @@ enum DatabaseArg {
     Leveldb,
 }
 
-fn channel(text: &str) -> Result<Channel, String> {
+fn channel(text: &str) -> Result<NewChannel, String> {
     let (name, orgs) = text.split_once('=').unwrap_or((text, ""));
     fabkube_model::network::check_channel_name(name)?;
-    Ok(Channel {
+    Ok(NewChannel {
         name: name.to_owned(),
         orgs: listed(orgs),
     })
 }
 
-fn chaincode(text: &str) -> Result<Chaincode, String> {
+fn chaincode(text: &str) -> Result<ChaincodeChoice, String> {
     let (name, origin) = text
         .split_once('=')
         .ok_or("write `NAME=FOLDER`, or `NAME=IMAGE:TAG`")?;
-    Ok(Chaincode {
+    Ok(ChaincodeChoice {
         name: name.to_owned(),
         origin: if Path::new(origin).is_dir() {
-            Origin::Folder(origin.to_owned())
+            CodeOrigin::Folder(origin.to_owned())
         } else {
-            Origin::Image(origin.to_owned())
+            CodeOrigin::Image(origin.to_owned())
         },
     })
 }
@@ -137,7 +139,7 @@ fn steps_to_join(choices: &Choices) -> Vec<Advice> {
 fn steps_to_deploy(choices: &Choices) -> Vec<Advice> {
     let mut steps = Vec::new();
     if let Some(chaincode) = &choices.chaincode
-        && matches!(chaincode.origin, Origin::Folder(_))
+        && matches!(chaincode.origin, CodeOrigin::Folder(_))
     {
         steps.push(advice!(
             "build the chaincode: {}",
@@ -162,7 +164,7 @@ impl Args {
              `fabkube explain environments`"
         );
         let unsaved = project
-            .with_file_options(Selection::default())
+            .with_file_options(ProjectSelection::default())
             .project_options();
         anyhow::ensure!(
             unsaved.is_empty(),
@@ -225,8 +227,8 @@ impl Args {
                 .to_string_lossy(),
         );
         let (consensus, orderers) = match self.consensus {
-            ConsensusArg::Raft => (Consensus::Raft, 3),
-            ConsensusArg::Bft => (Consensus::Bft, 4),
+            ConsensusArg::Raft => (ConsensusChoice::Raft, 3),
+            ConsensusArg::Bft => (ConsensusChoice::Bft, 4),
         };
         let orgs = match &self.orgs[..] {
             [] if self.join => vec![name[..1].to_uppercase() + &name[1..]],
@@ -235,22 +237,22 @@ impl Args {
         };
         let mut channels = self.channels.clone();
         if channels.is_empty() && !self.join {
-            channels.push(Channel {
+            channels.push(NewChannel {
                 name: sample::CHANNEL.to_owned(),
                 orgs: Vec::new(),
             });
         }
         let mut chaincode = self.chaincode.clone();
-        if let Some(Chaincode {
-            origin: Origin::Folder(path),
+        if let Some(ChaincodeChoice {
+            origin: CodeOrigin::Folder(path),
             ..
         }) = &mut chaincode
         {
             *path = relative(Path::new(path), dir)?;
         }
-        let of_sample = self.sample.map(|_| Chaincode {
+        let of_sample = self.sample.map(|_| ChaincodeChoice {
             name: sample::CHAINCODE.to_owned(),
-            origin: Origin::Folder(sample::FOLDER.to_owned()),
+            origin: CodeOrigin::Folder(sample::FOLDER.to_owned()),
         });
         Ok(Choices {
             name,
@@ -313,7 +315,7 @@ fn missing_files(
     choices: &Choices,
     dir: &Path,
     problems: &mut Problems,
-) -> Result<Vec<NewFile>, Stop> {
+) -> Result<Vec<ProjectFile>, Stop> {
     let project = Project::in_dir(dir);
     let network = pipeline::network(&project, problems)?;
     if let Some(channel) = network.channels.first() {
@@ -353,7 +355,7 @@ fn missing_files(
 /// Writes all files, or none if one of them exists. Returns their paths; a folder stands for all
 /// its files.
 fn write(
-    mut files: Vec<NewFile>,
+    mut files: Vec<ProjectFile>,
     dir: &Path,
     problems: &mut Problems,
 ) -> Result<Vec<NamedPath>, Stop> {
@@ -363,7 +365,8 @@ fn write(
         dir
     };
     let dir = NamedPath::without_project(dir);
-    let top = |file: &NewFile| dir.join(file.name.split_inclusive('/').next().unwrap_or_default());
+    let top =
+        |file: &ProjectFile| dir.join(file.name.split_inclusive('/').next().unwrap_or_default());
     for path in files.iter().map(top) {
         if fs::named::exists(&path)? {
             let problem = Problem::new(
@@ -382,7 +385,7 @@ fn write(
         }
     }
     for file in &files {
-        fs::named::write_new(&dir.join(file.name), file.text.as_bytes(), Mode::Public)?;
+        fs::named::write_new(&dir.join(file.name), file.text.as_bytes(), FileMode::Public)?;
     }
     let mut paths: Vec<_> = files.iter().map(top).collect();
     paths.dedup();

@@ -4,7 +4,7 @@ use super::print;
 use super::project_args::ProjectArgs;
 use clap::ValueEnum;
 use fabkube_generate::pipeline;
-use fabkube_generate::profile::Profile;
+use fabkube_generate::profile::ConnectionProfile;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Org, OrgKind};
 use fabkube_model::project::Project;
@@ -43,17 +43,21 @@ impl Args {
     }
 
     /// Generates no keys: a profile with new root certificates would not match the running network.
-    fn profile(&self, project: &Project, problems: &mut Problems) -> Result<Profile, Stop> {
+    fn profile(
+        &self,
+        project: &Project,
+        problems: &mut Problems,
+    ) -> Result<ConnectionProfile, Stop> {
         let network = pipeline::network(project, problems)?;
         let material = pipeline::deployed_material(project, &network, problems)?;
         let org = self.org(&network, problems)?;
         let public = material.public();
         let profile = if self.outside {
-            Profile::outside(&network, org, public, problems)?
+            ConnectionProfile::outside(&network, org, public, problems)?
         } else if self.local {
-            Profile::local(&network, org, public)
+            ConnectionProfile::local(&network, org, public)
         } else {
-            Profile::new(&network, org, public)
+            ConnectionProfile::new(&network, org, public)
         };
         let imported = pipeline::imported_orderers(project, &network, problems)?;
         Ok(profile.with_orderers(&network, &imported))

@@ -2,12 +2,12 @@
 
 use super::message_args::MessageArgs;
 use super::report::Reporter;
-use fabkube_model::command::Selection;
+use fabkube_model::command::ProjectSelection;
 use fabkube_model::diag::{Problems, Severity, Stop};
 use fabkube_model::fs::NamedPath;
 use fabkube_model::guard;
 use fabkube_model::input::{environments, find};
-use fabkube_model::project::{Assignment, ChannelChoice, Project};
+use fabkube_model::project::{ChannelChoice, Project, SetOption};
 use fabkube_model::yaml::SetKind;
 use std::path::{Path, PathBuf};
 
@@ -61,11 +61,11 @@ pub(super) struct ProjectArgs {
 }
 
 /// Selects a project by its folder. The current folder needs no option.
-pub(super) fn select_dir(dir: &Path) -> Selection {
+pub(super) fn select_dir(dir: &Path) -> ProjectSelection {
     if dir == Path::new(".") {
-        Selection::default()
+        ProjectSelection::default()
     } else {
-        Selection::default().with("-C", &[dir])
+        ProjectSelection::default().with("-C", &[dir])
     }
 }
 
@@ -160,7 +160,7 @@ impl ProjectArgs {
     }
 
     /// The options with which another command works on the same project, in this environment.
-    pub(super) fn selection(&self, environment: Option<&str>) -> Selection {
+    pub(super) fn selection(&self, environment: Option<&str>) -> ProjectSelection {
         let selection = select_dir(self.dir())
             .with("-e", environment.as_slice())
             .with("-n", self.namespace.as_slice())
@@ -169,7 +169,7 @@ impl ProjectArgs {
     }
 
     /// Adds the options that replace or override the project's files and folders.
-    pub(super) fn with_file_options(&self, selection: Selection) -> Selection {
+    pub(super) fn with_file_options(&self, selection: ProjectSelection) -> ProjectSelection {
         selection
             .with("--crypto-config", &self.crypto_config)
             .with("--configtx", self.configtx.as_slice())
@@ -202,7 +202,7 @@ impl ProjectArgs {
             (SetKind::String, &self.set_string),
             (SetKind::File, &self.set_file),
         ] {
-            assignments.extend(texts.iter().cloned().map(|text| Assignment { kind, text }));
+            assignments.extend(texts.iter().cloned().map(|text| SetOption { kind, text }));
         }
         let mut project = Project {
             dir: self.dir().to_owned(),

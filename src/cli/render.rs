@@ -8,7 +8,9 @@ use super::{print, report, terminal};
 use clap::ValueEnum;
 use fabkube_generate::crypto::PrivateKeys;
 use fabkube_generate::output;
-use fabkube_generate::pipeline::{self, Generated, KeyLifetime, Mode, Options, Saved, Stores};
+use fabkube_generate::pipeline::{
+    self, BuildMode, BuildOptions, Generated, KeyLifetime, Saved, Stores,
+};
 use fabkube_generate::render::{Manifest, SecretsMode};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
@@ -188,24 +190,24 @@ impl Args {
         !self.show_only.is_empty()
     }
 
-    fn options<'a>(&self, project: &'a Project, progress: &'a Bar) -> Options<'a> {
+    fn options<'a>(&self, project: &'a Project, progress: &'a Bar) -> BuildOptions<'a> {
         let mode = if self.frozen || self.check {
-            Mode::Frozen
+            BuildMode::Frozen
         } else if self.new_network {
-            Mode::Generate(LockPolicy::Replace)
+            BuildMode::Generate(LockPolicy::Replace)
         } else if self.is_preview() {
-            Mode::Generate(LockPolicy::Use)
+            BuildMode::Generate(LockPolicy::Use)
         } else {
-            Mode::Generate(LockPolicy::Merge)
+            BuildMode::Generate(LockPolicy::Merge)
         };
         let private_keys = match SecretsMode::from(self.secrets).private_keys() {
-            PrivateKeys::Optional if mode == Mode::Frozen => PrivateKeys::Unopened,
+            PrivateKeys::Optional if mode == BuildMode::Frozen => PrivateKeys::Unopened,
             keys => keys,
         };
-        Options {
+        BuildOptions {
             private_keys,
             progress,
-            ..Options::new(project, mode)
+            ..BuildOptions::new(project, mode)
         }
     }
 

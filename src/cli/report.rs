@@ -5,7 +5,7 @@ use anstyle::AnsiColor;
 use fabkube_generate::pipeline::Additions;
 use fabkube_model::advice;
 use fabkube_model::advice::Advice;
-use fabkube_model::command::Selection;
+use fabkube_model::command::ProjectSelection;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, Stop};
 use fabkube_model::project::Project;
 use fabkube_model::words::count;
@@ -22,11 +22,11 @@ static IS_QUIET: AtomicBool = AtomicBool::new(false);
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reporter {
     /// The context is added later, because values.yaml can name it.
-    selection: RefCell<Selection>,
+    selection: RefCell<ProjectSelection>,
 }
 
 impl Reporter {
-    pub(super) fn new(selection: Selection) -> Self {
+    pub(super) fn new(selection: ProjectSelection) -> Self {
         Self {
             selection: selection.into(),
         }

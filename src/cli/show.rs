@@ -4,7 +4,7 @@ use super::project_args::ProjectArgs;
 use super::terminal::{self, Text};
 use super::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::pipeline::{self, Options};
+use fabkube_generate::pipeline::{self, BuildOptions};
 use fabkube_generate::render::{Masking, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{
@@ -58,9 +58,9 @@ impl Args {
 
 /// All scopes with their variables, by template folder and name.
 fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> {
-    let options = Options {
+    let options = BuildOptions {
         creates_shared_channels: true,
-        ..Options::for_review(project)
+        ..BuildOptions::for_review(project)
     };
     let network = pipeline::network(project, problems)?;
     let generated = pipeline::generate(options, network, problems)?;

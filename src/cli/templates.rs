@@ -5,9 +5,9 @@ use super::project_args::ProjectArgs;
 use super::report::{self, Reporter};
 use super::template_args::TemplateArgs;
 use clap::Subcommand;
-use fabkube_generate::render::{Origin, Template, Templates};
+use fabkube_generate::render::{Template, TemplateOrigin, Templates};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
 use glob::Pattern;
@@ -60,8 +60,8 @@ fn list(args: &TemplateArgs, project: &Project, problems: &mut Problems) -> Resu
             (None, false) => "never".to_owned(),
         };
         let origin = match &template.origin {
-            Origin::BuiltIn(_) => "built in".to_owned(),
-            Origin::User(path) => path.display().to_string(),
+            TemplateOrigin::BuiltIn(_) => "built in".to_owned(),
+            TemplateOrigin::User(path) => path.display().to_string(),
         };
         text += &format!("{:36} {what:14} {origin}\n", template.name);
     }
@@ -102,7 +102,7 @@ impl Eject {
         let mut written = Vec::new();
         for template in chosen {
             let path = dir.join(&template.name);
-            fs::named::write_new(&path, template.ejected().as_bytes(), Mode::Public)?;
+            fs::named::write_new(&path, template.ejected().as_bytes(), FileMode::Public)?;
             written.push(path.display().to_string());
         }
         report::made(Path::new(""), &written);

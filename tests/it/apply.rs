@@ -290,7 +290,8 @@ fn history_lists_runs_with_their_changes() {
 #[test]
 fn administrators_can_sign_in_the_run_that_generates_their_keys() {
     let project = Project::sample();
-    let options = deploy::Options::new(fabkube_model::project::Project::in_dir(project.path()));
+    let options =
+        deploy::DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
     let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
     assert!(!project.join("crypto-config").exists());
     assert_eq!(prepared.deployment.administrators.len(), 3);

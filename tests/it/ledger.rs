@@ -3,7 +3,8 @@
 use crate::support::forgery::block_after;
 use crate::support::root;
 use fabkube_live::ledger::{
-    Error, Failure, Index, Ledger, Selection, Source, Summary, Transaction,
+    BlockSource, Error, KeySelection, LedgerBrowser, LedgerIndex, NodeFailure, Summary,
+    TransactionDetails,
 };
 use fabkube_model::diag::Silent;
 use fabkube_model::fs::Dir;
@@ -60,9 +61,9 @@ impl Recorded {
         self.height.set(self.blocks.len() as u64);
     }
 
-    fn served(&self) -> Result<&[Block], Failure> {
+    fn served(&self) -> Result<&[Block], NodeFailure> {
         if self.is_away.get() {
-            return Err(Failure {
+            return Err(NodeFailure {
                 node: "org1-peer0".into(),
                 error: fabric_client::Error::Connection("it was closed".into()),
             });
@@ -80,24 +81,24 @@ impl Recorded {
     }
 }
 
-impl Source for Recorded {
-    async fn height(&self) -> Result<u64, Failure> {
+impl BlockSource for Recorded {
+    async fn height(&self) -> Result<u64, NodeFailure> {
         self.served().map(|_| self.height.get())
     }
 
-    async fn config(&self) -> Result<Config, Failure> {
+    async fn config(&self) -> Result<Config, NodeFailure> {
         let number = self.served()?.last().unwrap().last_config().unwrap();
         Ok(self.blocks[usize::try_from(number).unwrap()]
             .config()
             .unwrap())
     }
 
-    async fn block(&self, number: u64) -> Result<Option<Block>, Failure> {
+    async fn block(&self, number: u64) -> Result<Option<Block>, NodeFailure> {
         let mut blocks = self.served()?.iter();
         Ok(blocks.find(|block| block.number() == number).cloned())
     }
 
-    async fn block_with(&self, id: &str) -> Result<Option<Block>, Failure> {
+    async fn block_with(&self, id: &str) -> Result<Option<Block>, NodeFailure> {
         let has_it = |block: &&Block| block.transactions().iter().any(|one| one.id == id);
         Ok(self.served()?.iter().find(has_it).cloned())
     }
@@ -115,12 +116,12 @@ impl Source for Recorded {
     }
 }
 
-pub fn ledger(version: &str, cache: &Path) -> Ledger<Recorded> {
+pub fn ledger(version: &str, cache: &Path) -> LedgerBrowser<Recorded> {
     ledger_of(Recorded::new(version).blocks, cache)
 }
 
-pub fn ledger_of(blocks: Vec<Block>, cache: &Path) -> Ledger<Recorded> {
-    Ledger {
+pub fn ledger_of(blocks: Vec<Block>, cache: &Path) -> LedgerBrowser<Recorded> {
+    LedgerBrowser {
         channel: "mychannel".into(),
         source: Recorded::of(blocks),
         cache: Dir::anywhere(&cache.join("cache")).unwrap(),
@@ -131,8 +132,8 @@ fn index_file(cache: &TempDir) -> PathBuf {
     cache.path().join("cache/mychannel.2.sqlite")
 }
 
-fn selection(collection: Option<&str>, text: &str) -> Selection {
-    Selection {
+fn selection(collection: Option<&str>, text: &str) -> KeySelection {
+    KeySelection {
         chaincode: "store".into(),
         collection: collection.map(Into::into),
         text: text.into(),
@@ -141,18 +142,18 @@ fn selection(collection: Option<&str>, text: &str) -> Selection {
 
 /// As `key=value`.
 pub async fn state(
-    ledger: &Ledger<Recorded>,
+    ledger: &LedgerBrowser<Recorded>,
     collection: Option<&str>,
     prefix: &str,
 ) -> Vec<String> {
-    let read = |index: &Index| index.state(&selection(collection, prefix), None, usize::MAX);
+    let read = |index: &LedgerIndex| index.state(&selection(collection, prefix), None, usize::MAX);
     let entries = ledger.indexed(&Silent, read).await.unwrap().into_iter();
     let lines = entries.map(|entry| format!("{}={}", entry.key, entry.value.short(16)));
     lines.collect()
 }
 
-pub async fn history(ledger: &Ledger<Recorded>, key: &str) -> Vec<String> {
-    let read = |index: &Index| match index.key(&selection(None, key))? {
+pub async fn history(ledger: &LedgerBrowser<Recorded>, key: &str) -> Vec<String> {
+    let read = |index: &LedgerIndex| match index.key(&selection(None, key))? {
         Some(key) => index.history(&key, None, 9),
         None => Ok(Vec::new()),
     };
@@ -161,7 +162,11 @@ pub async fn history(ledger: &Ledger<Recorded>, key: &str) -> Vec<String> {
     values.collect()
 }
 
-async fn invalid(ledger: &Ledger<Recorded>, validity: &str, number: usize) -> Transaction {
+async fn invalid(
+    ledger: &LedgerBrowser<Recorded>,
+    validity: &str,
+    number: usize,
+) -> TransactionDetails {
     let id = &ledger.source.with_validity(validity)[number].id;
     ledger.find(id, &Silent).await.unwrap()
 }
@@ -185,7 +190,7 @@ async fn state_and_history_follow_the_rules_of_fabric() {
 
         let price = state(ledger, Some("deals"), "price").await;
         assert!(price[0].ends_with("=sha256:73475cb40a568e8d…"), "{price:?}");
-        let offer = |index: &Index| {
+        let offer = |index: &LedgerIndex| {
             let key = index.key(&selection(Some("brief"), "offer"))?.unwrap();
             Ok(index.history(&key, None, 1)?[0].transaction.height.block)
         };
@@ -200,7 +205,7 @@ async fn state_and_history_follow_the_rules_of_fabric() {
 #[tokio::test]
 async fn pages_of_the_state_have_each_key_once() {
     let cache = TempDir::new().unwrap();
-    let read = |index: &Index| {
+    let read = |index: &LedgerIndex| {
         let selection = &selection(None, "");
         let mut keys = Vec::new();
         while let Some(entry) = index.state(selection, keys.last(), 1)?.pop() {
@@ -286,7 +291,9 @@ async fn the_index_of_another_ledger_or_a_snapshot_is_replaced() {
     let cache = TempDir::new().unwrap();
     state(&ledger(VERSIONS[0], cache.path()), None, "").await;
     let ledger = &mut ledger(VERSIONS[1], cache.path());
-    let blocks = async |ledger: &Ledger<_>| ledger.indexed(&Silent, Index::blocks).await.unwrap();
+    let blocks = async |ledger: &LedgerBrowser<_>| {
+        ledger.indexed(&Silent, LedgerIndex::blocks).await.unwrap()
+    };
 
     for first in [17, 0] {
         ledger.source.first.set(first);
@@ -305,7 +312,10 @@ async fn an_altered_block_is_refused() {
     let cache = TempDir::new().unwrap();
     let mut ledger = ledger(VERSIONS[1], cache.path());
     ledger.source.blocks[5].data = ledger.source.blocks[6].data.clone();
-    let error = ledger.indexed(&Silent, Index::blocks).await.unwrap_err();
+    let error = ledger
+        .indexed(&Silent, LedgerIndex::blocks)
+        .await
+        .unwrap_err();
     assert!(matches!(error, Error::BrokenChain(5)), "{error}");
 }
 

@@ -4,13 +4,13 @@ use crate::ledger::{Recorded, ledger};
 use crate::support::forgery::{Forgery, field, peer, put};
 use crate::support::{Project, root, set_clock};
 use fabkube_generate::graph::{Graph, Lane, NodeBox, OrgBox};
-use fabkube_live::reconcile::history::Entry;
+use fabkube_live::reconcile::history::HistoryEntry;
 use fabkube_live::reconcile::observed::Definition;
 use fabkube_live::reconcile::status::{
-    Cause, ChaincodeStatus, ChannelStatus, Finding, Health, LedgerStatus, NodeStatus, Quorum,
-    Severity, Status,
+    Cause, ChaincodeStatus, ChannelStatus, Finding, FindingSeverity, Health, LedgerStatus,
+    NodeStatus, QuorumStatus, Status,
 };
-use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
+use fabkube_live::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
 use fabkube_model::clock;
 use fabkube_model::network::Role;
 use serde_json::json;
@@ -96,13 +96,13 @@ impl Invented {
     }
 }
 
-impl Monitor for Invented {
+impl NetworkMonitor for Invented {
     async fn status(&self) -> Result<Status, String> {
         let nodes = self.nodes();
         let failing = nodes.iter().filter(|node| node.ready == Some(false));
         let problems: Vec<_> = failing
             .map(|node| Finding {
-                severity: Severity::Error,
+                severity: FindingSeverity::Error,
                 cause: Cause::Damaged,
                 subjects: vec![node.name.clone()],
                 message: "its blocks are damaged".into(),
@@ -125,7 +125,7 @@ impl Monitor for Invented {
                 name: "mychannel".into(),
                 consensus: Some("etcdraft".into()),
                 leader: Some("orderer-orderer1".into()),
-                quorum: Some(Quorum {
+                quorum: Some(QuorumStatus {
                     consenters: 3,
                     needed: 2,
                     up: 3,
@@ -166,7 +166,7 @@ impl Monitor for Invented {
         })
     }
 
-    async fn runs(&self) -> Result<Vec<Entry>, String> {
+    async fn runs(&self) -> Result<Vec<HistoryEntry>, String> {
         let run = json!({"time": "2026-12-24T09:30:00Z", "command": "apply", "who": "ada",
             "commit": "4f1c2ab", "changes": ["join `mychannel`: org1-peer0"], "outcome": "done"});
         Ok(vec![serde_json::from_value(run).unwrap()])

@@ -12,7 +12,7 @@ use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::slashed;
 use fabkube_model::network::addresses::port;
 use fabkube_model::network::{
-    Channel, Forward, HostPort, LOCALHOST, Listener, Network, Node, Org, Role, Tls,
+    Channel, HostPort, LOCALHOST, Listener, LocalPort, Network, Node, Org, Role, Tls,
 };
 use fabkube_model::words::first_few;
 use fabkube_model::yaml;
@@ -20,11 +20,11 @@ use serde_json::{Map, Value, json};
 
 /// A profile that can be written as YAML or JSON.
 #[derive(Clone, Debug)]
-pub struct Profile {
+pub struct ConnectionProfile {
     value: Value,
 }
 
-impl Profile {
+impl ConnectionProfile {
     /// The profile for applications in the cluster, with the org's own peers and the orderers of
     /// its channels.
     pub fn new(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
@@ -196,7 +196,7 @@ const NAMED: usize = 5;
 enum Reached<'a> {
     Within,
     Outside,
-    Locally(&'a [Forward]),
+    Locally(&'a [LocalPort]),
 }
 
 struct View<'a> {

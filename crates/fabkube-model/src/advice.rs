@@ -1,7 +1,7 @@
 //! Text that suggests commands. They stay values until the text is printed, because only the
 //! command line knows the user's options.
 
-use crate::command::{Command, Selection};
+use crate::command::{ProjectSelection, SuggestedCommand};
 use serde::{Serialize, Serializer};
 use std::cell::RefCell;
 use std::fmt::{self, Write as _};
@@ -16,7 +16,7 @@ use std::ops::AddAssign;
 #[macro_export]
 macro_rules! advice {
     ($format:literal $(, $argument:expr)* $(,)?) => {{
-        let builder = $crate::advice::Builder::default();
+        let builder = $crate::advice::AdviceBuilder::default();
         builder.build(format_args!($format $(, builder.slot(&$argument))*))
     }};
 }
@@ -31,12 +31,12 @@ pub struct Advice {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
     Text(String),
-    Command(Command),
+    Command(SuggestedCommand),
 }
 
 impl Advice {
     /// The text, with the user's options in each command.
-    pub fn text(&self, selection: &Selection) -> String {
+    pub fn text(&self, selection: &ProjectSelection) -> String {
         let mut text = String::new();
         for part in &self.parts {
             match part {
@@ -49,7 +49,7 @@ impl Advice {
 
     /// The text for a reader whose options are unknown, such as that of a pod's log.
     pub fn without_options(&self) -> String {
-        self.text(&Selection::default())
+        self.text(&ProjectSelection::default())
     }
 }
 
@@ -66,8 +66,8 @@ impl From<&Advice> for Advice {
     }
 }
 
-impl From<Command> for Advice {
-    fn from(command: Command) -> Self {
+impl From<SuggestedCommand> for Advice {
+    fn from(command: SuggestedCommand) -> Self {
         let parts = vec![Part::Command(command)];
         Self { parts }
     }
@@ -93,24 +93,24 @@ impl Serialize for Advice {
 }
 
 /// An argument of [`advice!`](crate::advice!).
-pub trait Argument {
+pub trait AdviceArgument {
     /// What takes the place of `{}`.
     fn to_advice(&self) -> Advice;
 }
 
-impl<T: fmt::Display> Argument for T {
+impl<T: fmt::Display> AdviceArgument for T {
     fn to_advice(&self) -> Advice {
         self.to_string().into()
     }
 }
 
-impl Argument for Command {
+impl AdviceArgument for SuggestedCommand {
     fn to_advice(&self) -> Advice {
         self.clone().into()
     }
 }
 
-impl Argument for Advice {
+impl AdviceArgument for Advice {
     fn to_advice(&self) -> Advice {
         self.clone()
     }
@@ -120,10 +120,10 @@ impl Argument for Advice {
 /// order, so each argument adds itself when its turn comes.
 #[doc(hidden)]
 #[derive(Default)]
-pub struct Builder(RefCell<Advice>);
+pub struct AdviceBuilder(RefCell<Advice>);
 
-impl Builder {
-    pub fn slot(&self, argument: &impl Argument) -> impl fmt::Display {
+impl AdviceBuilder {
+    pub fn slot(&self, argument: &impl AdviceArgument) -> impl fmt::Display {
         Slot {
             builder: self,
             advice: argument.to_advice(),
@@ -138,7 +138,7 @@ impl Builder {
     }
 }
 
-impl fmt::Write for &Builder {
+impl fmt::Write for &AdviceBuilder {
     fn write_str(&mut self, text: &str) -> fmt::Result {
         *self.0.borrow_mut() += text;
         Ok(())
@@ -146,7 +146,7 @@ impl fmt::Write for &Builder {
 }
 
 struct Slot<'a> {
-    builder: &'a Builder,
+    builder: &'a AdviceBuilder,
     advice: Advice,
 }
 
@@ -168,7 +168,7 @@ mod tests {
         let inner = advice!("run {} {} times", command::apply(), 2);
         let advice = advice!("{{{name}}} and {}: {}.", name, inner);
 
-        let selection = Selection::default().with("-e", &["a"]);
+        let selection = ProjectSelection::default().with("-e", &["a"]);
         assert_eq!(
             advice.text(&selection),
             "{`fabkube x`} and `fabkube x`: run `fabkube apply -e a` 2 times."

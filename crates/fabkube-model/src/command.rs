@@ -6,8 +6,8 @@ use std::fmt;
 
 /// A command to suggest in an [`crate::advice::Advice`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Command {
-    kind: Kind,
+pub struct SuggestedCommand {
+    kind: CommandKind,
     arguments: String,
     /// The name of the user's option that it must not get.
     omitted: Option<&'static str>,
@@ -17,7 +17,7 @@ pub struct Command {
 
 /// Decides which options a command gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Kind {
+enum CommandKind {
     Offline,
     OnCluster,
     Kubectl,
@@ -25,47 +25,47 @@ enum Kind {
 }
 
 /// A command of fabkube that has no option `--context`.
-pub fn fabkube(arguments: impl Into<String>) -> Command {
-    Command::new(Kind::Offline, arguments.into())
+pub fn fabkube(arguments: impl Into<String>) -> SuggestedCommand {
+    SuggestedCommand::new(CommandKind::Offline, arguments.into())
 }
 
 /// A command of fabkube that has the option `--context`.
-pub fn on_cluster(arguments: impl Into<String>) -> Command {
-    Command::new(Kind::OnCluster, arguments.into())
+pub fn on_cluster(arguments: impl Into<String>) -> SuggestedCommand {
+    SuggestedCommand::new(CommandKind::OnCluster, arguments.into())
 }
 
 /// A command of fabkube whose output goes to `kubectl apply`.
-pub fn pipe(arguments: impl Into<String>) -> Command {
-    Command::new(Kind::Pipe, arguments.into())
+pub fn pipe(arguments: impl Into<String>) -> SuggestedCommand {
+    SuggestedCommand::new(CommandKind::Pipe, arguments.into())
 }
 
 /// A command of kubectl.
-pub fn kubectl(arguments: impl Into<String>) -> Command {
-    Command::new(Kind::Kubectl, arguments.into())
+pub fn kubectl(arguments: impl Into<String>) -> SuggestedCommand {
+    SuggestedCommand::new(CommandKind::Kubectl, arguments.into())
 }
 
 /// A command of kubectl in a namespace.
-pub fn kubectl_in(namespace: &str, arguments: &str) -> Command {
+pub fn kubectl_in(namespace: &str, arguments: &str) -> SuggestedCommand {
     kubectl(format!("-n {namespace} {arguments}"))
 }
 
 /// `fabkube apply`.
-pub fn apply() -> Command {
+pub fn apply() -> SuggestedCommand {
     on_cluster("apply")
 }
 
 /// `fabkube status`.
-pub fn status() -> Command {
+pub fn status() -> SuggestedCommand {
     on_cluster("status")
 }
 
 /// `fabkube logs` for a node, a chaincode or an org.
-pub fn logs(name: &str) -> Command {
+pub fn logs(name: &str) -> SuggestedCommand {
     on_cluster(format!("logs {name}"))
 }
 
-impl Command {
-    fn new(kind: Kind, arguments: String) -> Self {
+impl SuggestedCommand {
+    fn new(kind: CommandKind, arguments: String) -> Self {
         Self {
             kind,
             arguments,
@@ -87,7 +87,7 @@ impl Command {
     }
 
     /// The command for a shell.
-    pub(crate) fn line(&self, selection: &Selection) -> String {
+    pub(crate) fn line(&self, selection: &ProjectSelection) -> String {
         let arguments = &self.arguments;
         let mut project: String = selection
             .options
@@ -103,10 +103,12 @@ impl Command {
             None => String::new(),
         };
         match self.kind {
-            Kind::Offline => format!("fabkube {arguments}{project}"),
-            Kind::OnCluster => format!("fabkube {arguments}{context}{project}"),
-            Kind::Kubectl => format!("kubectl{context} {arguments}"),
-            Kind::Pipe => format!("fabkube {arguments}{project} | kubectl{context} apply -f -"),
+            CommandKind::Offline => format!("fabkube {arguments}{project}"),
+            CommandKind::OnCluster => format!("fabkube {arguments}{context}{project}"),
+            CommandKind::Kubectl => format!("kubectl{context} {arguments}"),
+            CommandKind::Pipe => {
+                format!("fabkube {arguments}{project} | kubectl{context} apply -f -")
+            }
         }
     }
 }
@@ -114,13 +116,13 @@ impl Command {
 /// The options with which the user has selected a project and a cluster. By default, there are
 /// none.
 #[derive(Clone, Debug, Default)]
-pub struct Selection {
+pub struct ProjectSelection {
     options: Vec<ProjectOption>,
     /// The context in the kubeconfig; `None` means the current one.
     pub context: Option<String>,
 }
 
-impl Selection {
+impl ProjectSelection {
     /// Adds an option that selects the project, once for each of its values.
     pub fn with(mut self, name: &'static str, values: &[impl AsRef<OsStr>]) -> Self {
         for value in values {
@@ -180,13 +182,15 @@ mod tests {
 
     #[test]
     fn a_value_is_not_taken_for_an_option() {
-        let selection = Selection::default().with("-C", &["-a b"]);
+        let selection = ProjectSelection::default().with("-C", &["-a b"]);
         assert_eq!(fabkube("check").line(&selection), "fabkube check -C='-a b'");
     }
 
     #[test]
     fn each_program_gets_the_options_that_it_knows() {
-        let mut selection = Selection::default().with("-C", &["a b"]).with("-n", &["c"]);
+        let mut selection = ProjectSelection::default()
+            .with("-C", &["a b"])
+            .with("-n", &["c"]);
         selection.context = Some("d".to_owned());
         for (command, line) in [
             (fabkube("check"), "fabkube check -C 'a b' -n c"),

@@ -7,15 +7,15 @@
 pub struct Conflict {
     /// The line of the first marker.
     pub line: u32,
-    pub ours: Side,
-    pub theirs: Side,
+    pub ours: ConflictSide,
+    pub theirs: ConflictSide,
     /// What both began with. The style `merge` omits it.
     pub base: Option<String>,
 }
 
 /// One version of a file.
 #[derive(Default)]
-pub struct Side {
+pub struct ConflictSide {
     /// Its branch or commit, as the marker names it.
     pub label: String,
     pub text: String,

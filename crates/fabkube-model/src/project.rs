@@ -25,7 +25,7 @@ pub struct Project {
     /// override earlier ones.
     pub values: Vec<PathBuf>,
     /// `--set`, `--set-string` and `--set-file`; those of one kind in the order typed.
-    pub assignments: Vec<Assignment>,
+    pub assignments: Vec<SetOption>,
     /// `--crypto-dir`.
     pub crypto_dir: Option<PathBuf>,
     /// Whether `crypto_dir` comes from [`crate::input::find::crypto_dir`] instead.
@@ -56,7 +56,7 @@ pub enum AddressForm {
 
 /// One `--set`, `--set-string` or `--set-file`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Assignment {
+pub struct SetOption {
     pub kind: SetKind,
     pub text: String,
 }

@@ -2,14 +2,14 @@
 //! sanityCheckAndSignConfigTx).
 
 use crate::Result;
-use crate::proposal::Transaction;
+use crate::proposal::EndorsedTransaction;
 use fabric_proto::common::{HEADER_TYPE_CONFIG_UPDATE, Header, Payload};
 use fabric_proto::configtx::{ConfigSignature, ConfigUpdateEnvelope};
 use fabric_proto::signer::{Signer, channel_header, signature_header, signed};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-impl Transaction {
+impl EndorsedTransaction {
     /// Wraps an encoded `ConfigUpdate` with the signatures of administrators. `sender` must satisfy
     /// the channel's policy `Writers`. Blocks do not list its ID.
     pub fn config_update(

@@ -26,7 +26,7 @@ const WITHOUT_DATA: i32 = 1;
 
 /// A block in a ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Position {
+pub enum BlockPosition {
     Newest,
     Number(u64),
     /// The latest config block.
@@ -41,25 +41,25 @@ pub struct Commit {
 }
 
 /// The blocks of one channel at one node.
-pub struct Blocks {
+pub struct BlockStream {
     pub(crate) grpc: Grpc,
     pub(crate) signer: Arc<dyn Signer>,
     pub(crate) method: &'static str,
     pub(crate) channel: String,
 }
 
-impl Blocks {
+impl BlockStream {
     /// One block. Fails with [`Error::NotFound`] if the node lacks it, or the channel.
-    pub async fn get(&self, position: Position) -> Result<Block> {
+    pub async fn get(&self, position: BlockPosition) -> Result<Block> {
         let newest = SeekPosition {
             newest: Some(Empty {}),
             specified: None,
         };
         let call = async {
             let position = match position {
-                Position::Newest => newest,
-                Position::Number(number) => at(number),
-                Position::Config => at(self.one(only(newest)).await?.last_config()?),
+                BlockPosition::Newest => newest,
+                BlockPosition::Number(number) => at(number),
+                BlockPosition::Config => at(self.one(only(newest)).await?.last_config()?),
             };
             self.one(only(position)).await
         };

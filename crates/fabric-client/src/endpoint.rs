@@ -49,12 +49,12 @@ async fn tcp(address: impl ToSocketAddrs) -> Result<Box<dyn Connection>> {
 
 /// The CAs that a client trusts, and the certificate that it presents.
 #[derive(Clone)]
-pub struct Tls {
+pub struct ClientTls {
     config: ClientConfig,
     certificate_hash: Vec<u8>,
 }
 
-impl Tls {
+impl ClientTls {
     /// `roots` are certificates as PEM. Fails with [`Error::Credentials`].
     pub fn new(roots: &[u8], identity: Option<TlsIdentity<'_>>) -> Result<Self> {
         fn unusable(error: impl std::fmt::Display) -> Error {
@@ -118,7 +118,7 @@ pub struct Endpoint {
     pub dialer: Arc<dyn Dialer>,
     /// A name or an IP address in the node's TLS certificate.
     pub host: String,
-    pub tls: Option<Tls>,
+    pub tls: Option<ClientTls>,
     /// The limit for each call, including the time to connect.
     pub timeout: Duration,
 }
@@ -143,7 +143,11 @@ impl Endpoint {
         Ok(chain.first().map(|certificate| certificate.to_vec()))
     }
 
-    async fn handshake(&self, tls: &Tls, protocol: &str) -> Result<TlsStream<Box<dyn Connection>>> {
+    async fn handshake(
+        &self,
+        tls: &ClientTls,
+        protocol: &str,
+    ) -> Result<TlsStream<Box<dyn Connection>>> {
         let plain = self.dialer.dial().await?;
         let name = ServerName::try_from(self.host.clone())
             .map_err(|_| Error::Tls(format!("invalid host name `{}`", self.host)))?;

@@ -8,9 +8,9 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// A client of an operations port. With TLS, only metrics need a client certificate.
-pub struct Operations(Http);
+pub struct OperationsClient(Http);
 
-impl Operations {
+impl OperationsClient {
     /// Does not connect yet.
     pub fn new(endpoint: Endpoint) -> Self {
         Self(Http::new(endpoint))
@@ -52,17 +52,17 @@ impl Operations {
     }
 
     /// Fails with [`crate::Error::NotFound`] unless the node's metrics provider is Prometheus.
-    pub async fn metrics(&mut self) -> Result<Metrics> {
+    pub async fn metrics(&mut self) -> Result<NodeMetrics> {
         let body = self.0.get("/metrics").await?.success()?.body;
-        Ok(Metrics(String::from_utf8_lossy(&body).into_owned()))
+        Ok(NodeMetrics(String::from_utf8_lossy(&body).into_owned()))
     }
 }
 
 /// A node's metrics, in Prometheus' text format. They keep removed channels until it restarts.
 #[derive(Clone, Debug, Default)]
-pub struct Metrics(pub String);
+pub struct NodeMetrics(pub String);
 
-impl Metrics {
+impl NodeMetrics {
     /// The sum of a metric's series that have all these labels, each given as a name and a value.
     pub fn total(&self, metric: &str, labels: &[(&str, &str)]) -> f64 {
         let labels: Vec<_> = labels
@@ -123,14 +123,14 @@ mod tests {
     #[test]
     fn total_adds_the_series_with_the_labels() {
         let metrics =
-            Metrics("a{x=\"1\",y=\"2\"} 1\na{x=\"1\"} 2\na{xx=\"1\"} 4\na_sum 8\n".into());
+            NodeMetrics("a{x=\"1\",y=\"2\"} 1\na{x=\"1\"} 2\na{xx=\"1\"} 4\na_sum 8\n".into());
         assert_eq!(metrics.total("a", &[("x", "1")]), 3.0);
         assert_eq!(metrics.total("a", &[]), 7.0);
     }
 
     #[test]
     fn heights_can_have_exponents() {
-        let metrics = Metrics("ledger_blockchain_height{channel=\"a\"} 1.234567e+06\n".into());
+        let metrics = NodeMetrics("ledger_blockchain_height{channel=\"a\"} 1.234567e+06\n".into());
         assert_eq!(metrics.heights()["a"], 1_234_567);
     }
 }

@@ -1,6 +1,6 @@
 //! The gRPC port of an orderer.
 
-use crate::deliver::Blocks;
+use crate::deliver::BlockStream;
 use crate::endpoint::Endpoint;
 use crate::grpc::Grpc;
 use crate::{Error, Result};
@@ -11,12 +11,12 @@ use std::sync::Arc;
 
 /// A client of an orderer. Clones share the connection.
 #[derive(Clone)]
-pub struct Orderer {
+pub struct OrdererClient {
     grpc: Grpc,
     signer: Arc<dyn Signer>,
 }
 
-impl Orderer {
+impl OrdererClient {
     /// Does not connect yet.
     pub fn new(endpoint: Endpoint, signer: Arc<dyn Signer>) -> Self {
         Self {
@@ -35,8 +35,8 @@ impl Orderer {
     }
 
     /// Its blocks of a channel.
-    pub fn blocks(&self, channel: &str) -> Blocks {
-        Blocks {
+    pub fn blocks(&self, channel: &str) -> BlockStream {
+        BlockStream {
             grpc: self.grpc.clone(),
             signer: self.signer.clone(),
             method: "/orderer.AtomicBroadcast/Deliver",

@@ -16,9 +16,9 @@ pub struct Participation(Http);
 /// An orderer's part in a channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct ChannelStatus {
+pub struct OrdererChannel {
     pub consensus_relation: Relation,
-    pub status: State,
+    pub status: ParticipationState,
     /// The number of its blocks.
     pub height: u64,
 }
@@ -37,7 +37,7 @@ pub enum Relation {
 /// Whether an orderer serves a channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum State {
+pub enum ParticipationState {
     Active,
     Onboarding,
     Inactive,
@@ -75,13 +75,13 @@ impl Participation {
     }
 
     /// Fails with [`crate::Error::NotFound`] if the orderer has not joined the channel.
-    pub async fn channel(&mut self, name: &str) -> Result<ChannelStatus> {
+    pub async fn channel(&mut self, name: &str) -> Result<OrdererChannel> {
         let answer = self.0.get(&format!("{CHANNELS}/{name}")).await?;
         answer.success()?.json()
     }
 
     /// Joins the channel of an encoded config block, or fails with [`crate::Error::AlreadyExists`].
-    pub async fn join(&mut self, block: &[u8]) -> Result<ChannelStatus> {
+    pub async fn join(&mut self, block: &[u8]) -> Result<OrdererChannel> {
         // A block cannot contain its own digest.
         let boundary = hex::encode(Sha256::digest(block));
         let head = format!(

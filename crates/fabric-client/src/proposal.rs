@@ -142,7 +142,7 @@ impl Endorsed {
 
 /// An endorsed and signed transaction. Peers apply it at most once, however often it is sent.
 #[derive(Clone, Debug)]
-pub struct Transaction {
+pub struct EndorsedTransaction {
     pub id: String,
     pub channel: String,
     /// What the chaincode returned.
@@ -150,7 +150,7 @@ pub struct Transaction {
     pub envelope: Envelope,
 }
 
-impl Transaction {
+impl EndorsedTransaction {
     /// An MSP ID for each peer that has endorsed it. A peer that has signed twice counts once.
     pub fn endorsers(&self) -> Result<Vec<String>> {
         let action = endorsed_action(&Payload::decode(&*self.envelope.payload)?)?;
@@ -165,7 +165,11 @@ impl Transaction {
 
 impl Proposal {
     /// Combines endorsements. Fails if there are none, or if the peers computed different results.
-    pub fn transaction(&self, signer: &dyn Signer, answers: &[Endorsed]) -> Result<Transaction> {
+    pub fn transaction(
+        &self,
+        signer: &dyn Signer,
+        answers: &[Endorsed],
+    ) -> Result<EndorsedTransaction> {
         let Some(first) = answers.first() else {
             return Err(Error::NoEndorsers("no peer has endorsed it".to_owned()));
         };
@@ -193,7 +197,7 @@ impl Proposal {
             header: Some(self.header.clone()),
             data: peer::Transaction { actions }.encode_to_vec(),
         };
-        Ok(Transaction {
+        Ok(EndorsedTransaction {
             id: self.id.clone(),
             channel: self.channel.clone(),
             result: first.result.clone(),
@@ -203,7 +207,11 @@ impl Proposal {
 
     /// Signs the endorsements that a gateway has collected. The header and the input are this
     /// proposal's own, so that a gateway cannot get a signature for anything else.
-    pub(crate) fn complete(&self, signer: &dyn Signer, prepared: &Envelope) -> Result<Transaction> {
+    pub(crate) fn complete(
+        &self,
+        signer: &dyn Signer,
+        prepared: &Envelope,
+    ) -> Result<EndorsedTransaction> {
         let action = endorsed_action(&Payload::decode(&*prepared.payload)?)?;
         let action = required(action.action, "endorsement")?;
         let outcome = outcome(&action.proposal_response_payload)?;

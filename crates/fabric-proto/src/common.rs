@@ -3,9 +3,9 @@
 use super::configtx::{ConfigEnvelope, ConfigUpdateEnvelope, ConfigValue};
 use super::msp::SerializedIdentity;
 use super::peer::{ChaincodeHeaderExtension, Transaction};
-use super::schema::Kind::{Holds, HoldsBy};
-use super::schema::{Declared, Held, Kind, Major, messages};
-use super::wire::Fields;
+use super::schema::FieldKind::{Holds, HoldsBy};
+use super::schema::{BytesContent, Declared, FieldKind, Major, messages};
+use super::wire::WireFields;
 
 /// `HeaderType.MESSAGE`.
 const HEADER_TYPE_MESSAGE: i32 = 0;
@@ -89,7 +89,7 @@ messages! {
     ChannelHeader = "common.ChannelHeader" {
         1 r#type: i32;
         2 version: i32;
-        3 timestamp: Option<Timestamp>, json(Kind::Timestamp);
+        3 timestamp: Option<Timestamp>, json(FieldKind::Timestamp);
         4 channel_id: String;
         5 tx_id: String;
         6 epoch: u64;
@@ -111,29 +111,31 @@ messages! {
 }
 
 /// The type of the data, which the channel header names.
-fn payload_data(payload: &Fields<'_>, _: Major) -> Held {
+fn payload_data(payload: &WireFields<'_>, _: Major) -> BytesContent {
     let Some(header) = payload.merged(1) else {
-        return Held::Refused("its payload has no header, so its type is unknown");
+        return BytesContent::Refused("its payload has no header, so its type is unknown");
     };
-    let header_type = Fields::parse(&header).and_then(|header| {
-        let channel_header = Fields::parse(header.bytes(1).unwrap_or_default())?;
+    let header_type = WireFields::parse(&header).and_then(|header| {
+        let channel_header = WireFields::parse(header.bytes(1).unwrap_or_default())?;
         Ok(channel_header.int32(1))
     });
     match header_type {
-        Ok(HEADER_TYPE_MESSAGE) => Held::Message(ConfigValue::schema),
-        Ok(HEADER_TYPE_CONFIG) => Held::Message(ConfigEnvelope::schema),
-        Ok(HEADER_TYPE_CONFIG_UPDATE) => Held::Message(ConfigUpdateEnvelope::schema),
-        Ok(HEADER_TYPE_ENDORSER_TRANSACTION) => Held::Message(Transaction::schema),
-        Ok(HEADER_TYPE_ORDERER_TRANSACTION) => Held::Message(Envelope::schema),
-        Ok(_) => Held::Refused("the type in its channel header has no known content"),
-        Err(_) => Held::Refused("its channel header is damaged"),
+        Ok(HEADER_TYPE_MESSAGE) => BytesContent::Message(ConfigValue::schema),
+        Ok(HEADER_TYPE_CONFIG) => BytesContent::Message(ConfigEnvelope::schema),
+        Ok(HEADER_TYPE_CONFIG_UPDATE) => BytesContent::Message(ConfigUpdateEnvelope::schema),
+        Ok(HEADER_TYPE_ENDORSER_TRANSACTION) => BytesContent::Message(Transaction::schema),
+        Ok(HEADER_TYPE_ORDERER_TRANSACTION) => BytesContent::Message(Envelope::schema),
+        Ok(_) => BytesContent::Refused("the type in its channel header has no known content"),
+        Err(_) => BytesContent::Refused("its channel header is damaged"),
     }
 }
 
-fn extension(channel_header: &Fields<'_>, major: Major) -> Held {
+fn extension(channel_header: &WireFields<'_>, major: Major) -> BytesContent {
     match (major, channel_header.int32(1)) {
-        (Major::V1, _) => Held::Bytes,
-        (_, HEADER_TYPE_ENDORSER_TRANSACTION) => Held::Message(ChaincodeHeaderExtension::schema),
-        _ => Held::Refused("only headers of endorsed transactions can have an extension"),
+        (Major::V1, _) => BytesContent::Bytes,
+        (_, HEADER_TYPE_ENDORSER_TRANSACTION) => {
+            BytesContent::Message(ChaincodeHeaderExtension::schema)
+        }
+        _ => BytesContent::Refused("only headers of endorsed transactions can have an extension"),
     }
 }

@@ -9,10 +9,10 @@ use super::msp::MspConfig;
 use super::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, ConsensusType, KafkaBrokers};
 use super::peer::{Acls, AnchorPeers};
 use super::policies::Policy;
-use super::schema::Kind::{self, Groups, Holds, HoldsBy, Tree};
-use super::schema::{Declared, Held, Major, SchemaOf, messages};
+use super::schema::FieldKind::{self, Groups, Holds, HoldsBy, Tree};
+use super::schema::{BytesContent, Declared, Major, SchemaOf, messages};
 use super::smartbft::Orderers;
-use super::wire::Fields;
+use super::wire::WireFields;
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ messages! {
 
     ConfigValue = "common.ConfigValue" {
         1 version: u64;
-        2 value: Vec<u8>, json(Kind::ConfigValue);
+        2 value: Vec<u8>, json(FieldKind::ConfigValue);
         3 mod_policy: String;
     }
 
@@ -126,8 +126,8 @@ impl ConfigUpdateEnvelope {
 }
 
 /// No Fabric release defines types for it.
-fn isolated_data(_: &Fields<'_>, _: Major) -> Held {
-    Held::Refused("isolated data has no known type")
+fn isolated_data(_: &WireFields<'_>, _: Major) -> BytesContent {
+    BytesContent::Refused("isolated data has no known type")
 }
 
 /// Whether Fabric knows a group, by its path below `/Channel`.

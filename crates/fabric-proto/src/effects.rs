@@ -34,7 +34,7 @@ pub struct StateKey {
 /// The reads and writes of a transaction, in all chaincodes and collections.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    pub reads: Vec<Read>,
+    pub reads: Vec<StateRead>,
     pub ranges: Vec<RangeRead>,
     /// One for each key, in the order of the keys.
     pub writes: Vec<Write>,
@@ -42,7 +42,7 @@ pub struct Effects {
 
 /// A key that a transaction has read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Read {
+pub struct StateRead {
     pub key: StateKey,
     /// `None` if the key did not exist.
     pub version: Option<Height>,
@@ -67,14 +67,14 @@ pub struct RangeRead {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
     pub key: StateKey,
-    pub update: Update,
+    pub update: ValueUpdate,
     /// The key's new endorsement policy, encoded. It is empty if the policy is removed.
     pub policy: Option<Vec<u8>>,
 }
 
 /// What happens to a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Update {
+pub enum ValueUpdate {
     /// In a collection, this is the SHA-256 of the value.
     Put(Vec<u8>),
     Delete,
@@ -192,7 +192,7 @@ impl Effects {
             block: version.block_num,
             index: version.tx_num,
         });
-        self.reads.push(Read { key, version });
+        self.reads.push(StateRead { key, version });
     }
 }
 
@@ -237,15 +237,15 @@ impl Operations {
 
     fn into_write(self, key: StateKey) -> Write {
         let has = |flags| self.flags & flags != 0;
-        let put = self.value.map_or(Update::Keep, Update::Put);
+        let put = self.value.map_or(ValueUpdate::Keep, ValueUpdate::Put);
         let (update, policy) = if has(Self::DELETE) {
-            (Update::Delete, None)
+            (ValueUpdate::Delete, None)
         } else if !has(!Self::PUT) {
             (put, None)
         } else if has(Self::PUT) && has(Self::PUT_METADATA | Self::DELETE_METADATA) {
             (put, Some(self.policy))
         } else {
-            (Update::Keep, Some(self.policy))
+            (ValueUpdate::Keep, Some(self.policy))
         };
         Write {
             key,

@@ -1,6 +1,6 @@
 //! Packages `rwset` and `kvrwset`: what a transaction read and wrote.
 
-use super::schema::Kind::{Enum, Holds};
+use super::schema::FieldKind::{Enum, Holds};
 use super::schema::{Major, messages};
 
 messages! {

@@ -4,7 +4,7 @@
 //! client could hide from readers what its valid transaction has written.
 
 use crate::common::Timestamp;
-use crate::schema::{Declared, Kind, Label, Major, Schema};
+use crate::schema::{Declared, FieldKind, Label, Major, Schema};
 use crate::{Error, Result};
 use prost::encoding::{decode_varint, encode_varint};
 
@@ -47,7 +47,7 @@ fn fitting(mut bytes: &[u8], schema: &Schema, levels: usize) -> Option<Vec<u8>> 
             // Fabric's messages have no groups.
             _ if open_groups > 0 => {}
             None => {}
-            Some(Kind::Message(inner)) => {
+            Some(FieldKind::Message(inner)) => {
                 let parts = fitting(content, inner(), levels.checked_sub(1)?)?;
                 encode_varint(key, &mut kept);
                 encode_varint(parts.len() as u64, &mut kept);
@@ -61,15 +61,18 @@ fn fitting(mut bytes: &[u8], schema: &Schema, levels: usize) -> Option<Vec<u8>> 
 
 /// The type of the field with this number and wire type. A field that Fabric has removed can
 /// contain anything.
-fn kind_of(schema: &Schema, key: u64) -> Option<Kind> {
+fn kind_of(schema: &Schema, key: u64) -> Option<FieldKind> {
     let mut fields = schema.fields.iter();
     let field = fields.find(|field| u64::from(field.number) == key >> 3)?;
     let (kind, wire_type) = match field.kind {
-        Kind::Bool | Kind::Int32 | Kind::Int64 | Kind::Uint32 | Kind::Uint64 | Kind::Enum(_) => {
-            (field.kind, 0)
-        }
-        Kind::Timestamp => (Kind::Message(Timestamp::schema), 2),
-        Kind::Tree => return None,
+        FieldKind::Bool
+        | FieldKind::Int32
+        | FieldKind::Int64
+        | FieldKind::Uint32
+        | FieldKind::Uint64
+        | FieldKind::Enum(_) => (field.kind, 0),
+        FieldKind::Timestamp => (FieldKind::Message(Timestamp::schema), 2),
+        FieldKind::Tree => return None,
         kind => (kind, 2),
     };
     (key & 7 == wire_type && field.is_in(Major::V3) && field.label != Label::Map).then_some(kind)

@@ -1,8 +1,8 @@
 //! Package `msp`: principals, identities, and the public part of an org's MSP.
 
-use super::schema::Kind::{Enum, HoldsBy};
-use super::schema::{Declared, Held, Major, messages};
-use super::wire::Fields;
+use super::schema::FieldKind::{Enum, HoldsBy};
+use super::schema::{BytesContent, Declared, Major, messages};
+use super::wire::WireFields;
 use prost::Message;
 
 /// `MSPPrincipal.Classification.ROLE`.
@@ -144,19 +144,19 @@ impl FabricMspConfig {
     }
 }
 
-fn principal(principal: &Fields<'_>, _: Major) -> Held {
+fn principal(principal: &WireFields<'_>, _: Major) -> BytesContent {
     match principal.int32(1) {
-        PRINCIPAL_ROLE => Held::Message(MspRole::schema),
-        PRINCIPAL_ORGANIZATION_UNIT => Held::Message(OrganizationUnit::schema),
-        PRINCIPAL_IDENTITY => Held::Message(SerializedIdentity::schema),
-        _ => Held::Refused("the principal is not a role, a unit or an identity"),
+        PRINCIPAL_ROLE => BytesContent::Message(MspRole::schema),
+        PRINCIPAL_ORGANIZATION_UNIT => BytesContent::Message(OrganizationUnit::schema),
+        PRINCIPAL_IDENTITY => BytesContent::Message(SerializedIdentity::schema),
+        _ => BytesContent::Refused("the principal is not a role, a unit or an identity"),
     }
 }
 
-fn config(msp: &Fields<'_>, _: Major) -> Held {
+fn config(msp: &WireFields<'_>, _: Major) -> BytesContent {
     match msp.int32(1) {
-        MSP_FABRIC => Held::Message(FabricMspConfig::schema),
-        MSP_IDEMIX => Held::Message(IdemixMspConfig::schema),
-        _ => Held::Refused("the MSP's type is neither bccsp nor idemix"),
+        MSP_FABRIC => BytesContent::Message(FabricMspConfig::schema),
+        MSP_IDEMIX => BytesContent::Message(IdemixMspConfig::schema),
+        _ => BytesContent::Refused("the MSP's type is neither bccsp nor idemix"),
     }
 }

@@ -1,10 +1,10 @@
 //! Packages `orderer` and `etcdraft`: the values of the Orderer group.
 
 use super::common::Empty;
-use super::schema::Kind::{Enum, HoldsBy};
-use super::schema::{Declared, Held, Major, messages};
+use super::schema::FieldKind::{Enum, HoldsBy};
+use super::schema::{BytesContent, Declared, Major, messages};
 use super::smartbft::Options;
-use super::wire::Fields;
+use super::wire::WireFields;
 
 messages! {
     ConsensusType = "orderer.ConsensusType" {
@@ -53,11 +53,11 @@ messages! {
 }
 
 /// The type of the metadata, which depends on the consensus type.
-fn metadata(consensus: &Fields<'_>, major: Major) -> Held {
+fn metadata(consensus: &WireFields<'_>, major: Major) -> BytesContent {
     match (consensus.bytes(1), major) {
-        (Some(b"etcdraft"), _) => Held::Message(RaftMetadata::schema),
-        (Some(b"BFT"), Major::V3) => Held::Message(Options::schema),
-        (_, Major::V2) => Held::Refused("Fabric 2.x only supports metadata of etcdraft"),
-        _ => Held::Message(Empty::schema),
+        (Some(b"etcdraft"), _) => BytesContent::Message(RaftMetadata::schema),
+        (Some(b"BFT"), Major::V3) => BytesContent::Message(Options::schema),
+        (_, Major::V2) => BytesContent::Refused("Fabric 2.x only supports metadata of etcdraft"),
+        _ => BytesContent::Message(Empty::schema),
     }
 }

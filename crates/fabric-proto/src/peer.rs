@@ -4,7 +4,7 @@
 use super::common::{Empty, SignatureHeader};
 use super::ledger::TxReadWriteSet;
 use super::policies::SignaturePolicyEnvelope;
-use super::schema::Kind::{Enum, Holds};
+use super::schema::FieldKind::{Enum, Holds};
 use super::schema::{Major, messages};
 use std::collections::BTreeMap;
 

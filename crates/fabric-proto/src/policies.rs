@@ -1,9 +1,9 @@
 //! `common/policies.proto`: policies and their rules.
 
 use super::msp::MspPrincipal;
-use super::schema::Kind::{Enum, HoldsBy};
-use super::schema::{Declared, Held, Major, messages};
-use super::wire::Fields;
+use super::schema::FieldKind::{Enum, HoldsBy};
+use super::schema::{BytesContent, Declared, Major, messages};
+use super::wire::WireFields;
 
 /// `Policy.PolicyType.SIGNATURE`.
 pub const POLICY_SIGNATURE: i32 = 1;
@@ -40,10 +40,10 @@ messages! {
     }
 }
 
-fn policy_value(policy: &Fields<'_>, _: Major) -> Held {
+fn policy_value(policy: &WireFields<'_>, _: Major) -> BytesContent {
     match policy.int32(1) {
-        POLICY_SIGNATURE => Held::Message(SignaturePolicyEnvelope::schema),
-        POLICY_IMPLICIT_META => Held::Message(ImplicitMetaPolicy::schema),
-        _ => Held::Refused("the policy's type is neither signature nor implicit meta"),
+        POLICY_SIGNATURE => BytesContent::Message(SignaturePolicyEnvelope::schema),
+        POLICY_IMPLICIT_META => BytesContent::Message(ImplicitMetaPolicy::schema),
+        _ => BytesContent::Refused("the policy's type is neither signature nor implicit meta"),
     }
 }

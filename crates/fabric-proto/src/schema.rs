@@ -1,11 +1,11 @@
 //! Declares messages once, with the field numbers and names of fabric-protos. `messages!` turns a
 //! declaration into the struct to encode and the [`Schema`] for JSON.
 
-use super::wire::{Fields, Raw};
+use super::wire::{Raw, WireFields};
 use prost::Message;
 use std::collections::BTreeMap;
 
-/// Declares messages. A field has a number, a name and a Rust type. Calls of [`Field`]'s methods
+/// Declares messages. A field has a number, a name and a Rust type. Calls of [`FieldSchema`]'s methods
 /// can follow: `1 payload: Vec<u8>, json(Holds(Payload::schema));`.
 macro_rules! messages {
     ($(
@@ -34,7 +34,7 @@ macro_rules! messages {
     (@fields $(
         $(#[$doc:meta])* $tag:literal $field:ident: $type:ty $(, $detail:ident $arguments:tt)*;
     )*) => {
-        &[$(super::schema::Field::new::<$type>($tag, stringify!($field))$(.$detail $arguments)*),*]
+        &[$(super::schema::FieldSchema::new::<$type>($tag, stringify!($field))$(.$detail $arguments)*),*]
     };
 }
 pub(super) use messages;
@@ -47,7 +47,7 @@ pub const MAX_DEPTH: usize = 200;
 pub struct Schema {
     /// Its name for configtxlator's `--type`: `common.Block`.
     pub name: &'static str,
-    pub fields: &'static [Field],
+    pub fields: &'static [FieldSchema],
     /// Whether it only occurs within other messages, and never as a file.
     pub is_part: bool,
 }
@@ -68,11 +68,11 @@ pub trait Declared: Message + Default + PartialEq {
 }
 
 #[derive(Debug)]
-pub struct Field {
+pub struct FieldSchema {
     pub number: u32,
     pub name: &'static str,
     pub label: Label,
-    pub kind: Kind,
+    pub kind: FieldKind,
     /// The first and the last release with this field.
     releases: (Major, Major),
 }
@@ -90,7 +90,7 @@ pub enum Label {
 
 /// The type of a field in JSON. For a map, the type of its values.
 #[derive(Clone, Copy, Debug)]
-pub enum Kind {
+pub enum FieldKind {
     Bool,
     Int32,
     Int64,
@@ -105,7 +105,7 @@ pub enum Kind {
     /// Bytes that contain a message.
     Holds(SchemaOf),
     /// Bytes whose type depends on the other fields of the message.
-    HoldsBy(fn(&Fields<'_>, Major) -> Held),
+    HoldsBy(fn(&WireFields<'_>, Major) -> BytesContent),
     /// The group `/Channel`, the root of a configuration tree.
     Tree,
     /// The groups within a group.
@@ -116,7 +116,7 @@ pub enum Kind {
 
 /// The content of bytes.
 #[derive(Clone, Copy, Debug)]
-pub enum Held {
+pub enum BytesContent {
     Message(SchemaOf),
     /// They are printed undecoded.
     Bytes,
@@ -146,7 +146,7 @@ impl Major {
     }
 }
 
-impl Field {
+impl FieldSchema {
     /// A field with the defaults of its Rust type.
     pub const fn new<T: FieldType>(number: u32, name: &'static str) -> Self {
         Self {
@@ -162,7 +162,7 @@ impl Field {
     }
 
     /// Sets the type in JSON, if it does not follow from the Rust type.
-    pub const fn json(mut self, kind: Kind) -> Self {
+    pub const fn json(mut self, kind: FieldKind) -> Self {
         self.kind = kind;
         self
     }
@@ -191,7 +191,12 @@ impl Field {
     pub fn fits(&self, raw: Raw<'_>) -> bool {
         let is_number = matches!(
             self.kind,
-            Kind::Bool | Kind::Int32 | Kind::Int64 | Kind::Uint32 | Kind::Uint64 | Kind::Enum(_)
+            FieldKind::Bool
+                | FieldKind::Int32
+                | FieldKind::Int64
+                | FieldKind::Uint32
+                | FieldKind::Uint64
+                | FieldKind::Enum(_)
         ) && self.label != Label::Map;
         match raw {
             Raw::Varint(_) => is_number,
@@ -208,51 +213,51 @@ impl Field {
 /// A Rust type that a field can have, and its form in JSON.
 pub trait FieldType {
     const LABEL: Label = Label::One;
-    const KIND: Kind;
+    const KIND: FieldKind;
 }
 
 impl FieldType for bool {
-    const KIND: Kind = Kind::Bool;
+    const KIND: FieldKind = FieldKind::Bool;
 }
 
 impl FieldType for i32 {
-    const KIND: Kind = Kind::Int32;
+    const KIND: FieldKind = FieldKind::Int32;
 }
 
 impl FieldType for i64 {
-    const KIND: Kind = Kind::Int64;
+    const KIND: FieldKind = FieldKind::Int64;
 }
 
 impl FieldType for u32 {
-    const KIND: Kind = Kind::Uint32;
+    const KIND: FieldKind = FieldKind::Uint32;
 }
 
 impl FieldType for u64 {
-    const KIND: Kind = Kind::Uint64;
+    const KIND: FieldKind = FieldKind::Uint64;
 }
 
 impl FieldType for String {
-    const KIND: Kind = Kind::Text;
+    const KIND: FieldKind = FieldKind::Text;
 }
 
 impl FieldType for Vec<u8> {
-    const KIND: Kind = Kind::Bytes;
+    const KIND: FieldKind = FieldKind::Bytes;
 }
 
 impl<M: Declared> FieldType for M {
-    const KIND: Kind = Kind::Message(M::schema);
+    const KIND: FieldKind = FieldKind::Message(M::schema);
 }
 
 impl<T: FieldType> FieldType for Option<T> {
-    const KIND: Kind = T::KIND;
+    const KIND: FieldKind = T::KIND;
 }
 
 impl<T: FieldType> FieldType for Vec<T> {
     const LABEL: Label = Label::Many;
-    const KIND: Kind = T::KIND;
+    const KIND: FieldKind = T::KIND;
 }
 
 impl<T: FieldType> FieldType for BTreeMap<String, T> {
     const LABEL: Label = Label::Map;
-    const KIND: Kind = T::KIND;
+    const KIND: FieldKind = T::KIND;
 }

@@ -1,6 +1,6 @@
 //! Package `smartbft`, and the consenters of BFT in `common` (Fabric 3.x).
 
-use super::schema::Kind::Enum;
+use super::schema::FieldKind::Enum;
 use super::schema::messages;
 
 messages! {

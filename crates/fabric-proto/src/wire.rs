@@ -15,9 +15,9 @@ pub enum Raw<'a> {
 
 /// The fields of a message in their order, each with its number.
 #[derive(Clone, Debug, Default)]
-pub struct Fields<'a>(Vec<(u32, Raw<'a>)>);
+pub struct WireFields<'a>(Vec<(u32, Raw<'a>)>);
 
-impl<'a> Fields<'a> {
+impl<'a> WireFields<'a> {
     /// Splits a message into its fields, or returns why the bytes are invalid.
     pub fn parse(mut bytes: &'a [u8]) -> Result<Self, String> {
         let mut fields = Vec::new();
@@ -112,7 +112,8 @@ mod tests {
     #[test]
     fn fields_keep_their_order() {
         let fields =
-            Fields::parse(&[0x08, 0x96, 0x01, 0x12, 0x02, b'h', b'i', 0x0d, 1, 2, 3, 4]).unwrap();
+            WireFields::parse(&[0x08, 0x96, 0x01, 0x12, 0x02, b'h', b'i', 0x0d, 1, 2, 3, 4])
+                .unwrap();
         let expected = [
             (1, Raw::Varint(150)),
             (2, Raw::Bytes(b"hi")),
@@ -134,13 +135,13 @@ mod tests {
                 0x12, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1,
             ],
         ] {
-            assert!(Fields::parse(wrong).is_err(), "{wrong:?}");
+            assert!(WireFields::parse(wrong).is_err(), "{wrong:?}");
         }
     }
 
     #[test]
     fn last_value_wins_and_messages_are_merged() {
-        let fields = Fields::parse(&[0x0a, 1, b'a', 0x0a, 1, b'b', 0x08, 1, 0x08, 2]).unwrap();
+        let fields = WireFields::parse(&[0x0a, 1, b'a', 0x0a, 1, b'b', 0x08, 1, 0x08, 2]).unwrap();
         assert_eq!(
             (fields.bytes(1), fields.varint(1)),
             (Some(&b"b"[..]), Some(2))

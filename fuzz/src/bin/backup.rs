@@ -4,7 +4,7 @@
 
 use fabkube_fuzz::SAMPLE;
 use fabkube_generate::crypto::BackupKey;
-use fabkube_live::reconcile::backup::{Index, IndexFile, Volume, targets};
+use fabkube_live::reconcile::backup::{BackupIndex, IndexFile, VolumeArchive, targets};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let key = BackupKey::random();
@@ -12,11 +12,11 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _ = open(bytes);
     // Whoever has the CronJob's Secret can write any index.
     let file = serde_json::from_slice::<serde_json::Value>(bytes).unwrap_or_default();
-    let Ok(index) = serde_json::from_value::<Index>(file["index"].clone()) else {
+    let Ok(index) = serde_json::from_value::<BackupIndex>(file["index"].clone()) else {
         return;
     };
     assert!(index.to_bytes(&key).is_ok_and(|bytes| open(&bytes).is_ok()));
-    let _: Vec<_> = index.volumes.iter().map(Volume::size).collect();
+    let _: Vec<_> = index.volumes.iter().map(VolumeArchive::size).collect();
     SAMPLE.with(|sample| {
         drop((
             index.check_network(&sample.desired),

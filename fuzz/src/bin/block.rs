@@ -3,7 +3,7 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::channel::{Current, Inspection};
+use fabkube_generate::channel::{Inspection, RunningConfig};
 use fabkube_model::diag::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
@@ -16,7 +16,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let _ = (block.msps(), block.foreign_policies("Org1MSP"));
         drop(block.in_words());
     }
-    if let Ok(current) = Current::from_bytes(bytes, Place::default(), problems) {
+    if let Ok(current) = RunningConfig::from_bytes(bytes, Place::default(), problems) {
         SAMPLE
             .with(|sample| drop(current.compare(&sample.deployment.payload.configs["mychannel"])));
     }

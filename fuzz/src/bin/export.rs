@@ -4,8 +4,8 @@
 
 use fabkube_fuzz::{SAMPLE, project};
 use fabkube_generate::party::{LocalState, PartyFile};
-use fabkube_model::lock::Lock;
 use fabkube_model::diag::Problems;
+use fabkube_model::lock::Lock;
 use fabkube_model::store::Store;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {

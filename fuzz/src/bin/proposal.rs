@@ -3,7 +3,7 @@
 #![no_main]
 
 use fabkube_fuzz::SAMPLE;
-use fabkube_generate::channel::{Current, Signable, Standing};
+use fabkube_generate::channel::{RunningConfig, Signable, Standing};
 use fabkube_model::diag::{Place, Problems};
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
@@ -13,7 +13,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     };
     SAMPLE.with(|sample| {
         let payload = &sample.deployment.payload;
-        let current = Current::from_bytes(
+        let current = RunningConfig::from_bytes(
             &payload.genesis_artifacts["mychannel"],
             Place::default(),
             problems,

@@ -3,7 +3,7 @@
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, progress, report, terminal};
-use fabkube_generate::chaincode::image::{Builder, Failure};
+use fabkube_generate::chaincode::image::{BuildFailure, ImageBuilder};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::Stop;
 use fabkube_model::input::kubeconfig;
@@ -62,7 +62,7 @@ pub(crate) fn images<'a>(
         return Ok(Vec::new());
     }
 
-    let builder = Builder::find().map_err(explained)?;
+    let builder = ImageBuilder::find().map_err(explained)?;
     for (image, (server, build)) in &builds {
         let files = &build.sources.context;
         let dir = files.dir.path("".as_ref());
@@ -84,7 +84,7 @@ pub(crate) fn images<'a>(
     Ok(builds.into_keys().collect())
 }
 
-fn explained(Failure { error, output }: Failure) -> Stop {
+fn explained(BuildFailure { error, output }: BuildFailure) -> Stop {
     terminal::eprint(anstream::adapter::strip_str(&output).to_string());
     report::error(format!("error: {error}\n  help: {}", error.help()));
     Stop::Reported

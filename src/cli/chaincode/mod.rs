@@ -36,7 +36,7 @@ pub(super) enum Command {
     /// chaincode install`.
     #[command(after_help = "Examples:\n  \
                             fabkube chaincode package assets --org Org1 -o assets.tgz")]
-    Package(package::Package),
+    Package(package::PackageArgs),
 }
 
 impl Command {

@@ -5,12 +5,12 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use fabkube_generate::commands::{self, WantedPackages};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::project::Project;
 use std::path::{Path, PathBuf};
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct Package {
+pub(crate) struct PackageArgs {
     /// The chaincode in network.yaml, by name (`assets`) or by name and version (`assets_1.0`)
     #[arg(value_name = "NAME")]
     chaincode: String,
@@ -22,7 +22,7 @@ pub(crate) struct Package {
     output: PathBuf,
 }
 
-impl Package {
+impl PackageArgs {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let id = project.reported(|problems| self.write(&project.project(None), problems))?;
         report::made(Path::new(""), &[self.output.display().to_string()]);
@@ -40,7 +40,7 @@ impl Package {
         let packages = commands::packages(project, wanted, problems)?;
         match packages.as_slice() {
             [first, others @ ..] if others.iter().all(|other| other.package == first.package) => {
-                fs::named::write_new(&output, &first.package.bytes, Mode::Checked)?;
+                fs::named::write_new(&output, &first.package.bytes, FileMode::Checked)?;
                 Ok(first.package.id.clone())
             }
             several => {

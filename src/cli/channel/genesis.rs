@@ -6,7 +6,7 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
-use fabkube_generate::pipeline::{Options, Saved};
+use fabkube_generate::pipeline::{BuildOptions, Saved};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
@@ -58,9 +58,9 @@ impl Genesis {
 
     fn generate(&self, project: &Project, problems: &mut Problems) -> Result<Saved, Stop> {
         let progress = Bar::new();
-        let options = Options {
+        let options = BuildOptions {
             creates_shared_channels: self.found,
-            ..Options::generating(project, &progress)
+            ..BuildOptions::generating(project, &progress)
         };
         match &self.output {
             None if self.replace => commands::replace_block(options, problems),

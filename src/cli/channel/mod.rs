@@ -14,7 +14,7 @@ use super::project_args::ProjectArgs;
 use clap::Subcommand;
 use fabkube_generate::channel::AddressForm;
 use fabkube_model::diag::Stop;
-use fabkube_model::fs::{self, Mode, NamedPath};
+use fabkube_model::fs::{self, FileMode, NamedPath};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
@@ -41,7 +41,7 @@ pub(super) enum Command {
     Inspect(inspect::Inspect),
     /// Print the channel configuration of an organization, like `configtxgen -printOrg`
     #[command(after_help = "Examples:\n  fabkube channel org Org1 > org1.json")]
-    Org(org::Org),
+    Org(org::OrgArgs),
     /// Generate the config update that changes a running channel to match your files
     ///
     /// Prints the differences between the channel and your files. To write the update to a file,
@@ -87,6 +87,6 @@ fn hosts(as_written: bool) -> AddressForm {
 
 /// Writes a new file and returns its name.
 fn written(file: &NamedPath, bytes: &[u8]) -> Result<Vec<String>, Stop> {
-    fs::named::write_new(file, bytes, Mode::Public)?;
+    fs::named::write_new(file, bytes, FileMode::Public)?;
     Ok(vec![file.display().to_string()])
 }

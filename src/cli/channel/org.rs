@@ -5,7 +5,7 @@ use crate::cli::project_args::ProjectArgs;
 use fabkube_generate::commands;
 
 #[derive(Debug, clap::Args)]
-pub(crate) struct Org {
+pub(crate) struct OrgArgs {
     /// The organization, by name, Domain or MSP ID
     #[arg(value_name = "ORG")]
     name: String,
@@ -19,7 +19,7 @@ pub(crate) struct Org {
     as_written: bool,
 }
 
-impl Org {
+impl OrgArgs {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let wanted = commands::WantedOrg {
             name: &self.name,

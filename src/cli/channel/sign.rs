@@ -5,7 +5,7 @@ use fabkube_generate::channel::{Signable, Wrapping};
 use fabkube_generate::commands::{self, Signers};
 use fabkube_generate::crypto::SigningIdentity;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::project::ChannelChoice;
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
@@ -90,8 +90,8 @@ impl Sign {
         };
         let bytes = update.into_bytes(wrapping, last)?;
         match &self.output {
-            Some(output) => fs::named::write_new(&project.named(output), &bytes, Mode::Public)?,
-            None => fs::named::write(&project.named(&self.file), &bytes, Mode::Public)?,
+            Some(output) => fs::named::write_new(&project.named(output), &bytes, FileMode::Public)?,
+            None => fs::named::write(&project.named(&self.file), &bytes, FileMode::Public)?,
         }
         Ok(said)
     }

@@ -5,11 +5,11 @@ use crate::cli::progress::Bar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::channel::{ConsensusState, Current, Form};
+use fabkube_generate::channel::{ConsensusState, Form, RunningConfig};
 use fabkube_generate::commands::{self, ChannelUpdates};
-use fabkube_generate::pipeline::Options;
+use fabkube_generate::pipeline::BuildOptions;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::{self, Mode, NamedPath};
+use fabkube_model::fs::{self, FileMode, NamedPath};
 use fabkube_model::project::ChannelChoice;
 use std::path::{Path, PathBuf};
 
@@ -57,8 +57,8 @@ impl From<State> for ConsensusState {
 
 /// The current channel, and its updates in order.
 struct Changes {
-    current: Current,
-    updates: Vec<fabkube_generate::channel::Update>,
+    current: RunningConfig,
+    updates: Vec<fabkube_generate::channel::ChannelUpdate>,
 }
 
 impl Update {
@@ -91,7 +91,7 @@ impl Update {
     }
 
     fn updates(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Changes, Stop> {
-        let current = Current::read(&project.named(&self.from), problems)?;
+        let current = RunningConfig::read(&project.named(&self.from), problems)?;
         self.check_output(project.dir(), problems, 1)?;
         let form = if self.envelope {
             Form::Envelope
@@ -115,7 +115,7 @@ impl Update {
         Ok(Changes { current, updates })
     }
 
-    fn choice(&self, current: &Current) -> ChannelChoice {
+    fn choice(&self, current: &RunningConfig) -> ChannelChoice {
         ChannelChoice {
             channel: current.channel.clone(),
             profile: self.profile.clone(),
@@ -125,14 +125,14 @@ impl Update {
     fn updates_of_files(
         &self,
         project: &ProjectArgs,
-        current: &Current,
+        current: &RunningConfig,
         form: Form,
         problems: &mut Problems,
-    ) -> Result<Vec<fabkube_generate::channel::Update>, Stop> {
+    ) -> Result<Vec<fabkube_generate::channel::ChannelUpdate>, Stop> {
         let mut project = project.project(Some(self.choice(current)));
         project.hosts = super::hosts(self.as_written);
         let progress = Bar::new();
-        let options = Options::generating(&project, &progress);
+        let options = BuildOptions::generating(&project, &progress);
         let ChannelUpdates { updates, stores } =
             commands::channel_updates(options, current, form, problems)?;
         if !stores.additions.is_empty() {
@@ -159,10 +159,13 @@ impl Update {
 }
 
 /// Writes each update to a new file.
-fn write(output: &NamedPath, updates: &[fabkube_generate::channel::Update]) -> anyhow::Result<()> {
+fn write(
+    output: &NamedPath,
+    updates: &[fabkube_generate::channel::ChannelUpdate],
+) -> anyhow::Result<()> {
     let mut written = Vec::new();
     for (file, update) in names(output, updates.len()).iter().zip(updates) {
-        fs::named::write_new(file, &update.bytes, Mode::Public)?;
+        fs::named::write_new(file, &update.bytes, FileMode::Public)?;
         written.push(file.display().to_string());
     }
     report::made(Path::new(""), &written);

@@ -91,7 +91,7 @@ impl Kind {
             let help = "remove `--scheduler`, or use `--proxy-mode ipvs`";
             problems.report_at(Code::InvalidSetting, &Place::option(&option), message, help);
         }
-        let kind = fabkube_generate::cluster_config::Kind {
+        let kind = fabkube_generate::cluster_config::KindCluster {
             workers: usize::from(self.workers),
             proxy,
             domain: &domain,

@@ -5,7 +5,7 @@ use crate::cli::table::Table;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::commands;
-use fabkube_generate::crypto::{Certificate, Entry};
+use fabkube_generate::crypto::{Certificate, CertificateEntry};
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::slashed;
 use fabkube_model::network::Period;
@@ -83,14 +83,14 @@ impl Args {
 
 /// An entry that has a certificate.
 struct Line<'a> {
-    entry: &'a Entry,
+    entry: &'a CertificateEntry,
     certificate: &'a Certificate,
     not_after: String,
     days_left: i64,
 }
 
 impl<'a> Line<'a> {
-    fn of(entry: &'a Entry, now: OffsetDateTime) -> Option<Self> {
+    fn of(entry: &'a CertificateEntry, now: OffsetDateTime) -> Option<Self> {
         let certificate = entry.certificate.as_ref()?;
         let not_after = certificate
             .not_after

@@ -14,7 +14,7 @@ use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
 use fabkube_generate::commands;
-use fabkube_generate::pipeline::{Mode, Options};
+use fabkube_generate::pipeline::{BuildMode, BuildOptions};
 use fabkube_model::lock::LockPolicy;
 use fabkube_model::words::count;
 
@@ -93,9 +93,9 @@ impl GenerateArgs {
     fn run(&self, args: &ProjectArgs) -> anyhow::Result<()> {
         let project = args.project(None);
         let progress = Bar::new();
-        let mut options = Options::generating(&project, &progress);
+        let mut options = BuildOptions::generating(&project, &progress);
         if self.new_network {
-            options.mode = Mode::Generate(LockPolicy::Replace);
+            options.mode = BuildMode::Generate(LockPolicy::Replace);
         }
         let (orgs, saved) = args.reported(|problems| {
             let (orgs, saved) = commands::generate_keys(options, problems)?;

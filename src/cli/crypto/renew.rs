@@ -6,7 +6,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{
-    Choice, Holder, NewAuthorities, NewAuthority, NewKeys, OldNames, Renewed,
+    CertificateHolder, NewAuthorities, NewAuthority, NewKeys, OldNames, RenewalSelection, Renewed,
 };
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Period;
@@ -85,7 +85,7 @@ impl Args {
             );
         }
 
-        let choice = Choice {
+        let choice = RenewalSelection {
             expiring: expiring.map(|Period(span)| span),
             missing_sans: *missing_sans,
             missing_roles: *node_ous,
@@ -101,7 +101,7 @@ impl Args {
     }
 }
 
-fn report_renewed(all: &[Renewed], choice: &Choice<'_>, project: &ProjectArgs) {
+fn report_renewed(all: &[Renewed], choice: &RenewalSelection<'_>, project: &ProjectArgs) {
     let Some(first) = all.first() else {
         return report::line("nothing to renew");
     };
@@ -122,7 +122,7 @@ fn report_renewed(all: &[Renewed], choice: &Choice<'_>, project: &ProjectArgs) {
 
     // The Job updates neither the MSPs in channels nor the addresses of orderers.
     let changes_msp = |renewed: &Renewed| {
-        renewed.admincerts > 0 || matches!(renewed.holder, Holder::Authority(_))
+        renewed.admincerts > 0 || matches!(renewed.holder, CertificateHolder::Authority(_))
     };
     let needs_apply = choice.missing_roles || choice.missing_sans || all.iter().any(changes_msp);
     let mut next = if needs_apply {
@@ -130,10 +130,12 @@ fn report_renewed(all: &[Renewed], choice: &Choice<'_>, project: &ProjectArgs) {
     } else {
         advice!("deploy them: {}", command::pipe("render"))
     };
-    if all
-        .iter()
-        .any(|renewed| matches!(renewed.holder, Holder::Node(_) | Holder::Authority(_)))
-    {
+    if all.iter().any(|renewed| {
+        matches!(
+            renewed.holder,
+            CertificateHolder::Node(_) | CertificateHolder::Authority(_)
+        )
+    }) {
         next += ", which restarts the nodes one by one";
     }
     project.reporter.next(&[next]);

@@ -9,14 +9,14 @@ use crate::cli::{Exit, duration};
 use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
-use fabkube_live::engine::{Agent, Loaded};
+use fabkube_live::engine::{AgentLoop, Loaded};
 use fabkube_live::reconcile::history;
 use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::agent::PORT;
-use fabkube_model::network::backup::Store;
+use fabkube_model::network::backup::BackupLocation;
 use fabkube_model::network::names;
 use fabkube_model::{advice, command};
 use std::net::{Ipv4Addr, Ipv6Addr, ToSocketAddrs};
@@ -58,8 +58,8 @@ enum Task {
         #[arg(long)]
         keep: usize,
         /// As JSON
-        #[arg(long, value_parser = |json: &str| serde_json::from_str::<Store>(json))]
-        store: Store,
+        #[arg(long, value_parser = |json: &str| serde_json::from_str::<BackupLocation>(json))]
+        store: BackupLocation,
     },
 }
 
@@ -86,7 +86,7 @@ impl Args {
             match &self.task {
                 Task::Job => Box::pin(run_job(loaded.for_agent(&self.bundle, None), project)).await,
                 Task::Operator => {
-                    let agent = Agent::new(loaded.for_agent(&self.bundle, None), history::Command::Operator);
+                    let agent = AgentLoop::new(loaded.for_agent(&self.bundle, None), history::RunKind::Operator);
                     Box::pin(operate(agent)).await
                 }
                 Task::Flow {
@@ -96,7 +96,7 @@ impl Args {
                 } => {
                     let is_limited = *no_chaincodes || !chaincode.is_empty();
                     let chosen = is_limited.then(|| chaincode.iter().cloned().collect());
-                    match Agent::new(loaded.for_agent(&self.bundle, chosen), history::Command::Flow)
+                    match AgentLoop::new(loaded.for_agent(&self.bundle, chosen), history::RunKind::Flow)
                         .run_once(*timeout, interrupted())
                         .await
                     {
@@ -182,7 +182,7 @@ async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     // Enough to pull images, and to restart each node.
     let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
     let retry = format!("`kubectl -n {} delete job {}`", desired.home(), job_name());
-    let agent = Agent::new(loaded, history::Command::Job);
+    let agent = AgentLoop::new(loaded, history::RunKind::Job);
     let ending = match agent.run_once(timeout, interrupted()).await {
         Some(Ending::Done) => return Ok(()),
         Some(ending) => ending,
@@ -213,7 +213,7 @@ fn remedy(refusals: &[Problem]) -> Advice {
     help.unwrap_or_else(|| advice!("run {}", command::apply()))
 }
 
-async fn operate(agent: Agent) -> anyhow::Result<()> {
+async fn operate(agent: AgentLoop) -> anyhow::Result<()> {
     let listener = match TcpListener::bind((Ipv6Addr::UNSPECIFIED, PORT)).await {
         Err(_) => TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT)).await?,
         Ok(listener) => listener,

@@ -8,9 +8,9 @@ use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
 use fabkube_generate::desired::Desired;
-use fabkube_live::deploy::{AppliedBy, BackupAccess, Backups, Error};
-use fabkube_live::engine::backup::Store;
-use fabkube_live::reconcile::backup::Index;
+use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Error};
+use fabkube_live::engine::backup::BackupStore;
+use fabkube_live::reconcile::backup::BackupIndex;
 use fabkube_model::words::{count, timestamp};
 use indicatif::HumanBytes;
 use std::time::Duration;
@@ -134,14 +134,14 @@ impl Command {
             Ok(())
         })?;
         cluster.access(network).run_optional(args, async |cluster| {
-            let mut backups = Box::pin(Backups::open(prepared, access, cluster)).await?;
+            let mut backups = Box::pin(BackupSession::open(prepared, access, cluster)).await?;
             let result = self.run_on(&mut backups, &user).await;
             backups.store.close().await;
             result
         })
     }
 
-    async fn run_on(&self, backups: &mut Backups, user: &Terminal<'_>) -> anyhow::Result<()> {
+    async fn run_on(&self, backups: &mut BackupSession, user: &Terminal<'_>) -> anyhow::Result<()> {
         match self {
             Self::Create { name, .. } => {
                 let name = name.clone().unwrap_or_else(timestamp);
@@ -166,7 +166,7 @@ impl Command {
     }
 }
 
-async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
+async fn list(desired: &Desired, store: &BackupStore) -> anyhow::Result<()> {
     let mut all = Vec::new();
     for (name, file) in store.list().await.map_err(Error::from)? {
         let index = file.and_then(|file| file.open(&name, store.key.as_ref()));
@@ -179,7 +179,7 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
     all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created).ok());
     let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
     for (name, index) in &all {
-        let created = index.as_ref().map(Index::time).unwrap_or_default();
+        let created = index.as_ref().map(BackupIndex::time).unwrap_or_default();
         let usable = index
             .clone()
             .and_then(|index| index.check_network(desired).map(|()| index));
@@ -195,7 +195,7 @@ async fn list(desired: &Desired, store: &Store) -> anyhow::Result<()> {
 }
 
 /// The size of a backup, and the number of its volumes.
-pub(super) fn content(index: &Index) -> String {
+pub(super) fn content(index: &BackupIndex) -> String {
     let size = index
         .volumes
         .iter()

@@ -10,7 +10,7 @@ use crate::cli::table::Table;
 use crate::cli::terminal::one_line;
 use crate::cli::{duration, print, report};
 use anyhow::bail;
-use fabkube_live::bench::{Argument, Kind, Latency, Load, Pace, Report};
+use fabkube_live::bench::{ArgumentPattern, BenchReport, CallKind, Latency, Load, Pace};
 use fabkube_live::engine::Bench;
 use fabkube_model::diag::{Code, Problem, Progress, Stop};
 use fabkube_model::words::count;
@@ -56,7 +56,7 @@ fn load(text: &str) -> Result<NonZeroU32, String> {
     }
 }
 
-fn parse_arguments(texts: &[String]) -> Result<Vec<Argument>, Stop> {
+fn parse_arguments(texts: &[String]) -> Result<Vec<ArgumentPattern>, Stop> {
     let parsed: Result<_, String> = texts.iter().map(|text| text.parse()).collect();
     parsed.map_err(|reason| {
         let help = "write `{counter}`, `{counter:0}`, `{random:1000}` or `{payload:1024}`";
@@ -69,9 +69,9 @@ impl Args {
         let arguments = parse_arguments(&self.call.arguments)?;
         let load = Load {
             kind: if self.query {
-                Kind::Query
+                CallKind::Query
             } else {
-                Kind::Transaction
+                CallKind::Transaction
             },
             pace: self.rate.map_or(Pace::Clients(self.clients), Pace::Rate),
             duration: self.duration,
@@ -86,7 +86,7 @@ impl Args {
                 ),
                 bench => bench?,
             };
-            if load.kind == Kind::Transaction && !self.yes {
+            if load.kind == CallKind::Transaction && !self.yes {
                 super::user::confirm(&format!(
                     "add transactions to `{}` (context {}) permanently",
                     caller.channel, caller.live.cluster.context
@@ -147,10 +147,10 @@ async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
     interrupted().await;
 }
 
-fn text(report: &Report, kind: Kind, reporter: &Reporter) -> String {
+fn text(report: &BenchReport, kind: CallKind, reporter: &Reporter) -> String {
     let what = match kind {
-        Kind::Transaction => "valid transaction",
-        Kind::Query => "answer",
+        CallKind::Transaction => "valid transaction",
+        CallKind::Query => "answer",
     };
     let mut text = format!(
         "{} in {:.1} s: {:.1} per second, {} failed\n",
@@ -188,7 +188,7 @@ fn text(report: &Report, kind: Kind, reporter: &Reporter) -> String {
     }
 }
 
-fn phases(report: &Report) -> Table {
+fn phases(report: &BenchReport) -> Table {
     let mut table = Table::new(&["MILLISECONDS", "MEAN", "P50", "P90", "P99", "MAX"]);
     for (name, latency) in [
         ("endorsement", report.endorsement),
@@ -213,7 +213,7 @@ fn phases(report: &Report) -> Table {
     table
 }
 
-fn histogram(report: &Report) -> Table {
+fn histogram(report: &BenchReport) -> Table {
     let mut table = Table::new(&["UP TO", "CALLS", ""]);
     let most = report.histogram.iter().map(|bar| bar.calls).max();
     for bar in &report.histogram {
@@ -225,7 +225,7 @@ fn histogram(report: &Report) -> Table {
     table
 }
 
-fn failures(report: &Report) -> Table {
+fn failures(report: &BenchReport) -> Table {
     let mut table = Table::new(&["FAILED", "CAUSE", "EXAMPLE"]);
     for (cause, failed) in &report.failures {
         let calls = failed.calls.to_string();

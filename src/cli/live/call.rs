@@ -7,8 +7,8 @@ use crate::cli::report::Advised;
 use crate::cli::terminal::{self, one_line};
 use crate::cli::{duration, report};
 use anyhow::bail;
-use fabkube_live::engine::{Caller, Outcome, Reply};
-use fabkube_live::ledger::Failure;
+use fabkube_live::engine::{Caller, Reply, TransactionOutcome};
+use fabkube_live::ledger::NodeFailure;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::words::{count, names_or};
 use fabkube_model::{advice, command};
@@ -102,7 +102,7 @@ impl Call {
     pub(crate) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
             let note = |text: &str| report::line(one_line(text));
-            let Outcome {
+            let TransactionOutcome {
                 transaction,
                 commit,
             } = caller.invoke(invocation, self.timeout, note).await?;
@@ -172,7 +172,7 @@ impl Call {
         caller: &Caller,
         invocation: &Invocation,
     ) -> anyhow::Result<()> {
-        let Some(failure) = error.downcast_ref::<Failure>() else {
+        let Some(failure) = error.downcast_ref::<NodeFailure>() else {
             return Err(error);
         };
         let logs = command::logs(&self.name);

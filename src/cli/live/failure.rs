@@ -23,7 +23,7 @@ const TIME_TO_NOTICE: Duration = Duration::from_secs(1);
 pub(super) async fn invalid(
     caller: &Caller,
     id: &str,
-    lookup: &command::Command,
+    lookup: &command::SuggestedCommand,
     reporter: &Reporter,
 ) -> String {
     if let Ok(ledger) = ledger::open(caller.clone())

@@ -6,16 +6,16 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use fabkube_generate::channel::Inspection;
 use fabkube_model::diag::Place;
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::guard;
-use fabric_client::deliver::Position;
+use fabric_client::deliver::BlockPosition;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Fetch {
     /// `config` for the current configuration, `newest`, `oldest`, or a block number
     #[arg(default_value = "config", value_parser = position)]
-    block: Position,
+    block: BlockPosition,
     /// Write the block to this new file, instead of printing it as JSON
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -23,12 +23,12 @@ pub(crate) struct Fetch {
     caller: CallerArgs,
 }
 
-fn position(text: &str) -> Result<Position, &'static str> {
+fn position(text: &str) -> Result<BlockPosition, &'static str> {
     match text {
-        "config" => Ok(Position::Config),
-        "newest" => Ok(Position::Newest),
-        "oldest" => Ok(Position::Number(0)),
-        _ => text.parse().map(Position::Number).map_err(|_| {
+        "config" => Ok(BlockPosition::Config),
+        "newest" => Ok(BlockPosition::Newest),
+        "oldest" => Ok(BlockPosition::Number(0)),
+        _ => text.parse().map(BlockPosition::Number).map_err(|_| {
             "expected `config`, `newest`, `oldest` or a number; select the channel with `--channel`"
         }),
     }
@@ -45,13 +45,13 @@ impl Fetch {
             let name = format!("block {} of `{}`", block.number(), caller.channel);
             if let Some(file) = &self.output {
                 let bytes = block.to_bytes();
-                let mut mode = Mode::Public;
+                let mut mode = FileMode::Public;
                 // Any member can write a key into the ledger, and must not block updates with it.
                 if guard::holds_key(&bytes) {
                     report::error(format!(
                         "warning: {name} contains a private key, which all members can read"
                     ));
-                    mode = Mode::Secret;
+                    mode = FileMode::Secret;
                 }
                 fs::named::write_new(&project.named(file), &bytes, mode)?;
                 report::line(format!("wrote {name} to {}", file.display()));

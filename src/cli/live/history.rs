@@ -9,7 +9,7 @@ use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
 use fabkube_generate::desired::Desired;
 use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::reconcile::history::Entry;
+use fabkube_live::reconcile::history::HistoryEntry;
 use fabkube_model::words::minute;
 
 #[derive(Debug, clap::Args)]
@@ -51,7 +51,7 @@ impl Args {
 pub(super) async fn runs(
     desired: &Desired,
     cluster: &Cluster,
-) -> Result<Vec<Entry>, cluster::Error> {
+) -> Result<Vec<HistoryEntry>, cluster::Error> {
     let mut entries = Vec::new();
     for namespace in desired.namespaces() {
         entries.extend(cluster.history(&desired.name, namespace).await?);
@@ -61,7 +61,7 @@ pub(super) async fn runs(
 }
 
 /// A table, with the changes and the reason of each run below its row.
-fn text(entries: &[Entry]) -> String {
+fn text(entries: &[HistoryEntry]) -> String {
     let word = |value: serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
     for entry in entries {

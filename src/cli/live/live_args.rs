@@ -12,7 +12,7 @@ use fabkube_generate::desired::Desired;
 use fabkube_generate::pipeline;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::engine::{Caller, Live};
-use fabkube_live::ledger::Failure;
+use fabkube_live::ledger::NodeFailure;
 use fabkube_model::diag::{Severity, Stop};
 use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
@@ -208,7 +208,7 @@ impl CallerArgs {
 }
 
 /// Errors that the user's arguments cause end with exit code 1.
-fn explained(failure: &Failure, reporter: &Reporter) -> anyhow::Error {
+fn explained(failure: &NodeFailure, reporter: &Reporter) -> anyhow::Error {
     let text = one_line(&failure.to_string());
     let status = command::status();
     reporter.error(match &failure.error {

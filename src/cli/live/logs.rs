@@ -7,7 +7,7 @@ use crate::cli::terminal;
 use anyhow::bail;
 use fabkube_live::cluster::{Logs, Pods};
 use fabkube_model::diag::{Code, Place, Problem, Stop};
-use fabkube_model::network::{Content, Network, Org, Workload, names};
+use fabkube_model::network::{Network, Org, PackageContent, Workload, names};
 use fabkube_model::words::names_or;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
@@ -114,13 +114,15 @@ pub(super) fn select<'a>(
     for install in chaincodes.flat_map(|chaincode| &chaincode.installs) {
         let org = &network.orgs[install.org.index()];
         match install.content {
-            Content::Service { .. } => {}
-            Content::Job { .. } => found.extend(org.k8s_builder().map(|builder| Pods {
+            PackageContent::Service { .. } => {}
+            PackageContent::Job { .. } => found.extend(org.k8s_builder().map(|builder| Pods {
                 namespace: &builder.namespace,
                 selector: names::package_jobs_selector(&install.label),
             })),
             // Its containers are not pods, but peers log why they cannot build or start them.
-            Content::Source { .. } => found.extend(org.nodes.iter().map(|node| pods_of(node))),
+            PackageContent::Source { .. } => {
+                found.extend(org.nodes.iter().map(|node| pods_of(node)))
+            }
         }
     }
     let operators = network.operators();

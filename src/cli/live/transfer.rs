@@ -2,7 +2,7 @@
 
 use crate::cli::progress::Bar;
 use crate::cli::report::Reporter;
-use fabkube_live::engine::backup::Progress;
+use fabkube_live::engine::backup::CopyProgress;
 use fabkube_model::advice::Advice;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
@@ -24,7 +24,7 @@ impl Bytes {
     }
 }
 
-impl Progress for Bytes {
+impl CopyProgress for Bytes {
     fn begin(&self, what: &str, bytes: u64) {
         self.note(&format!("{what} ({})", HumanBytes(bytes)));
         self.bar.reset();

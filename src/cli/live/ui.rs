@@ -10,12 +10,12 @@ use fabkube_generate::commands::WantedCaller;
 use fabkube_generate::crypto::Wallet;
 use fabkube_generate::graph::Graph;
 use fabkube_live::cluster::{self, Cluster};
-use fabkube_live::deploy::{self, Target};
+use fabkube_live::deploy::{self, DeployTarget};
 use fabkube_live::engine::{Caller, Live, Peers};
-use fabkube_live::reconcile::history::Entry;
+use fabkube_live::reconcile::history::HistoryEntry;
 use fabkube_live::reconcile::status::Status;
-use fabkube_live::ui::{CertificateRow, Monitor, PlanText, Server, Site};
-use fabkube_model::fs::{self, Mode, NamedPath};
+use fabkube_live::ui::{CertificateRow, NetworkMonitor, PlanText, Server, Site};
+use fabkube_model::fs::{self, FileMode, NamedPath};
 use fabkube_model::input::watch::Watch;
 use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
@@ -45,7 +45,7 @@ struct Session<'a> {
     live: Rc<Live>,
     site: Site<Peers>,
     /// Rendering takes a while, so the first page does not wait for it.
-    target: OnceCell<Result<Target, String>>,
+    target: OnceCell<Result<DeployTarget, String>>,
 }
 
 impl Args {
@@ -127,7 +127,7 @@ impl Args {
     }
 }
 
-impl Monitor for Session<'_> {
+impl NetworkMonitor for Session<'_> {
     async fn status(&self) -> Result<Status, String> {
         let status = status::current(&self.live, &self.args.reporter);
         status.await.map_err(|error| self.with_help(&error))
@@ -143,7 +143,7 @@ impl Monitor for Session<'_> {
             let Ok(prepared) = PlanArgs::default().prepare_despite_faults(self.args) else {
                 return Ok(Err(undeployable));
             };
-            let mut target = Target::new(prepared, self.live.cluster.clone());
+            let mut target = DeployTarget::new(prepared, self.live.cluster.clone());
             match target.follow_cluster().await {
                 Ok(()) => Ok(Ok(target)),
                 Err(deploy::Error::Cluster(error)) => Err(self.with_help(&error)),
@@ -165,7 +165,7 @@ impl Monitor for Session<'_> {
         })
     }
 
-    async fn runs(&self) -> Result<Vec<Entry>, String> {
+    async fn runs(&self) -> Result<Vec<HistoryEntry>, String> {
         let runs = history::runs(&self.live.desired, &self.live.cluster);
         runs.await.map_err(|error| self.with_help(&error))
     }
@@ -182,7 +182,7 @@ impl Session<'_> {
 fn open(server: &Server) -> Option<tempfile::TempDir> {
     let dir = tempfile::tempdir().ok()?;
     let file = NamedPath::without_project(dir.path()).join("fabkube.html");
-    fs::named::write_new(&file, server.launcher().as_bytes(), Mode::Secret).ok()?;
+    fs::named::write_new(&file, server.launcher().as_bytes(), FileMode::Secret).ok()?;
     let program = match std::env::consts::OS {
         "macos" => "open",
         "windows" => "explorer",

@@ -8,8 +8,8 @@ use crate::cli::chaincode::build;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{print, report};
-use fabkube_live::deploy::{Message, Question, Target, User};
-use fabkube_live::engine::Event;
+use fabkube_live::deploy::{DeployTarget, Message, Question, UserInterface};
+use fabkube_live::engine::RunEvent;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::Step;
 use fabkube_live::reconcile::progress::Consent;
@@ -107,7 +107,7 @@ impl<'a> Terminal<'a> {
     }
 }
 
-impl User for Terminal<'_> {
+impl UserInterface for Terminal<'_> {
     fn tell(&self, message: Message<'_>) {
         let reporter = &self.args.reporter;
         match message {
@@ -145,7 +145,7 @@ impl User for Terminal<'_> {
         }
     }
 
-    async fn confirm_plan(&self, target: &Target, plan: &Plan) -> Result<Consent, Stop> {
+    async fn confirm_plan(&self, target: &DeployTarget, plan: &Plan) -> Result<Consent, Stop> {
         self.tell(Message::Plan(target, plan));
         let hazards = plan.hazards();
         if hazards.is_empty() && !self.yes && plan.changes().next().is_none() {
@@ -202,12 +202,12 @@ impl User for Terminal<'_> {
         self.timeout
     }
 
-    fn loop_progress(&self) -> impl Fn(Event<'_>) {
+    fn loop_progress(&self) -> impl Fn(RunEvent<'_>) {
         let printer = Printer::new(self.args.reporter.clone());
         move |event| printer.show(event)
     }
 
-    fn copy_progress(&self) -> impl fabkube_live::engine::backup::Progress {
+    fn copy_progress(&self) -> impl fabkube_live::engine::backup::CopyProgress {
         Bytes::new(self.args.reporter.clone())
     }
 }

@@ -1,8 +1,8 @@
 //! The scenario's steps for both lifecycles, transactions and the gateway.
 
 use super::{ADMINS, CHANNEL, PEERS, Scenario, USERS, store};
-use fabric_client::deliver::Position;
-use fabric_client::proposal::{Invocation, Transaction};
+use fabric_client::deliver::BlockPosition;
+use fabric_client::proposal::{EndorsedTransaction, Invocation};
 use fabric_proto::definition::Instantiation;
 use fabric_proto::msp::{MspPrincipal, MspRole};
 use fabric_proto::peer::{ChaincodeId, ChaincodeInput, ChaincodeSpec};
@@ -206,10 +206,14 @@ impl Scenario<'_> {
         let event = valid.event.as_ref().unwrap();
         assert_eq!([&event.event_name, &event.tx_id], ["measured", &valid.id]);
         assert_eq!(
-            blocks.get(Position::Newest).await.unwrap().number(),
+            blocks.get(BlockPosition::Newest).await.unwrap().number(),
             height + 1
         );
-        let config = orderer.blocks(CHANNEL).get(Position::Config).await.unwrap();
+        let config = orderer
+            .blocks(CHANNEL)
+            .get(BlockPosition::Config)
+            .await
+            .unwrap();
         assert!(config.transactions()[0].is_config && config.config().is_ok());
 
         let layouts = self
@@ -292,7 +296,7 @@ fn measure() -> Invocation {
 }
 
 /// The chaincode got the transient data, but the transaction does not contain it.
-fn keeps_the_secret(transaction: &Transaction) {
+fn keeps_the_secret(transaction: &EndorsedTransaction) {
     assert_eq!(transaction.result, SECRET.len().to_string().as_bytes());
     let has = |part| memchr::memmem::find(&transaction.envelope.payload, part).is_some();
     assert!(!has(SECRET) && has(b"measure"));

@@ -1,11 +1,11 @@
 //! The scenario's steps for channels, blocks, snapshots and the operations port.
 
 use super::{ADMINS, Anybody, CHANNEL, ORDERER, PEERS, Scenario, USERS, store};
-use fabric_client::deliver::Position;
-use fabric_client::operations::Operations;
-use fabric_client::orderer::Orderer;
+use fabric_client::deliver::BlockPosition;
+use fabric_client::operations::OperationsClient;
+use fabric_client::orderer::OrdererClient;
 use fabric_client::participation::Participation;
-use fabric_client::peer::Peer;
+use fabric_client::peer::PeerClient;
 use fabric_proto::common::Envelope;
 use prost::Message;
 use std::sync::Arc;
@@ -28,13 +28,13 @@ impl Scenario<'_> {
             self.check(admin.channel(CHANNEL).await, "Err(NotFound");
             self.check(admin.join(b"no block").await, "Err(Refused");
             let active =
-                "Ok(ChannelStatus { consensus_relation: Consenter, status: Active, height: 1 })";
+                "Ok(OrdererChannel { consensus_relation: Consenter, status: Active, height: 1 })";
             self.check(admin.join(&block).await, active);
             self.check(admin.join(&block).await, "Err(AlreadyExists");
             self.check(admin.channel(CHANNEL).await, active);
             self.check(admin.channels().await, r#"Ok(["mychannel"])"#);
         }
-        let first = async || orderer.blocks(CHANNEL).get(Position::Number(0)).await;
+        let first = async || orderer.blocks(CHANNEL).get(BlockPosition::Number(0)).await;
         self.until(first, "Ok").await.to_bytes()
     }
 
@@ -78,19 +78,19 @@ impl Scenario<'_> {
         let orderer = self.orderer(USERS[0]);
         for channel in [CHANNEL, "other"] {
             for blocks in [peer.blocks(channel), orderer.blocks(channel)] {
-                self.check(blocks.get(Position::Number(9)).await, "Err(NotFound");
+                self.check(blocks.get(BlockPosition::Number(9)).await, "Err(NotFound");
             }
         }
         let [peer, orderer] = [PEERS[0], ORDERER].map(|node| self.endpoint(node, "grpc", USERS[0]));
-        let peer = Peer::new(peer, Arc::new(Anybody));
-        let orderer = Orderer::new(orderer, Arc::new(Anybody));
+        let peer = PeerClient::new(peer, Arc::new(Anybody));
+        let orderer = OrdererClient::new(orderer, Arc::new(Anybody));
         for blocks in [peer.blocks(CHANNEL), orderer.blocks(CHANNEL)] {
-            self.check(blocks.get(Position::Newest).await, "Err(Denied");
+            self.check(blocks.get(BlockPosition::Newest).await, "Err(Denied");
         }
     }
 
     pub(super) async fn operations(&self) {
-        let mut peer = Operations::new(self.endpoint(PEERS[0], "operations", ADMINS[0]));
+        let mut peer = OperationsClient::new(self.endpoint(PEERS[0], "operations", ADMINS[0]));
         self.check(peer.version().await, &format!("Ok({:?})", self.version));
         self.check(peer.failed_checks().await, "Ok([])");
         self.check(
@@ -100,7 +100,7 @@ impl Scenario<'_> {
         if !self.is_legacy() {
             let raft = async || {
                 let orderer = self.endpoint(ORDERER, "operations", "Admin@example");
-                let metrics = Operations::new(orderer).metrics().await.unwrap();
+                let metrics = OperationsClient::new(orderer).metrics().await.unwrap();
                 Ok((
                     metrics.leadership()[CHANNEL],
                     metrics.active_consenters()[CHANNEL],
@@ -139,7 +139,7 @@ impl Scenario<'_> {
         assert_eq!(new.height(CHANNEL).await, Ok(height));
         self.check(new.config(CHANNEL).await.map(drop), "Ok");
         self.check(
-            new.blocks(CHANNEL).get(Position::Number(0)).await,
+            new.blocks(CHANNEL).get(BlockPosition::Number(0)).await,
             "Err(NotFound",
         );
         // The new peer does not have the package.

@@ -3,9 +3,9 @@
 use super::Anybody;
 use super::tape::{Tape, served_by};
 use fabric_client::Error;
-use fabric_client::endpoint::{Connection, Endpoint, Tls};
-use fabric_client::operations::Operations;
-use fabric_client::peer::Peer;
+use fabric_client::endpoint::{ClientTls, Connection, Endpoint};
+use fabric_client::operations::OperationsClient;
+use fabric_client::peer::PeerClient;
 use fabric_proto::signer::TlsIdentity;
 use rcgen::{CertificateParams, PublicKeyData, SigningKey};
 use ring::signature::{Ed25519KeyPair, KeyPair};
@@ -22,14 +22,14 @@ const CHANNELS: &str = "cscc GetChannels";
 /// A proposal response with the status 200.
 const NO_CHANNELS: &[u8] = b"\0\0\0\0\x05\x22\x03\x08\xc8\x01";
 
-fn peer(endpoint: Endpoint) -> Peer {
-    Peer::new(endpoint, Arc::new(Anybody))
+fn peer(endpoint: Endpoint) -> PeerClient {
+    PeerClient::new(endpoint, Arc::new(Anybody))
 }
 
 /// Checks that both a gRPC call and an HTTP call fail with this error.
 async fn both_fail(endpoint: Endpoint, error: &str) {
     let grpc = peer(endpoint.clone()).channels().await.unwrap_err();
-    let http = Operations::new(endpoint).version().await.unwrap_err();
+    let http = OperationsClient::new(endpoint).version().await.unwrap_err();
     let both = [grpc, http].map(|failure| format!("{failure:?}"));
     assert!(
         both.iter().all(|failure| failure.starts_with(error)),
@@ -153,7 +153,9 @@ async fn failed_health_checks_are_listed() {
         "GET /healthz",
         format!("HTTP/1.0 503\r\n\r\n{body}").as_bytes(),
     );
-    let checks = Operations::new(tape.endpoint(None)).failed_checks().await;
+    let checks = OperationsClient::new(tape.endpoint(None))
+        .failed_checks()
+        .await;
     assert_eq!(checks.unwrap(), ["couchdb: down"]);
 }
 
@@ -191,8 +193,8 @@ async fn tls_failures_have_distinct_errors() {
         key: b"no key",
     };
     for unusable in [
-        Tls::new(b"", None),
-        Tls::new(pem.as_bytes(), Some(identity)),
+        ClientTls::new(b"", None),
+        ClientTls::new(pem.as_bytes(), Some(identity)),
     ] {
         assert!(matches!(unusable, Err(Error::Credentials(_))));
     }
@@ -217,8 +219,8 @@ impl TlsNode {
         Self { certificate, key }
     }
 
-    fn trusted(&self) -> Tls {
-        Tls::new(self.certificate.pem().as_bytes(), None).unwrap()
+    fn trusted(&self) -> ClientTls {
+        ClientTls::new(self.certificate.pem().as_bytes(), None).unwrap()
     }
 
     fn endpoint(&self) -> Endpoint {

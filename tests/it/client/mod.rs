@@ -8,9 +8,9 @@ pub mod tape;
 
 use fabric_client::Result;
 use fabric_client::endpoint::Endpoint;
-use fabric_client::orderer::Orderer;
-use fabric_client::peer::Peer;
-use fabric_client::proposal::{Invocation, Transaction};
+use fabric_client::orderer::OrdererClient;
+use fabric_client::peer::PeerClient;
+use fabric_client::proposal::{EndorsedTransaction, Invocation};
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::signer::Signer;
 use std::cell::RefCell;
@@ -166,20 +166,25 @@ impl<'a> Scenario<'a> {
         self.real.map(|nodes| nodes.file(name)).unwrap_or_default()
     }
 
-    fn peer(&self, node: &str, user: &str) -> Peer {
-        Peer::new(self.endpoint(node, "grpc", user), self.signer(user))
+    fn peer(&self, node: &str, user: &str) -> PeerClient {
+        PeerClient::new(self.endpoint(node, "grpc", user), self.signer(user))
     }
 
     /// The first peer of an org, called by its administrator.
-    fn admin(&self, org: usize) -> Peer {
+    fn admin(&self, org: usize) -> PeerClient {
         self.peer(PEERS[org], ADMINS[org])
     }
 
-    fn orderer(&self, user: &str) -> Orderer {
-        Orderer::new(self.endpoint(ORDERER, "grpc", user), self.signer(user))
+    fn orderer(&self, user: &str) -> OrdererClient {
+        OrdererClient::new(self.endpoint(ORDERER, "grpc", user), self.signer(user))
     }
 
-    async fn endorsed(&self, call: &Invocation, user: &str, peers: &[&str]) -> Result<Transaction> {
+    async fn endorsed(
+        &self,
+        call: &Invocation,
+        user: &str,
+        peers: &[&str],
+    ) -> Result<EndorsedTransaction> {
         let proposal = call.sign(&*self.signer(user))?;
         let mut answers = Vec::new();
         for peer in peers {
@@ -189,7 +194,7 @@ impl<'a> Scenario<'a> {
     }
 
     /// Broadcasts a transaction, and returns its validation code.
-    async fn send(&self, transaction: Result<Transaction>) -> String {
+    async fn send(&self, transaction: Result<EndorsedTransaction>) -> String {
         let transaction = transaction.unwrap();
         let height = self.admin(0).height(CHANNEL).await.unwrap();
         self.orderer(USERS[0])
@@ -200,7 +205,7 @@ impl<'a> Scenario<'a> {
     }
 
     /// Waits for both orgs, and returns the validation code.
-    async fn committed(&self, mut transaction: Transaction, height: u64) -> String {
+    async fn committed(&self, mut transaction: EndorsedTransaction, height: u64) -> String {
         // IDs are random.
         match self.real {
             Some(_) => drop(self.tape.push("ID", transaction.id.as_bytes())),

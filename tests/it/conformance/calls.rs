@@ -13,8 +13,8 @@ use crate::support::objects::IntOrString;
 use crate::support::{Project, blessing, root};
 use fabkube_generate::crypto::{Credentials, Wallet};
 use fabric_client::Error;
-use fabric_client::endpoint::{Endpoint, Tls};
-use fabric_client::peer::Peer;
+use fabric_client::endpoint::{ClientTls, Endpoint};
+use fabric_client::peer::PeerClient;
 use fabric_proto::signer::Signer;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -68,8 +68,8 @@ async fn run(security: Security) {
     }
     if security == Security::Mutual {
         let mut anonymous = network.endpoint("org1-peer0", "grpc", USERS[0]);
-        anonymous.tls = Some(Tls::new(&network.roots(), None).unwrap());
-        let answer = Peer::new(anonymous, network.signer(USERS[0]))
+        anonymous.tls = Some(ClientTls::new(&network.roots(), None).unwrap());
+        let answer = PeerClient::new(anonymous, network.signer(USERS[0]))
             .channels()
             .await;
         assert!(matches!(answer, Err(Error::Tls(_))), "{answer:?}");
@@ -233,7 +233,7 @@ impl Nodes for Network {
         let dialer = Arc::new(SocketAddr::from(
             pod.port(&IntOrString::String(port.into())),
         ));
-        let tls = |identity| Some(Tls::new(&self.roots(), identity).unwrap());
+        let tls = |identity| Some(ClientTls::new(&self.roots(), identity).unwrap());
         let tls = match (self.security, port) {
             (Security::Plain, "grpc" | "operations") | (Security::Tls, "operations") => None,
             (Security::Tls, "grpc") => tls(None),

@@ -8,10 +8,10 @@ use crate::client::{Nodes, Scenario};
 use crate::generated::Dice;
 use crate::ledger::{Recorded, ledger_of, state};
 use crate::support::forgery::{self, Forgery, Impostor, field, pair, put};
-use fabkube_live::ledger::{Index, Ledger};
+use fabkube_live::ledger::{LedgerBrowser, LedgerIndex};
 use fabkube_model::diag::Silent;
-use fabric_client::orderer::Orderer;
-use fabric_client::peer::Peer;
+use fabric_client::orderer::OrdererClient;
+use fabric_client::peer::PeerClient;
 use fabric_client::proposal::Invocation;
 use fabric_proto::signer::Signer;
 use futures_util::StreamExt;
@@ -33,8 +33,8 @@ async fn the_state_equals_that_of_the_peer() {
     // As a member of the collection, it would wait for private data that does not exist.
     network.stop("org1-peer0");
     let user = network.signer(USER);
-    let peer = Peer::new(network.endpoint("org2-peer0", "grpc", USER), user.clone());
-    let orderer = Orderer::new(network.endpoint("orderer", "grpc", USER), user.clone());
+    let peer = PeerClient::new(network.endpoint("org2-peer0", "grpc", USER), user.clone());
+    let orderer = OrdererClient::new(network.endpoint("orderer", "grpc", USER), user.clone());
     let [first, second] = [1, 2].map(|org| forgery::peer(&network.project, org));
     let impostor = Impostor {
         shown: first.identity(),
@@ -85,12 +85,15 @@ async fn the_state_equals_that_of_the_peer() {
     assert!(valid >= 500);
 }
 
-async fn compare(ledger: &Ledger<Recorded>, peer: &Peer, user: &dyn Signer) {
+async fn compare(ledger: &LedgerBrowser<Recorded>, peer: &PeerClient, user: &dyn Signer) {
     let ask = async |arguments: &[&[u8]]| {
         let proposal = Invocation::new(CHANNEL, "store", arguments).sign(user);
         peer.endorse(&proposal.unwrap()).await.unwrap().result
     };
-    assert_eq!(ledger.indexed(&Silent, Index::doubt).await.unwrap(), None);
+    assert_eq!(
+        ledger.indexed(&Silent, LedgerIndex::doubt).await.unwrap(),
+        None
+    );
 
     let all: Vec<[String; 2]> = serde_json::from_slice(&ask(&[b"all"]).await).unwrap();
     let expected = all.iter().map(|[key, value]| {

@@ -5,14 +5,16 @@ use super::refused;
 use crate::support::forgery::{field, pair};
 use crate::support::{Project, root};
 use fabkube_generate::channel::first_block;
-use fabkube_generate::pipeline::{self, Options};
+use fabkube_generate::pipeline::{self, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::yaml;
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, value_schema};
-use fabric_proto::schema::{Declared, Field, Held, Kind, Label, Major, Schema, SchemaOf};
-use fabric_proto::wire::{Fields, Raw};
+use fabric_proto::schema::{
+    BytesContent, Declared, FieldKind, FieldSchema, Label, Major, Schema, SchemaOf,
+};
+use fabric_proto::wire::{Raw, WireFields};
 use prost::Message;
 use prost::encoding::{bytes, uint64};
 use rayon::prelude::*;
@@ -97,7 +99,7 @@ fn review(project: &Project) -> Result<String, Stop> {
     let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let network = pipeline::network(&project, problems)?;
-    let options = Options::for_review(&project);
+    let options = BuildOptions::for_review(&project);
     let build = pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)?;
     let (_, manifests) = build.into_manifests(SecretsMode::Redact, problems)?;
     let text: String = manifests.iter().map(Manifest::text).collect();
@@ -235,7 +237,7 @@ struct Walk<'a> {
 impl Walk<'_> {
     /// `keys` are those of the map entries around the message.
     fn message(&mut self, message: &[u8], schema: &Schema, keys: &[&str]) -> Variants {
-        let wire = Fields::parse(message).unwrap();
+        let wire = WireFields::parse(message).unwrap();
         let mut fields: Vec<_> = wire.iter().collect();
         let mut parts: Vec<_> = wire.iter().map(|(tag, raw)| encoded(tag, raw)).collect();
         for field in schema.fields {
@@ -261,7 +263,7 @@ impl Walk<'_> {
             let mut variants = self.labelled(&name, replacements(field, raw, &parts[index]));
             // Groups and rules contain each other, so a walk through absent ones would not end.
             if let Raw::Bytes(content) = raw
-                && (!parts[index].is_empty() || matches!(field.kind, Kind::ConfigValue))
+                && (!parts[index].is_empty() || matches!(field.kind, FieldKind::ConfigValue))
             {
                 for (label, new) in self.content(content, field, &wire, keys) {
                     variants.push((label, encoded(tag, Raw::Bytes(&new))));
@@ -278,8 +280,8 @@ impl Walk<'_> {
     fn content(
         &mut self,
         content: &[u8],
-        of: &Field,
-        around: &Fields<'_>,
+        of: &FieldSchema,
+        around: &WireFields<'_>,
         keys: &[&str],
     ) -> Variants {
         let Some(schema) = schema_of(of, around, keys) else {
@@ -288,7 +290,7 @@ impl Walk<'_> {
         if of.label != Label::Map {
             return self.message(content, schema(), keys);
         }
-        let entry = Fields::parse(content).unwrap();
+        let entry = WireFields::parse(content).unwrap();
         let key = str::from_utf8(entry.bytes(1).unwrap()).unwrap();
         let mut all = self.message(entry.bytes(2).unwrap(), schema(), &[keys, &[key]].concat());
         for (_, value) in &mut all {
@@ -307,18 +309,21 @@ impl Walk<'_> {
 }
 
 /// What can take the place of a field. `old` is its encoding, which is empty if it is absent.
-fn replacements(of: &Field, raw: Raw<'_>, old: &[u8]) -> Vec<(&'static str, Vec<u8>)> {
+fn replacements(of: &FieldSchema, raw: Raw<'_>, old: &[u8]) -> Vec<(&'static str, Vec<u8>)> {
     let with = |content: &[u8]| encoded(of.number, Raw::Bytes(content));
     let mut all = match (raw, of.kind) {
         (Raw::Varint(number), _) => vec![("changed", encoded(of.number, Raw::Varint(number ^ 1)))],
         (Raw::Bytes(entry), _) if of.label == Label::Map => {
-            let value = Fields::parse(entry).unwrap().bytes(2).unwrap_or_default();
+            let value = WireFields::parse(entry)
+                .unwrap()
+                .bytes(2)
+                .unwrap_or_default();
             vec![
                 ("renamed", with(&pair("x", value))),
                 ("merged", with(&[entry, &field(2, "")[..]].concat())),
             ]
         }
-        (_, Kind::Message(_)) if old.is_empty() => vec![("added", with(b""))],
+        (_, FieldKind::Message(_)) if old.is_empty() => vec![("added", with(b""))],
         _ => vec![("changed", with(b"x"))],
     };
     if !old.is_empty() {
@@ -334,17 +339,17 @@ fn replacements(of: &Field, raw: Raw<'_>, old: &[u8]) -> Vec<(&'static str, Vec<
 }
 
 /// The type of the messages in a field.
-fn schema_of(field: &Field, around: &Fields<'_>, keys: &[&str]) -> Option<SchemaOf> {
+fn schema_of(field: &FieldSchema, around: &WireFields<'_>, keys: &[&str]) -> Option<SchemaOf> {
     match field.kind {
-        Kind::Message(schema) | Kind::Holds(schema) => Some(schema),
-        Kind::Tree | Kind::Groups => Some(ConfigGroup::schema),
-        Kind::ConfigValue => {
+        FieldKind::Message(schema) | FieldKind::Holds(schema) => Some(schema),
+        FieldKind::Tree | FieldKind::Groups => Some(ConfigGroup::schema),
+        FieldKind::ConfigValue => {
             let (key, group) = keys.split_last()?;
             value_schema(group, key, Major::V3)
         }
-        Kind::HoldsBy(by) => match by(around, Major::V3) {
-            Held::Message(schema) => Some(schema),
-            Held::Bytes | Held::Refused(_) => None,
+        FieldKind::HoldsBy(by) => match by(around, Major::V3) {
+            BytesContent::Message(schema) => Some(schema),
+            BytesContent::Bytes | BytesContent::Refused(_) => None,
         },
         _ => None,
     }

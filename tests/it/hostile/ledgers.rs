@@ -4,7 +4,7 @@ use crate::ledger::{Recorded, history, ledger_of, state};
 use crate::support::Project;
 use crate::support::forgery::{Forgery, Impostor, field, pair, peer, put};
 use fabkube_generate::crypto::SigningIdentity;
-use fabkube_live::ledger::{Identity, Index, Ledger, Transaction};
+use fabkube_live::ledger::{LedgerBrowser, LedgerIdentity, LedgerIndex, TransactionDetails};
 use fabkube_model::diag::Silent;
 use fabric_proto::common::{Block, Envelope};
 use fabric_proto::configtx::ConfigSignature;
@@ -15,7 +15,7 @@ const PARTNER: &str = "Org2MSP/peer0.org2.example.com";
 const FORGED: &str = "(invalid signature) Org1MSP/peer0.org1.example.com";
 
 /// The sample's channel, with only its genesis block.
-fn channel(project: &Project) -> Ledger<Recorded> {
+fn channel(project: &Project) -> LedgerBrowser<Recorded> {
     let genesis = std::fs::read(project.join("channel-artifacts/mychannel.block")).unwrap();
     ledger_of(vec![Block::from_bytes(&genesis).unwrap()], project.path())
 }
@@ -28,13 +28,17 @@ fn writing<'a>(partner: &'a SigningIdentity, writes: &[Vec<u8>]) -> Forgery<'a> 
     }
 }
 
-async fn shown(ledger: &mut Ledger<Recorded>, envelope: &Envelope, code: u8) -> Transaction {
+async fn shown(
+    ledger: &mut LedgerBrowser<Recorded>,
+    envelope: &Envelope,
+    code: u8,
+) -> TransactionDetails {
     let place = format!("{}.0", ledger.source.height.get());
     ledger.source.commit(envelope, code);
     ledger.find(&place, &Silent).await.unwrap()
 }
 
-fn names(identities: &[Identity]) -> Vec<String> {
+fn names(identities: &[LedgerIdentity]) -> Vec<String> {
     identities.iter().map(ToString::to_string).collect()
 }
 
@@ -122,7 +126,7 @@ async fn no_write_is_hidden() {
     assert!(!shown(ledger, damaged, 22).await.summary.is_unreadable);
     assert!(shown(ledger, damaged, 0).await.summary.is_unreadable);
     let doubt = ledger
-        .indexed(&Silent, Index::doubt)
+        .indexed(&Silent, LedgerIndex::doubt)
         .await
         .unwrap()
         .unwrap();

@@ -2,8 +2,8 @@
 
 use crate::support::{Project, Ran, copy_tree, root};
 use base64::prelude::{BASE64_STANDARD, Engine};
-use fabkube_generate::channel::{Current, Review, Signable, Standing};
-use fabkube_live::deploy::{self, Options};
+use fabkube_generate::channel::{Review, RunningConfig, Signable, Standing};
+use fabkube_live::deploy::{self, DeployOptions};
 use fabkube_model::diag::{Place, Problems};
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::ConfigEnvelope;
@@ -274,7 +274,7 @@ fn proposal(bytes: &[u8]) -> Signable {
 }
 
 fn standing(block: &[u8], proposal: &Signable) -> Standing {
-    let current = Current::from_bytes(block, Place::default(), &mut Problems::new());
+    let current = RunningConfig::from_bytes(block, Place::default(), &mut Problems::new());
     current.unwrap().review(proposal, None)
 }
 
@@ -370,9 +370,9 @@ fn a_signer_who_only_names_the_ca_does_not_count() {
 
 /// Whether a proposal differs from a company's files in a consenter.
 fn consenter_deviates(project: &Project, block: &[u8], update: &[u8]) -> bool {
-    let options = Options::new(fabkube_model::project::Project::in_dir(project.path()));
+    let options = DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
     let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
-    let current = Current::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
+    let current = RunningConfig::from_bytes(block, Place::default(), &mut Problems::new()).unwrap();
     let files = prepared.deployment.payload.configs.get("trade");
     let Standing::Open(review) = current.review(&proposal(update), files) else {
         panic!()

@@ -4,7 +4,7 @@ use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
 use fabkube_generate::cluster_config::{DnsNames, Outside, rewrites as dns_rewrites};
-use fabkube_generate::pipeline::{self, Build, Mode, Options};
+use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::Problems;
 use rayon::prelude::*;
@@ -107,9 +107,9 @@ pub fn case(
     files: impl Fn() -> String,
 ) -> Case {
     let context = || format!("{name}\n{}", files());
-    let first = make(&folder, Mode::Plan, &context);
+    let first = make(&folder, BuildMode::Plan, &context);
     first.generated.stores.save(&mut Problems::new()).unwrap();
-    let made = make(&folder, Mode::Frozen, &context);
+    let made = make(&folder, BuildMode::Frozen, &context);
     let objects = objects(&made, SecretsMode::Include);
     // External host names resolve to the same nodes.
     let rewrites = dns_rewrites(
@@ -130,12 +130,12 @@ pub fn case(
 
 /// Builds a project, as `render` does. `context` is added to failure
 /// messages.
-pub fn make(folder: &Project, mode: Mode, context: &dyn Fn() -> String) -> Build {
+pub fn make(folder: &Project, mode: BuildMode, context: &dyn Fn() -> String) -> Build {
     let mut problems = Problems::new();
     let project = in_folder(folder);
     let outcome = pipeline::network(&project, &mut problems).and_then(|network| {
         pipeline::build_despite_faults(
-            Options::new(&project, mode),
+            BuildOptions::new(&project, mode),
             network,
             &Templates::built_in(),
             &mut problems,

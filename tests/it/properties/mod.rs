@@ -109,7 +109,7 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
             Ok(network) if seed % 20 == 0 => {
                 let templates = Templates::built_in();
                 pipeline::build(
-                    pipeline::Options::for_review(&project),
+                    pipeline::BuildOptions::for_review(&project),
                     network,
                     &templates,
                     &mut problems,

@@ -1,7 +1,7 @@
 //! Private keys and passwords appear only in Secrets, are not duplicated, and are never printed.
 
 use super::case::{Case, make, objects};
-use fabkube_generate::pipeline::{Build, Mode};
+use fabkube_generate::pipeline::{Build, BuildMode};
 use fabkube_generate::render::{Manifest, SecretsMode};
 use std::collections::BTreeSet;
 
@@ -171,7 +171,9 @@ pub fn modes_agree(case: &Case) {
         &redacted.concat(),
     );
     folder.remove_private_keys(".");
-    let without = make(folder, Mode::Frozen, &|| format!("{name}, without keys"));
+    let without = make(folder, BuildMode::Frozen, &|| {
+        format!("{name}, without keys")
+    });
     assert_eq!(
         of_mode(&without, SecretsMode::Redact),
         redacted,

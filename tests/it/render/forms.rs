@@ -1,7 +1,7 @@
 //! Every form of output selects from the same objects.
 
 use crate::support::Project;
-use fabkube_generate::pipeline::{self, Mode, Options};
+use fabkube_generate::pipeline::{self, BuildMode, BuildOptions};
 use fabkube_generate::render::{SecretsMode, Templates};
 use fabkube_model::diag::Problems;
 
@@ -65,7 +65,7 @@ fn apply_creates_only_objects_that_reviewers_see() {
     let problems = &mut Problems::new();
     let templates = Templates::of_project(&files, problems).unwrap();
     let network = pipeline::network(&files, problems).unwrap();
-    let options = Options::new(&files, Mode::Plan);
+    let options = BuildOptions::new(&files, BuildMode::Plan);
     let build = pipeline::build(options, network, &templates, problems).unwrap();
     for applied in build
         .manifests_without_jobs(SecretsMode::Redact, problems)

@@ -4,7 +4,7 @@ use crate::render::values::{expect, with_values};
 use crate::support::{Project, read, root};
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Code, Problems};
-use fabkube_model::project::Assignment;
+use fabkube_model::project::SetOption;
 use fabkube_model::yaml::SetKind;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -386,7 +386,7 @@ fn built_in_pod_names_are_reserved() {
     let folder = Project::sample();
     settings.into_par_iter().for_each(|setting| {
         let mut project = fabkube_model::project::Project::in_dir(folder.path());
-        project.assignments = vec![Assignment {
+        project.assignments = vec![SetOption {
             kind: SetKind::Typed,
             text: setting.clone(),
         }];

@@ -1,9 +1,9 @@
 //! The diff of a redacted folder shows every edit, briefly and in words.
 
 use crate::support::{Project, read, root};
-use fabkube_generate::channel::Wanted;
+use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::Wallet;
-use fabkube_generate::pipeline::{self, Build, Mode, Options};
+use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::JoinBy;
@@ -115,7 +115,7 @@ fn generate(project: &Project) -> Result<Build, Stop> {
     let project = fabkube_model::project::Project::in_dir(project.path());
     let problems = &mut Problems::new();
     let network = pipeline::network(&project, problems)?;
-    let options = Options::new(&project, Mode::Plan);
+    let options = BuildOptions::new(&project, BuildMode::Plan);
     pipeline::build_despite_faults(options, network, &Templates::built_in(), problems)
 }
 
@@ -140,7 +140,7 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
     // The rest of a configuration is for trying updates.
     let settings: Vec<_> = std::mem::take(&mut bundle.payload.configs)
         .values()
-        .map(Wanted::subjects)
+        .map(WantedConfig::subjects)
         .collect();
     let objects: String = objects.iter().map(Manifest::text).collect();
     Ok(format!("{objects}{settings:?}{}", bundle.into_text()))

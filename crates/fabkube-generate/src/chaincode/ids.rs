@@ -4,7 +4,7 @@ use super::{pack, source};
 use crate::crypto::TlsChains;
 use fabkube_model::diag::{Code, Problems, Stop};
 use fabkube_model::lock::{self, Lock, ServerLock};
-use fabkube_model::network::{ChaincodeServer, Content, Network, Org};
+use fabkube_model::network::{ChaincodeServer, Network, Org, PackageContent};
 use std::collections::BTreeMap;
 
 /// How many hex digits of a package ID become the revision.
@@ -96,7 +96,7 @@ pub(crate) fn ids(
     let mut packed = BTreeMap::new();
     for chaincode in &network.chaincodes {
         for install in &chaincode.installs {
-            if matches!(install.content, Content::Service { .. })
+            if matches!(install.content, PackageContent::Service { .. })
                 && let Some(package) = pack(chaincode, install, chains, problems)?
             {
                 let key = (install.org, &chaincode.name, &chaincode.version);

@@ -1,9 +1,9 @@
 //! Builds the image of a chaincode with the user's tools, and brings it to the cluster.
 
-use fabkube_model::fs::{self, Mode, NamedPath};
+use fabkube_model::fs::{self, FileMode, NamedPath};
 use fabkube_model::input::sources;
 use fabkube_model::network::addresses::port;
-use fabkube_model::network::{Build, ChaincodeServer};
+use fabkube_model::network::{ChaincodeServer, ImageBuild};
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -70,12 +70,12 @@ impl Error {
 
 /// An error, with the output of the program that failed.
 #[derive(Debug)]
-pub struct Failure {
+pub struct BuildFailure {
     pub error: Error,
     pub output: String,
 }
 
-impl From<Error> for Failure {
+impl From<Error> for BuildFailure {
     fn from(error: Error) -> Self {
         let output = String::new();
         Self { error, output }
@@ -114,7 +114,7 @@ pub fn is_local(context: &str) -> bool {
 }
 
 /// Docker, Podman or Buildah.
-pub struct Builder {
+pub struct ImageBuilder {
     program: &'static str,
 }
 
@@ -123,9 +123,9 @@ fn succeeds(program: &str, arguments: &[&str]) -> bool {
     output.is_ok_and(|output| output.status.success())
 }
 
-impl Builder {
+impl ImageBuilder {
     /// The first one that works.
-    pub fn find() -> Result<Self, Failure> {
+    pub fn find() -> Result<Self, BuildFailure> {
         for program in ["docker", "podman", "buildah"] {
             // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
             if succeeds(program, &["info"])
@@ -141,9 +141,9 @@ impl Builder {
     pub fn provide(
         &self,
         server: &ChaincodeServer,
-        build: &Build,
+        build: &ImageBuild,
         context: &str,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), BuildFailure> {
         let delivery = if build.is_pushed {
             Delivery::Push
         } else {
@@ -181,7 +181,7 @@ impl Builder {
         }
     }
 
-    fn build(&self, image: &str, build: &Build, copy: &Path) -> Result<(), Failure> {
+    fn build(&self, image: &str, build: &ImageBuild, copy: &Path) -> Result<(), BuildFailure> {
         let context = &build.sources.context;
         let dir = context.dir.path(Path::new("")).display().to_string();
         if let Err(error) = build.sources.copy_to(copy) {
@@ -189,7 +189,8 @@ impl Builder {
         }
         let dockerfile = NamedPath::without_project(copy.join(sources::DOCKERFILE));
         if let Some(text) = build.dockerfile() {
-            fs::named::write(&dockerfile, text.as_bytes(), Mode::Public).map_err(Error::from)?;
+            fs::named::write(&dockerfile, text.as_bytes(), FileMode::Public)
+                .map_err(Error::from)?;
         }
 
         let mut command = Command::new(self.program);
@@ -214,7 +215,7 @@ impl Builder {
     }
 
     /// `error` is the result if the program fails.
-    fn run(command: &mut Command, error: Error) -> Result<(), Failure> {
+    fn run(command: &mut Command, error: Error) -> Result<(), BuildFailure> {
         let ended = command.stdin(Stdio::null()).output();
         let ended = ended.map_err(|source| Error::Start {
             program: command.get_program().to_string_lossy().into_owned(),
@@ -224,6 +225,6 @@ impl Builder {
             return Ok(());
         }
         let output = String::from_utf8_lossy(&[ended.stdout, ended.stderr].concat()).into_owned();
-        Err(Failure { error, output })
+        Err(BuildFailure { error, output })
     }
 }

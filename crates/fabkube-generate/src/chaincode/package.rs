@@ -5,7 +5,7 @@ use super::source;
 use crate::channel;
 use crate::crypto::TlsChains;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Chaincode, Content, Install, Lifecycle, ServerTls};
+use fabkube_model::network::{Chaincode, Install, Lifecycle, PackageContent, ServerTls};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -37,7 +37,7 @@ pub(crate) fn pack(
 ) -> Result<Option<Package>, Stop> {
     let mut code = Archive::new();
     let (kind, path) = match &install.content {
-        Content::Service { address, tls, .. } => {
+        PackageContent::Service { address, tls, .. } => {
             let roots = match tls {
                 ServerTls::Off => None,
                 ServerTls::On => {
@@ -50,13 +50,13 @@ pub(crate) fn pack(
             code.add("connection.json", connection(address, roots).as_bytes())?;
             ("ccaas", String::new())
         }
-        Content::Job { image, digest, .. } => {
+        PackageContent::Job { image, digest, .. } => {
             // fabric-builder-k8s `internal/util/files.go`, ImageJSON.
             let content = json!({ "name": image, "digest": digest });
             code.add("image.json", content.to_string().as_bytes())?;
             ("k8s", String::new())
         }
-        Content::Source { language, path } => {
+        PackageContent::Source { language, path } => {
             let lifecycle = chaincode.lifecycle;
             let source = source::read(*language, lifecycle, path, &chaincode.place, problems)?;
             let Some(source) = source else {

@@ -47,15 +47,17 @@ pub(crate) use stored::genesis::{BlockContent, ReceivedBlock, as_created, config
 pub(crate) use stored::history::{History, history, stored_system_channel};
 pub(crate) use stored::migration::{check_migration, migrations};
 pub(crate) use stored::overrides::OrdererHistory;
-pub use update::changes::{Change, between};
-pub use update::compute::{Form, Update};
-pub use update::current::{ConsensusState, Current};
+pub use update::changes::{ConfigChange, between};
+pub use update::compute::{ChannelUpdate, Form};
+pub use update::current::{ConsensusState, RunningConfig};
 pub use update::edit::Edit;
 pub use update::order::{Operation, UpdateGroup, UpdateOrder};
 pub(crate) use update::parts::{EditablePart, consenter_identities};
 pub use update::proposal::{Review, Standing};
-pub use update::settings::{Comparison, Part, Setting, SettingHazard, SettingKey, Settings};
+pub use update::settings::{
+    ChannelSettings, Comparison, Setting, SettingHazard, SettingKey, SettingPart,
+};
 pub use update::signing::Signable;
 pub(crate) use update::start::Start;
-pub use update::wanted::Wanted;
+pub use update::wanted::WantedConfig;
 pub(crate) use update::wanted::{Faults, LocalParts, local_parts, wanted};

@@ -10,7 +10,7 @@ const USUAL_DOMAIN: &str = "cluster.local";
 
 /// The cluster to create.
 #[derive(Clone, Copy, Debug)]
-pub struct Kind<'a> {
+pub struct KindCluster<'a> {
     /// The number of machines besides the control plane, which runs pods only if there are no
     /// workers.
     pub workers: usize,
@@ -42,7 +42,7 @@ struct File {
     nodes: Vec<Value>,
 }
 
-impl Kind<'_> {
+impl KindCluster<'_> {
     /// The file as text; `Err` means a bug in fabkube.
     pub fn text(&self) -> Result<String, String> {
         let mode = match self.proxy {
@@ -86,7 +86,7 @@ fn text(value: &impl Serialize) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    const PLAIN: Kind<'_> = Kind {
+    const PLAIN: KindCluster<'_> = KindCluster {
         workers: 0,
         proxy: Proxy::NfTables,
         domain: USUAL_DOMAIN,

@@ -7,4 +7,4 @@ mod kind;
 
 pub use coredns::rewrites;
 pub use hosts::{DnsNames, Outside};
-pub use kind::{Kind, Proxy};
+pub use kind::{KindCluster, Proxy};

@@ -16,7 +16,7 @@ pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, V
     let network = network(project, problems)?;
     let store = crypto::open_keys(&project.crypto_store())?;
     let lock = lock_file::load(project, problems)?;
-    let wallets = crypto::wallets(&crypto::Request::new(&network, &store, &lock), problems)?;
+    let wallets = crypto::wallets(&crypto::KeyRequest::new(&network, &store, &lock), problems)?;
     Ok((network, wallets))
 }
 

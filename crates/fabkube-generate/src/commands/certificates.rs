@@ -3,7 +3,7 @@
 use crate::channel;
 use crate::crypto::{self, BackupKey, PrivateKeys};
 use crate::pipeline::save::lock_file;
-use crate::pipeline::{Options, Saved, generate, load};
+use crate::pipeline::{BuildOptions, Saved, generate, load};
 use fabkube_model::diag::{Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
 use fabkube_model::lock::Lock;
@@ -25,7 +25,7 @@ pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Sign
     let store = crypto::open_keys(&project.crypto_store())?;
     let lock = lock_file::load(project, problems)?;
     crypto::warn_of_committable_keys(&store, problems);
-    let request = crypto::Request::new(&network, &store, &lock);
+    let request = crypto::KeyRequest::new(&network, &store, &lock);
     Ok(Signers {
         identities: crypto::administrators(&request, problems)?,
         msp_ids: network.msp_ids().map(str::to_owned).collect(),
@@ -34,7 +34,7 @@ pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Sign
 
 /// Generates and saves missing keys, as cryptogen does. Returns the network's orgs with that.
 pub fn generate_keys(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     problems: &mut Problems,
 ) -> Result<(Vec<Org>, Saved), Stop> {
     let network = load::read(
@@ -52,7 +52,7 @@ pub fn generate_keys(
 pub fn certificates(
     project: &Project,
     problems: &mut Problems,
-) -> Result<Vec<crypto::Entry>, Stop> {
+) -> Result<Vec<crypto::CertificateEntry>, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     let store = Store::open(&project.crypto_store())?;
     crypto::list_certificates(&network, &store, problems)
@@ -70,12 +70,12 @@ pub fn verify(
     let blocks = Store::open(&project.artifacts_store())?;
     let history = channel::history(&network, &blocks, &lock, problems)?;
     let store = crypto::open_keys(&project.crypto_store())?;
-    let request = crypto::Request {
+    let request = crypto::KeyRequest {
         consenter_keys: &history.consenter_keys,
         orgs_in_blocks: &history.orgs_in_blocks,
         is_frozen: false,
         private_keys: keys,
-        ..crypto::Request::new(&network, &store, &lock)
+        ..crypto::KeyRequest::new(&network, &store, &lock)
     };
     crypto::warn_of_committable_keys(&store, problems);
     crypto::warn_of_unsealed(&store, problems)?;
@@ -86,7 +86,7 @@ pub fn verify(
 /// keys.
 pub fn renew(
     project: &Project,
-    choice: &crypto::Choice<'_>,
+    choice: &crypto::RenewalSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::Renewed>, Stop> {
@@ -137,7 +137,7 @@ pub fn seal(
     progress: &dyn Progress,
 ) -> Result<crypto::Sealed, Stop> {
     changing(project, problems, progress, |request, _| {
-        let crypto::Request { network, store, .. } = *request;
+        let crypto::KeyRequest { network, store, .. } = *request;
         if crypto::backup_key(network, store)?.is_none() {
             crypto::generate_backup_key(network, store)?;
         }
@@ -212,7 +212,7 @@ fn changing<T>(
     project: &Project,
     problems: &mut Problems,
     progress: &dyn Progress,
-    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+    change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let network = load::network_for(project, Stage::Keys, problems)?;
     changing_network(project, &network, problems, progress, change)
@@ -224,10 +224,10 @@ fn changing_network<T>(
     network: &Network,
     problems: &mut Problems,
     progress: &dyn Progress,
-    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+    change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     exclusively(project, network, problems, progress, |request, problems| {
-        let crypto::Request { network, store, .. } = *request;
+        let crypto::KeyRequest { network, store, .. } = *request;
         let changed = crypto::keeping_backup_trust(network, store, || change(request, problems))?;
         crypto::warn_of_unsealed(store, problems)?;
         Ok(changed)
@@ -240,13 +240,13 @@ fn exclusively<T>(
     network: &Network,
     problems: &mut Problems,
     progress: &dyn Progress,
-    change: impl FnOnce(&crypto::Request<'_>, &mut Problems) -> Result<T, Stop>,
+    change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let store = crypto::open_keys(&project.crypto_store())?;
     let _dir_lock = store.lock_exclusive(progress)?;
     let lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
-    let changed = change(&crypto::Request::new(network, &store, &lock), problems);
+    let changed = change(&crypto::KeyRequest::new(network, &store, &lock), problems);
     if changed.is_ok() {
         crypto::ignore_existing_keys(&store);
     }

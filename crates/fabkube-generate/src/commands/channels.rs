@@ -4,7 +4,7 @@ use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
 use crate::pipeline::load::{self, resolve};
 use crate::pipeline::save::lock_file::{self, needs_ports};
-use crate::pipeline::{Options, Stores, generate};
+use crate::pipeline::{BuildOptions, Stores, generate};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Stage, StandaloneOrg};
 use fabkube_model::project::Project;
@@ -12,7 +12,7 @@ use fabkube_model::{advice, command};
 
 /// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
-    pub updates: Vec<channel::Update>,
+    pub updates: Vec<channel::ChannelUpdate>,
     pub stores: Stores,
 }
 
@@ -62,8 +62,8 @@ pub fn organization(
 /// The updates that change a running channel to match the files. Generates the keys that they need.
 /// Orgs and consenters that are defined elsewhere stay unchanged.
 pub fn channel_updates(
-    options: Options<'_>,
-    current: &channel::Current,
+    options: BuildOptions<'_>,
+    current: &channel::RunningConfig,
     form: channel::Form,
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
@@ -85,7 +85,7 @@ pub fn channel_updates(
 /// A channel as the files define it, if there is a project with this channel and its keys. Commands
 /// that work without one use it only to try an update. Warns if the project has the channel, but
 /// cannot be read.
-pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel::Wanted> {
+pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel::WantedConfig> {
     let wanted = channel_of_files(project);
     let name = &project.channel.as_ref()?.channel;
     let is_unknown = || {
@@ -105,7 +105,7 @@ pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel
     wanted
 }
 
-fn channel_of_files(project: &Project) -> Option<channel::Wanted> {
+fn channel_of_files(project: &Project) -> Option<channel::WantedConfig> {
     let problems = &mut Problems::new();
     let network = load::network_for(project, Stage::Channels, problems).ok()?;
     let local = channel::local_parts(network.channels.clone(), None, problems).ok()?;
@@ -119,7 +119,7 @@ fn wanted(
     material: &Material,
     local: LocalParts,
     problems: &mut Problems,
-) -> Result<channel::Wanted, Stop> {
+) -> Result<channel::WantedConfig, Stop> {
     let encoding = Encoding::new(network, material.public(), project.hosts);
     let only = channel::wanted(encoding, local, problems)?.pop();
     only.ok_or_else(|| Stop::Internal("an update is of one channel".to_owned()))

@@ -3,7 +3,7 @@
 use crate::crypto::PrivateKeys;
 use crate::desired::digest;
 use crate::pipeline::save::lock_file;
-use crate::pipeline::{Build, Mode, Options, build_despite_faults};
+use crate::pipeline::{Build, BuildMode, BuildOptions, build_despite_faults};
 use crate::render::{self, Manifest, Renderer, SecretsMode, Templates};
 use fabkube_model::command;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -28,7 +28,7 @@ pub fn flow(
     };
     problems.stop_on_errors()?;
 
-    let mut options = Options::new(project, Mode::Frozen);
+    let mut options = BuildOptions::new(project, BuildMode::Frozen);
     if network
         .orgs
         .iter()

@@ -3,9 +3,9 @@
 use crate::channel::{self, Encoding};
 use crate::pipeline::build::bundle;
 use crate::pipeline::save::lock_file;
-use crate::pipeline::{Options, Saved, Stores, generate, load};
+use crate::pipeline::{BuildOptions, Saved, Stores, generate, load};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::FileMode;
 use fabkube_model::lock::ChannelLock;
 use fabkube_model::network::{Channel, Network, Stage};
 use fabkube_model::store::Store;
@@ -13,7 +13,7 @@ use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.
-pub fn generate_blocks(options: Options<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
+pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
     let network = load::network_for(options.project, Stage::Channels, problems)?;
     if options.project.channel.is_some() {
         one_channel_with_block(&network, problems)?;
@@ -36,7 +36,7 @@ pub struct NewBlock {
 }
 
 /// Creates the genesis block of one channel, even if it has one.
-pub fn new_block(options: Options<'_>, problems: &mut Problems) -> Result<NewBlock, Stop> {
+pub fn new_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<NewBlock, Stop> {
     let mut network = load::network_for(options.project, Stage::Channels, problems)?;
     let channel = one_channel_with_block(&network, problems)?.clone();
     // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
@@ -131,7 +131,7 @@ pub(super) fn one<'a>(
 
 /// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a
 /// dated folder.
-pub fn replace_block(options: Options<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
+pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
     let NewBlock {
         channel,
         bytes,
@@ -147,7 +147,7 @@ pub fn replace_block(options: Options<'_>, problems: &mut Problems) -> Result<Sa
     let mut kept = None;
     if let Some(old) = store.read(&file)? {
         let path = store.free_folder("replaced")?.join(&file);
-        store.add(&path, &old, Mode::Public)?;
+        store.add(&path, &old, FileMode::Public)?;
         kept = Some(store.path(&path));
     }
     store.replace(&file, &bytes)?;

@@ -4,7 +4,7 @@
 use crate::channel;
 use crate::party::{self, Export, ExportOptions, Import, LocalState, PartyFile};
 use crate::pipeline::save::lock_file;
-use crate::pipeline::{Options, generate, load};
+use crate::pipeline::{BuildOptions, generate, load};
 use fabkube_model::diag::{Place, Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
 use fabkube_model::lock::{Lock, LockPolicy};
@@ -22,7 +22,7 @@ pub fn export(
 ) -> Result<Export, Stop> {
     // Other members may not have sent their certificates yet, so channels are not checked.
     let network = load::network_for(project, Stage::Keys, problems)?;
-    let options = Options::generating(project, &Silent);
+    let options = BuildOptions::generating(project, &Silent);
     let (material, mut stores) = generate::keys(options, &network, Stage::Keys, problems)?;
     let blocks = channel::blocks(&network, &stores.blocks)?;
     let export = party::export(&network, material.public(), &blocks, asked, problems)?;

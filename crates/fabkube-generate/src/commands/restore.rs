@@ -2,7 +2,7 @@
 
 use crate::crypto::{self, Replaced};
 use fabkube_model::diag::{Progress, Stop};
-use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::fs::{self, Dir, FileMode};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,7 @@ pub fn restore(project: &Project, folder: &Path, progress: &dyn Progress) -> Res
     wanted.return_private_files(&keys)?;
     blocks.commit()?;
     match wanted.lock()? {
-        Some(bytes) => fs::named::write(&lock_file, &bytes, Mode::Public)?,
+        Some(bytes) => fs::named::write(&lock_file, &bytes, FileMode::Public)?,
         None => Dir::named(&lock_file.folder())?.remove(Path::new("fabkube.lock"))?,
     }
     current.finish()?;

@@ -1,11 +1,11 @@
 //! Commands that build a network only to look at it. They open no private key, and save nothing.
 
-use crate::pipeline::{Generated, Options, build, network};
+use crate::pipeline::{BuildOptions, Generated, build, network};
 use crate::render::{Manifest, SecretsMode, Templates};
 use crate::{crypto, output};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs;
-use fabkube_model::network::Content;
+use fabkube_model::network::PackageContent;
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
@@ -18,7 +18,12 @@ pub fn check(
     problems: &mut Problems,
 ) -> Result<Vec<Manifest>, Stop> {
     let network = network(project, problems)?;
-    let build = build(Options::for_review(project), network, templates, problems)?;
+    let build = build(
+        BuildOptions::for_review(project),
+        network,
+        templates,
+        problems,
+    )?;
     let (
         Generated {
             network, stores, ..
@@ -47,7 +52,7 @@ pub fn images(
 ) -> Result<BTreeSet<String>, Stop> {
     let network = network(project, problems)?;
     let build = crate::pipeline::build_despite_faults(
-        Options::for_review(project),
+        BuildOptions::for_review(project),
         network,
         templates,
         problems,
@@ -63,7 +68,7 @@ pub fn images(
             .flat_map(|node| node.build_images.values().cloned()),
     );
     for install in network.chaincodes.iter().flat_map(|of| &of.installs) {
-        if let Content::Job { image, digest, .. } = &install.content {
+        if let PackageContent::Job { image, digest, .. } = &install.content {
             images.insert(format!("{image}@{digest}"));
         }
     }

@@ -5,7 +5,7 @@ use crate::channel::{self, ArtifactFile};
 use crate::pipeline::load;
 use crate::pipeline::save::lock_file::needs_ports;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::FileMode;
 use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
@@ -67,7 +67,7 @@ pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<
     let store = Store::open(&project.artifacts_store())?;
     let mut generated = Vec::new();
     for ArtifactFile { file, bytes } in files {
-        store.add(Path::new(file), bytes, Mode::Public)?;
+        store.add(Path::new(file), bytes, FileMode::Public)?;
         generated.push(store.path(Path::new(file)).display().to_string());
     }
     if !generated.is_empty() {

@@ -14,10 +14,12 @@ pub(crate) mod tests;
 
 pub use msp::folder::MspFolder;
 pub(crate) use msp::folder::{PemFile, only_certificates};
-pub(crate) use msp::ou_config::{NodeOus, OuConfig, OuIdentifier};
+pub(crate) use msp::ou_config::{OuConfig, OuIdentifier, RoleOus};
 pub use msp::revocations::Revocations;
 pub(crate) use msp::trust::{ChannelMsp, Trusted};
-pub use rotate::{Choice, Holder, NewAuthorities, NewAuthority, NewKeys, Renewed, Revoked};
+pub use rotate::{
+    CertificateHolder, NewAuthorities, NewAuthority, NewKeys, RenewalSelection, Renewed, Revoked,
+};
 pub(crate) use rotate::{
     newer_of_holder, newer_renewal, renew, retire_admincerts, revoke, take_renewed,
 };
@@ -28,7 +30,7 @@ pub use store::check::gitignore::warn_of_committable_keys;
 pub(crate) use store::check::gitignore::warn_of_keys_among;
 pub(crate) use store::check::orphans::note_orphans;
 pub(crate) use store::inventory::list_certificates;
-pub use store::inventory::{Entry, EntryRole};
+pub use store::inventory::{CertificateEntry, EntryRole};
 pub(crate) use store::layout::{ignore_existing_keys, tls_root, user_dir};
 pub use store::match_keys::open_keys;
 pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
@@ -42,7 +44,7 @@ pub(crate) use store::reader::retired::RetiredCa;
 pub use store::reader::retired::{RetiredKeys, former_keys};
 pub(crate) use store::replaced::{Replaced, artifact_files, warn_of_keys_in_replaced};
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
-pub use store::request::{PrivateKeys, Request};
+pub use store::request::{KeyRequest, PrivateKeys};
 pub use store::sealed::backup_key::{BackupKey, backup_recipient};
 pub(crate) use store::sealed::backup_key::{
     backup_key, generate_backup_key, keeping_backup_trust, trust_backup_key,

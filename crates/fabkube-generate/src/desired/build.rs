@@ -1,13 +1,14 @@
 //! Takes from the model what a running network must have.
 
 use super::{
-    Certificate, Chaincode, Channel, CouchDb, Desired, Digests, Key, Local, Node, Org, Port,
-    RetiredCa, RunLimits, Security, Volume, Workload,
+    CertificateValidity, CouchDbLocation, Desired, DesiredChaincode, DesiredChannel, DesiredNode,
+    DesiredOrg, DesiredPort, DesiredVolume, DesiredWorkload, Digests, Key, Local, RetiredCaFacts,
+    RunLimits, Security,
 };
 use crate::crypto::{self, Usage, Wallet};
 use fabkube_model::network::{
-    Consensus, Content, CreatedBy, Defined, Lifecycle, Listener, Network, OrgId, ServicePort,
-    StateDatabase, Storage, Tls, backup, defined, names,
+    Consensus, CreatedBy, Defined, Lifecycle, Listener, Network, OrgId, PackageContent,
+    ServicePort, StateDatabase, Storage, Tls, backup, defined, names,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +28,7 @@ impl Desired {
         let volumes = volumes(network);
         let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
         let certificates = entries.filter_map(|entry| {
-            Some(Certificate {
+            Some(CertificateValidity {
                 holder: entry.name.clone(),
                 role: entry.role,
                 begins: entry.certificate.as_ref()?.not_before,
@@ -60,7 +61,7 @@ impl Desired {
                 partner_namespaces: partner_namespaces(network),
                 job_secrets: job_secrets(network),
                 backup_claim: match &network.agents.backups.store {
-                    backup::Store::Claim { name } => Some(name.clone()),
+                    backup::BackupLocation::Claim { name } => Some(name.clone()),
                     _ => None,
                 },
                 built_images: network
@@ -75,8 +76,8 @@ impl Desired {
     }
 }
 
-fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> Org {
-    Org {
+fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> DesiredOrg {
+    DesiredOrg {
         name: name.to_owned(),
         msp_id: org.msp_id.clone(),
         admin: org
@@ -92,12 +93,16 @@ fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> Org {
             users(org).collect()
         },
         revoked: wallet.revocations.names().collect(),
-        ..Org::default()
+        ..DesiredOrg::default()
     }
 }
 
 /// All workloads that have pods. `org_names` are in the order of the network's orgs.
-fn workloads(network: &Network, org_names: &[String], volumes: &[Volume]) -> Vec<Workload> {
+fn workloads(
+    network: &Network,
+    org_names: &[String],
+    volumes: &[DesiredVolume],
+) -> Vec<DesiredWorkload> {
     let stateful: BTreeSet<_> = volumes.iter().map(|volume| &volume.workload).collect();
     let mut all = Vec::new();
     for (org, name) in network.orgs.iter().zip(org_names) {
@@ -135,9 +140,9 @@ fn workload(
     workload: &fabkube_model::network::Workload,
     org: &str,
     stateful_pods: usize,
-) -> Workload {
+) -> DesiredWorkload {
     let component = workload.labels.get(names::COMPONENT);
-    Workload {
+    DesiredWorkload {
         key: workload.into(),
         image: workload.image.reference.clone(),
         settings: BTreeSet::new(),
@@ -147,9 +152,9 @@ fn workload(
     }
 }
 
-fn channels(network: &Network) -> Vec<Channel> {
+fn channels(network: &Network) -> Vec<DesiredChannel> {
     let installed: Vec<_> = network.installed_chaincodes().collect();
-    let channels = network.channels.iter().map(|channel| Channel {
+    let channels = network.channels.iter().map(|channel| DesiredChannel {
         name: channel.name.clone(),
         consenters: channel
             .config
@@ -191,9 +196,9 @@ fn channels(network: &Network) -> Vec<Channel> {
     channels.collect()
 }
 
-fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCa) {
+fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
     let successor = former.successor.as_ref();
-    let described = RetiredCa {
+    let described = RetiredCaFacts {
         successor: successor.map(|successor| successor.key_fingerprint.clone()),
         is_in_use: former.is_in_use,
         revoked: former.revocations().names().collect(),
@@ -255,12 +260,13 @@ pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::network::Ch
     orders(channel) || inherits_orderers && system.any(orders)
 }
 
-fn volumes(network: &Network) -> Vec<Volume> {
-    let volume = |workload: &fabkube_model::network::Workload, name, storage: &Storage| Volume {
-        workload: workload.into(),
-        name,
-        storage: storage.clone(),
-    };
+fn volumes(network: &Network) -> Vec<DesiredVolume> {
+    let volume =
+        |workload: &fabkube_model::network::Workload, name, storage: &Storage| DesiredVolume {
+            workload: workload.into(),
+            name,
+            storage: storage.clone(),
+        };
     let of_nodes = network.nodes().flat_map(|node| {
         node.claims
             .iter()
@@ -289,7 +295,7 @@ fn port(
     network: &Network,
     node: &fabkube_model::network::Node,
     port: &fabkube_model::network::Port,
-) -> Option<Port> {
+) -> Option<DesiredPort> {
     let security = match port.name {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
         Listener::Operations if node.operations.client_secret().is_some() => Security::Tls,
@@ -298,7 +304,7 @@ fn port(
         Listener::Operations | Listener::Grpc | Listener::Admin => Security::MutualTls,
         Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
     };
-    Some(Port {
+    Some(DesiredPort {
         listener: port.name,
         of_pod: port.port,
         of_service: ServicePort::to(port.name, &node.service_ports).unwrap_or(port.port),
@@ -311,14 +317,14 @@ fn node(
     node: &fabkube_model::network::Node,
     org: &str,
     wallet: &Wallet,
-) -> Node {
+) -> DesiredNode {
     let channels = network
         .channels
         .iter()
         .filter(|channel| joins(network, node.id.org(), channel));
     let mut entries = wallet.certificates.iter();
     let tls = entries.find(|entry| entry.usage == Usage::Tls && entry.name == node.common_name);
-    Node {
+    DesiredNode {
         key: Key::from(&node.workload),
         role: node.role,
         org: org.to_owned(),
@@ -330,8 +336,8 @@ fn node(
         channels: channels.map(|channel| channel.name.clone()).collect(),
         join_by: node.join_by,
         couchdb: match node.state_database {
-            Some(StateDatabase::CouchDb(_)) => Some(CouchDb::InPod),
-            Some(StateDatabase::External(_)) => Some(CouchDb::External),
+            Some(StateDatabase::CouchDb(_)) => Some(CouchDbLocation::InPod),
+            Some(StateDatabase::External(_)) => Some(CouchDbLocation::External),
             Some(StateDatabase::LevelDb) | None => None,
         },
         packages: Vec::new(),
@@ -345,13 +351,13 @@ fn node(
     }
 }
 
-fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chaincode {
+fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> DesiredChaincode {
     let orgs = of.orgs.iter().map(|org| network.org(*org));
     let servers = orgs
         .clone()
         .flat_map(|org| &org.chaincodes)
         .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
-    Chaincode {
+    DesiredChaincode {
         name: chaincode.name.clone(),
         definition: crate::channel::definition(chaincode, of),
         lifecycle: chaincode.lifecycle,
@@ -359,8 +365,8 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Chain
             .installs
             .iter()
             .find_map(|install| match install.content {
-                Content::Source { language, .. } => Some(language),
-                Content::Service { .. } | Content::Job { .. } => None,
+                PackageContent::Source { language, .. } => Some(language),
+                PackageContent::Service { .. } | PackageContent::Job { .. } => None,
             }),
         init_arguments: chaincode.init_arguments.clone(),
         upgrade_arguments: chaincode.upgrade_arguments.clone(),

@@ -1,8 +1,8 @@
 //! What a pod that runs fabkube knows about the files. It is kept in ConfigMaps, and contains no
 //! secrets.
 
-use super::{Desired, Digests, Genesis};
-use crate::channel::{Current, Wanted};
+use super::{Desired, Digests, GenesisFacts};
+use crate::channel::{RunningConfig, WantedConfig};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Place, Problems, Stop};
 use fabkube_model::network::CreatedBy;
@@ -17,7 +17,7 @@ const FORMAT: u64 = 1;
 #[derive(Clone, Debug, Default)]
 pub struct Payload {
     /// By channel.
-    pub configs: BTreeMap<String, Wanted>,
+    pub configs: BTreeMap<String, WantedConfig>,
     /// By channel: its genesis block, or the `ConfigUpdate` that creates it.
     pub genesis_artifacts: BTreeMap<String, Vec<u8>>,
     /// By ID.
@@ -42,7 +42,7 @@ struct Json {
 }
 
 impl Payload {
-    /// Gives each channel its [`Digests`], and its [`Genesis`] if it begins with a block.
+    /// Gives each channel its [`Digests`], and its [`GenesisFacts`] if it begins with a block.
     pub fn add_blocks(&self, desired: &mut Desired, problems: &mut Problems) -> Result<(), Stop> {
         let digests: Vec<_> = desired
             .channels
@@ -57,9 +57,9 @@ impl Payload {
             let Some(block) = self.genesis_artifacts.get(&channel.name) else {
                 continue;
             };
-            let current = Current::from_bytes(block, channel.place.clone(), problems)?;
+            let current = RunningConfig::from_bytes(block, channel.place.clone(), problems)?;
             let wanted = self.configs.get(&channel.name);
-            channel.genesis = Some(Genesis {
+            channel.genesis = Some(GenesisFacts {
                 hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
                 comparison: wanted.and_then(|wanted| current.compare(wanted).ok()),
             });
@@ -91,7 +91,7 @@ impl Bundle {
         }
         let configs = decoded(json.configs)?
             .into_iter()
-            .map(|(key, bytes)| Some((key, Wanted::read(&bytes, &Place::default())?)));
+            .map(|(key, bytes)| Some((key, WantedConfig::read(&bytes, &Place::default())?)));
         let payload = Payload {
             configs: configs.collect::<Option<_>>()?,
             genesis_artifacts: decoded(json.genesis_artifacts)?,

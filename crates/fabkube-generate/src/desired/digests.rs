@@ -3,7 +3,7 @@
 //! `render` gives them the digests of the files. Whoever has carried out these files writes the
 //! same digests to the cluster: the scripts, the operator or `apply`.
 
-use super::{Chaincode, Channel, Desired, Payload, digest};
+use super::{Desired, DesiredChaincode, DesiredChannel, Payload, digest};
 use crate::channel::{consenter_identities, definition_digest, definition_json};
 use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +28,7 @@ pub struct Digests(BTreeMap<String, String>);
 
 impl Digests {
     /// Everything about a channel that kubectl cannot change.
-    pub fn new(channel: &Channel, desired: &Desired, payload: &Payload) -> Self {
+    pub fn new(channel: &DesiredChannel, desired: &Desired, payload: &Payload) -> Self {
         let mut all = Self::default();
         if let Some(wanted) = payload.configs.get(&channel.name) {
             for (subject, value) in wanted.subjects() {
@@ -100,8 +100,8 @@ impl Digests {
         Self(all.collect())
     }
 
-    fn add_chaincode(&mut self, chaincode: &Chaincode) {
-        let Chaincode {
+    fn add_chaincode(&mut self, chaincode: &DesiredChaincode) {
+        let DesiredChaincode {
             name, definition, ..
         } = chaincode;
         let subject = format!("chaincode {name}");

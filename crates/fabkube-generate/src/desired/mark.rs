@@ -1,7 +1,7 @@
 //! The annotation by which a node's volume claim says whose ledgers it has. It is in no manifest,
 //! so kubectl never overwrites it, and it exists exactly as long as the volume.
 
-use super::{Desired, Node};
+use super::{Desired, DesiredNode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -33,7 +33,7 @@ impl Mark {
 
 impl Desired {
     /// The mark for the volume of a node. `None` if the project has no first block.
-    pub fn mark(&self, node: &Node) -> Option<Mark> {
+    pub fn mark(&self, node: &DesiredNode) -> Option<Mark> {
         let org = self.orgs.iter().find(|org| org.name == node.org)?;
         let authorities = org.authorities.iter().chain(org.former.keys());
         (!self.first_blocks.is_empty()).then(|| Mark {

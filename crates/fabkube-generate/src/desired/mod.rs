@@ -36,11 +36,11 @@ pub struct Desired {
     pub name: String,
     pub version: FabricVersion,
     pub cluster_domain: String,
-    pub orgs: Vec<Org>,
+    pub orgs: Vec<DesiredOrg>,
     /// All StatefulSets and Deployments, including those of nodes.
-    pub workloads: Vec<Workload>,
-    pub nodes: Vec<Node>,
-    pub channels: Vec<Channel>,
+    pub workloads: Vec<DesiredWorkload>,
+    pub nodes: Vec<DesiredNode>,
+    pub channels: Vec<DesiredChannel>,
     /// The hashes of the first blocks of its present and former channels, as in the lock file.
     #[serde(default)]
     pub first_blocks: BTreeSet<String>,
@@ -64,8 +64,8 @@ pub struct Desired {
 /// What agents do not need to know, because they neither apply manifests nor report the status.
 #[derive(Clone, Debug, Default)]
 pub struct Local {
-    pub volumes: Vec<Volume>,
-    pub certificates: Vec<Certificate>,
+    pub volumes: Vec<DesiredVolume>,
+    pub certificates: Vec<CertificateValidity>,
     /// Those of [`Desired::other_namespaces`] that are for redirections.
     pub partner_namespaces: BTreeSet<String>,
     /// The administrators' Secrets, if `render` may print them for Jobs.
@@ -83,8 +83,8 @@ pub struct Local {
 /// What one run may change, and by which means. By default: the whole network, without signatures.
 #[derive(Clone, Debug, Default)]
 pub struct RunLimits {
-    pub mode: Mode,
-    /// See [`Org::name`]; `None` for all.
+    pub mode: RunMode,
+    /// See [`DesiredOrg::name`]; `None` for all.
     pub orgs: Option<BTreeSet<String>>,
     /// By name; `None` for all.
     pub chaincodes: Option<BTreeSet<String>>,
@@ -102,7 +102,7 @@ pub struct RunLimits {
 
 /// Who runs fabkube, and who applies the manifests.
 #[derive(Clone, Debug, Default)]
-pub enum Mode {
+pub enum RunMode {
     /// A person runs it, and it applies the manifests of these objects.
     WithManifests(Vec<ObjectKey>),
     /// A person runs it, and others apply the manifests.
@@ -115,7 +115,7 @@ pub enum Mode {
 /// An organization.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Org {
+pub struct DesiredOrg {
     /// Its name in labels; with its namespace, if another org has that name too.
     pub name: String,
     pub msp_id: String,
@@ -127,7 +127,7 @@ pub struct Org {
     pub authorities: BTreeSet<String>,
     /// The CAs that it has replaced, by the fingerprints of their keys.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub former: BTreeMap<String, RetiredCa>,
+    pub former: BTreeMap<String, RetiredCaFacts>,
     /// If it has replaced a CA: those whose certificates applications can have.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub users: Vec<String>,
@@ -141,10 +141,10 @@ pub struct Org {
     pub admin_certificate: String,
 }
 
-/// See [`crate::crypto::RetiredCa`].
+/// See [`crate::crypto::RetiredCaFacts`].
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct RetiredCa {
+pub struct RetiredCaFacts {
     /// The fingerprint of the CA that it has certified.
     pub successor: Option<String>,
     pub is_in_use: bool,
@@ -153,7 +153,7 @@ pub struct RetiredCa {
     pub revoked: BTreeSet<String>,
 }
 
-impl Org {
+impl DesiredOrg {
     /// Whether it has replaced the CA with this fingerprint, and its nodes no longer use it.
     pub fn has_left(&self, authority: &str) -> bool {
         let former = self.former.get(authority);
@@ -169,13 +169,13 @@ impl Org {
 /// A StatefulSet or a Deployment.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Workload {
+pub struct DesiredWorkload {
     pub key: Key,
     /// Of its main container; empty if a patch may have changed it.
     pub image: String,
     /// If others apply the manifests: see [`WorkloadSettings`].
     pub settings: BTreeSet<String>,
-    /// See [`Org::name`]; empty for Kafka and for operators.
+    /// See [`DesiredOrg::name`]; empty for Kafka and for operators.
     pub org: String,
     /// Its label `app.kubernetes.io/component`.
     pub component: String,
@@ -186,7 +186,7 @@ pub struct Workload {
 /// The owner of the one volume in a backup that all orderers get.
 pub const ORDERERS: &str = "orderers";
 
-impl Workload {
+impl DesiredWorkload {
     pub fn is_orderer(&self) -> bool {
         self.component == Role::Orderer.as_str()
     }
@@ -213,7 +213,7 @@ impl Workload {
 
 /// A volume that a StatefulSet claims.
 #[derive(Clone, Debug)]
-pub struct Volume {
+pub struct DesiredVolume {
     pub workload: Key,
     /// The name of its claim template.
     pub name: &'static str,
@@ -223,10 +223,10 @@ pub struct Volume {
 /// A peer or an orderer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Node {
+pub struct DesiredNode {
     pub key: Key,
     pub role: Role,
-    /// See [`Org::name`].
+    /// See [`DesiredOrg::name`].
     pub org: String,
     pub msp_id: String,
     pub common_name: String,
@@ -240,13 +240,13 @@ pub struct Node {
     pub channels: Vec<String>,
     pub join_by: JoinBy,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub couchdb: Option<CouchDb>,
+    pub couchdb: Option<CouchDbLocation>,
     /// The IDs of the packages that it installs.
     pub packages: Vec<String>,
     /// A name in its TLS certificate.
     pub host: String,
     /// Those that fabkube calls.
-    pub ports: Vec<Port>,
+    pub ports: Vec<DesiredPort>,
     /// For a plan: the [`digest`] of the certificate in each of its Secrets, by the name of the
     /// Secret.
     pub secrets: BTreeMap<String, String>,
@@ -255,12 +255,12 @@ pub struct Node {
 /// Where the CouchDB of a peer runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum CouchDb {
+pub enum CouchDbLocation {
     InPod,
     External,
 }
 
-impl Node {
+impl DesiredNode {
     /// The only pod of its StatefulSet.
     pub fn pod(&self) -> Key {
         Key::new(&self.key.namespace, &format!("{}-0", self.key))
@@ -270,7 +270,7 @@ impl Node {
 /// A port of a node.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Port {
+pub struct DesiredPort {
     pub listener: Listener,
     pub of_pod: u16,
     pub of_service: u16,
@@ -291,11 +291,11 @@ pub enum Security {
 /// A channel.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Channel {
+pub struct DesiredChannel {
     pub name: String,
     /// Those of this project.
     pub consenters: Vec<Key>,
-    pub chaincodes: Vec<Chaincode>,
+    pub chaincodes: Vec<DesiredChaincode>,
     #[serde(rename = "beginning")]
     pub created_by: CreatedBy,
     pub is_bft: bool,
@@ -303,7 +303,7 @@ pub struct Channel {
     pub has_other_consenters: bool,
     /// `None` if a transaction creates the channel.
     #[serde(skip)]
-    pub genesis: Option<Genesis>,
+    pub genesis: Option<GenesisFacts>,
     /// For a plan.
     #[serde(skip)]
     pub digests: Digests,
@@ -317,7 +317,7 @@ pub struct Channel {
 
 /// The genesis block of a channel.
 #[derive(Clone, Debug)]
-pub struct Genesis {
+pub struct GenesisFacts {
     /// Of its data.
     pub hash: Vec<u8>,
     /// Its configuration, beside that in the files; `None` if no update can lead there.
@@ -327,7 +327,7 @@ pub struct Genesis {
 /// A chaincode in one channel.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Chaincode {
+pub struct DesiredChaincode {
     pub name: String,
     /// Its sequence is 0 if fabkube counts.
     #[serde(with = "crate::channel::as_base64")]
@@ -337,7 +337,7 @@ pub struct Chaincode {
     pub language: Option<Language>,
     /// The arguments of its first call.
     pub init_arguments: Vec<String>,
-    /// See [`fabkube_model::network::Chaincode::upgrade_arguments`].
+    /// See [`fabkube_model::network::DesiredChaincode::upgrade_arguments`].
     pub upgrade_arguments: Option<Vec<String>>,
     /// The MSP IDs of the orgs whose peers run it.
     pub orgs: Vec<String>,
@@ -350,7 +350,7 @@ pub struct Chaincode {
 
 /// A certificate in the project.
 #[derive(Clone, Debug)]
-pub struct Certificate {
+pub struct CertificateValidity {
     /// The common name of its holder.
     pub holder: String,
     pub role: EntryRole,
@@ -360,18 +360,18 @@ pub struct Certificate {
 
 impl Desired {
     /// The StatefulSets that this run may stop.
-    pub fn stateful_sets(&self) -> impl Iterator<Item = &Workload> {
+    pub fn stateful_sets(&self) -> impl Iterator<Item = &DesiredWorkload> {
         self.managed_workloads()
             .filter(|workload| workload.stateful_pods > 0)
     }
 
-    pub fn orderers(&self) -> impl Iterator<Item = &Node> {
+    pub fn orderers(&self) -> impl Iterator<Item = &DesiredNode> {
         self.nodes.iter().filter(|node| node.role == Role::Orderer)
     }
 
     /// Whether the files make an orderer a consenter. Solo and Kafka have none, and channels that a
     /// transaction has created usually inherit theirs.
-    pub fn is_consenter(&self, orderer: &Node, channel: &Channel) -> bool {
+    pub fn is_consenter(&self, orderer: &DesiredNode, channel: &DesiredChannel) -> bool {
         let channel = match self.system_channel() {
             Some(system) if channel.consenters.is_empty() => system,
             _ => channel,
@@ -386,44 +386,44 @@ impl Desired {
 
     /// Whether this run applies the manifests itself.
     pub fn applies_manifests(&self) -> bool {
-        matches!(self.limits.mode, Mode::WithManifests(_))
+        matches!(self.limits.mode, RunMode::WithManifests(_))
     }
 
     /// The objects that this run applies.
     pub fn objects(&self) -> &[ObjectKey] {
         match &self.limits.mode {
-            Mode::WithManifests(objects) => objects,
-            Mode::WithoutManifests | Mode::Agent { .. } => &[],
+            RunMode::WithManifests(objects) => objects,
+            RunMode::WithoutManifests | RunMode::Agent { .. } => &[],
         }
     }
 
     /// The bundle of this run, if it is an agent.
     pub fn agent(&self) -> Option<&Key> {
         match &self.limits.mode {
-            Mode::Agent { bundle } => Some(bundle),
-            Mode::WithManifests(_) | Mode::WithoutManifests => None,
+            RunMode::Agent { bundle } => Some(bundle),
+            RunMode::WithManifests(_) | RunMode::WithoutManifests => None,
         }
     }
 
     /// The workloads that this run may change.
-    pub fn managed_workloads(&self) -> impl Iterator<Item = &Workload> {
+    pub fn managed_workloads(&self) -> impl Iterator<Item = &DesiredWorkload> {
         self.workloads
             .iter()
             .filter(|workload| self.manages(&workload.org))
     }
 
     /// The nodes that this run may change.
-    pub fn managed_nodes(&self) -> impl Iterator<Item = &Node> {
+    pub fn managed_nodes(&self) -> impl Iterator<Item = &DesiredNode> {
         self.nodes.iter().filter(|node| self.manages(&node.org))
     }
 
     /// The orgs whose objects and nodes this run may change.
-    pub fn managed_orgs(&self) -> impl Iterator<Item = &Org> {
+    pub fn managed_orgs(&self) -> impl Iterator<Item = &DesiredOrg> {
         self.orgs.iter().filter(|org| self.manages(&org.name))
     }
 
     /// The peer or the orderer with this key.
-    pub fn node(&self, key: &Key) -> Option<&Node> {
+    pub fn node(&self, key: &Key) -> Option<&DesiredNode> {
         self.nodes.iter().find(|node| node.key == *key)
     }
 
@@ -441,7 +441,7 @@ impl Desired {
     }
 
     /// The orgs in those namespaces.
-    pub fn partners(&self) -> impl Iterator<Item = &Org> {
+    pub fn partners(&self) -> impl Iterator<Item = &DesiredOrg> {
         self.orgs
             .iter()
             .filter(|org| self.is_partner(&org.secret.namespace))
@@ -505,16 +505,16 @@ impl Desired {
 
     /// Whether the state of a peer can outlive its volume. Other peers empty their CouchDB when
     /// they start without any channel.
-    pub fn keeps_state(&self, peer: &Node) -> bool {
+    pub fn keeps_state(&self, peer: &DesiredNode) -> bool {
         match peer.couchdb {
-            Some(CouchDb::InPod) => !self.version.features().empties_couchdb,
-            Some(CouchDb::External) => true,
+            Some(CouchDbLocation::InPod) => !self.version.features().empties_couchdb,
+            Some(CouchDbLocation::External) => true,
             None => false,
         }
     }
 
     /// The system channel, if there is one.
-    pub fn system_channel(&self) -> Option<&Channel> {
+    pub fn system_channel(&self) -> Option<&DesiredChannel> {
         self.channels
             .iter()
             .find(|channel| channel.created_by == CreatedBy::SystemBlock)
@@ -526,18 +526,24 @@ impl Desired {
     }
 
     /// Each chaincode, once for each of its channels.
-    pub fn chaincodes(&self) -> impl Iterator<Item = &Chaincode> {
+    pub fn chaincodes(&self) -> impl Iterator<Item = &DesiredChaincode> {
         self.channels.iter().flat_map(|channel| &channel.chaincodes)
     }
 
     /// The orderers that join a channel.
-    pub fn orderers_of<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Node> {
+    pub fn orderers_of<'a>(
+        &'a self,
+        channel: &'a DesiredChannel,
+    ) -> impl Iterator<Item = &'a DesiredNode> {
         self.members(channel)
             .filter(|node| node.role == Role::Orderer)
     }
 
     /// The nodes that join a channel.
-    pub fn members<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Node> {
+    pub fn members<'a>(
+        &'a self,
+        channel: &'a DesiredChannel,
+    ) -> impl Iterator<Item = &'a DesiredNode> {
         self.nodes
             .iter()
             .filter(|node| node.channels.contains(&channel.name))

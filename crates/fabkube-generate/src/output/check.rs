@@ -87,11 +87,11 @@ impl Differences {
         old: &str,
         new: &str,
         content: Content,
-    ) -> Result<(), fs::Refusal> {
+    ) -> Result<(), fs::PathRefusal> {
         if Conflict::find(old.as_bytes()).is_some() {
-            return Err(fs::Refusal {
+            return Err(fs::PathRefusal {
                 path: path.to_owned(),
-                reason: fs::Reason::RenderedConflict,
+                reason: fs::RefusalReason::RenderedConflict,
             });
         }
         self.files += 1;

@@ -5,7 +5,7 @@ use super::stream::document;
 use crate::render::{MARK, Manifest, SecretsMode};
 use fabkube_model::conflict::Conflict;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Dir, Mode, NamedPath};
+use fabkube_model::fs::{self, Dir, FileMode, NamedPath};
 use fabkube_model::network::names;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +20,7 @@ const HEADER: &str =
 
 /// The result of [`write()`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Written {
+pub struct WrittenManifests {
     pub files: usize,
     /// Whether any of them is new or differs from before.
     pub has_changed: bool,
@@ -98,9 +98,9 @@ pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
     let mut has_changed = false;
     for (path, object) in &files(objects) {
         let mode = if object.is_secret() {
-            Mode::Secret
+            FileMode::Secret
         } else {
-            Mode::Public
+            FileMode::Public
         };
         let text = document(object);
         has_changed = has_changed || !read_text(dir, path).is_ok_and(|old| old == text);
@@ -110,16 +110,20 @@ pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
 }
 
 /// Writes the folder: whole files, and only those that differ.
-pub fn write(objects: &[Manifest], dir: &Dir, secrets: SecretsMode) -> Result<Written, fs::Error> {
+pub fn write(
+    objects: &[Manifest],
+    dir: &Dir,
+    secrets: SecretsMode,
+) -> Result<WrittenManifests, fs::Error> {
     let files = files(objects);
     let has_changed = write_only(objects, dir)?;
     for path in obsolete(dir, &files, secrets)?.keys() {
         dir.remove(path)?;
     }
     if let Some(text) = kustomization(objects, dir, secrets)? {
-        dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), Mode::Public)?;
+        dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), FileMode::Public)?;
     }
-    Ok(Written {
+    Ok(WrittenManifests {
         files: files.len(),
         has_changed,
     })

@@ -4,7 +4,7 @@
 use super::directory::{files, read_text};
 use crate::render::Manifest;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Dir, Mode};
+use fabkube_model::fs::{self, Dir, FileMode};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -41,7 +41,7 @@ pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     for path in ignore_files(&secrets) {
         let text = read_text(dir, &path)?;
         if !text.ends_with(RULES) {
-            dir.write(&path, (text + RULES).as_bytes(), Mode::Public)?;
+            dir.write(&path, (text + RULES).as_bytes(), FileMode::Public)?;
         }
     }
     Ok(())

@@ -8,6 +8,6 @@ mod order;
 mod stream;
 
 pub use check::{Differences, compare, compare_only};
-pub use directory::{Written, check_purpose, files, open, write, write_only};
+pub use directory::{WrittenManifests, check_purpose, files, open, write, write_only};
 pub use images::images;
 pub use stream::stream;

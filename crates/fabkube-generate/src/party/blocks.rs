@@ -6,7 +6,7 @@ use super::{first_blocks, trust};
 use crate::channel::{self, BlockContent, OrdererHistory, ReceivedBlock};
 use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::FileMode;
 use fabkube_model::lock::{ImportedChannel, Lock};
 use fabkube_model::network::CreatedBy;
 use fabkube_model::store::Store;
@@ -287,7 +287,7 @@ impl Channels {
             match store.read(&file)? {
                 Some(known) if known == block.bytes => continue,
                 Some(_) => store.replace(&file, &block.bytes)?,
-                None => store.add(&file, &block.bytes, Mode::Public)?,
+                None => store.add(&file, &block.bytes, FileMode::Public)?,
             }
             made.push(store.path(&file).display().to_string());
         }

@@ -9,7 +9,7 @@ use crate::crypto;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
-use fabkube_model::fs::{Mode, NewFile};
+use fabkube_model::fs::{FileMode, NewFile};
 use fabkube_model::input::{STRICT, given};
 use fabkube_model::lock::{self, ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
@@ -144,7 +144,7 @@ impl Import {
                             lacking.push(NewFile {
                                 path,
                                 bytes,
-                                mode: Mode::Public,
+                                mode: FileMode::Public,
                             });
                         }
                     }

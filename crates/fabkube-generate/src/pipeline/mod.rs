@@ -20,7 +20,7 @@ pub use build::{Build, build, build_despite_faults};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::RenderedObjects;
 pub use load::network;
-pub use options::{Mode, Options};
+pub use options::{BuildMode, BuildOptions};
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_ignored};
 pub use save::lock_file::{locked_blocks, locked_namespaces, save_stages};

@@ -7,7 +7,7 @@ use fabkube_model::project::Project;
 
 /// What happens to missing keys, blocks and node ports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum BuildMode {
     /// They are errors, and nothing is ever saved (`--frozen`).
     Frozen,
     /// They are generated in memory. Other runs do not wait, so saving them later can fail.
@@ -18,9 +18,9 @@ pub enum Mode {
 
 /// The options of a build.
 #[derive(Clone, Copy)]
-pub struct Options<'a> {
+pub struct BuildOptions<'a> {
     pub project: &'a Project,
-    pub mode: Mode,
+    pub mode: BuildMode,
     pub private_keys: PrivateKeys,
     /// Whether it may create the genesis block of a channel with other companies (`--found`).
     pub creates_shared_channels: bool,
@@ -29,9 +29,9 @@ pub struct Options<'a> {
     pub progress: &'a dyn Progress,
 }
 
-impl<'a> Options<'a> {
+impl<'a> BuildOptions<'a> {
     /// For a command that prints no private keys.
-    pub fn new(project: &'a Project, mode: Mode) -> Self {
+    pub fn new(project: &'a Project, mode: BuildMode) -> Self {
         Self {
             project,
             mode,
@@ -46,7 +46,7 @@ impl<'a> Options<'a> {
     pub fn generating(project: &'a Project, progress: &'a dyn Progress) -> Self {
         Self {
             progress,
-            ..Self::new(project, Mode::Generate(LockPolicy::Use))
+            ..Self::new(project, BuildMode::Generate(LockPolicy::Use))
         }
     }
 
@@ -54,14 +54,14 @@ impl<'a> Options<'a> {
     pub fn for_review(project: &'a Project) -> Self {
         Self {
             private_keys: PrivateKeys::Unopened,
-            ..Self::new(project, Mode::Plan)
+            ..Self::new(project, BuildMode::Plan)
         }
     }
 
     pub(crate) fn lock_policy(&self) -> LockPolicy {
         match self.mode {
-            Mode::Generate(policy) => policy,
-            Mode::Frozen | Mode::Plan => LockPolicy::Use,
+            BuildMode::Generate(policy) => policy,
+            BuildMode::Frozen | BuildMode::Plan => LockPolicy::Use,
         }
     }
 }

@@ -31,7 +31,7 @@ pub use print::SecretsMode;
 pub(crate) use print::print;
 pub(crate) use scope::{Scope, ScopeKind};
 pub(crate) use templates::MARK;
-pub use templates::{Origin, Template, Templates};
+pub use templates::{Template, TemplateOrigin, Templates};
 
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;

@@ -3,7 +3,7 @@
 use super::repeats::Repeats;
 use super::secret_data::SecretData;
 use super::supplied::Supplied;
-use super::{Manifest, Origin, Template, place};
+use super::{Manifest, Template, TemplateOrigin, place};
 use fabkube_model::network::PodSecurity;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
@@ -64,7 +64,7 @@ impl Object {
 
         let manifest = Manifest::new(&fields, template.name.clone(), place(template, 0))?;
         let mut repeats = supplied.repeats.of_object(&manifest.kind, manifest.text());
-        if let Origin::BuiltIn(_) = template.origin {
+        if let TemplateOrigin::BuiltIn(_) = template.origin {
             repeats.add_checksum_of(&fields);
         }
         Ok(Self {

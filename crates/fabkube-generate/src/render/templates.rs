@@ -23,16 +23,16 @@ pub(crate) const MARK: &str = "---\n# Source: ";
 
 /// Where a template comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub enum TemplateOrigin {
     BuiltIn(String),
     User(PathBuf),
 }
 
-impl fmt::Display for Origin {
+impl fmt::Display for TemplateOrigin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Origin::BuiltIn(name) => write!(f, "templates/{name}"),
-            Origin::User(path) => write!(f, "{}", path.display()),
+            TemplateOrigin::BuiltIn(name) => write!(f, "templates/{name}"),
+            TemplateOrigin::User(path) => write!(f, "{}", path.display()),
         }
     }
 }
@@ -43,7 +43,7 @@ pub struct Template {
     /// Its path below the folder of templates, with `/` as separator: `peer/statefulset.yaml.j2`.
     pub name: String,
     pub text: String,
-    pub origin: Origin,
+    pub origin: TemplateOrigin,
     /// Whether it was read through a link. Problems do not show the lines of such a file.
     pub is_linked: bool,
 }
@@ -121,7 +121,7 @@ impl Templates {
             for file in folder.files() {
                 let name = file.path().to_string_lossy().replace('\\', "/");
                 let text = file.contents_utf8().unwrap_or_default().to_owned();
-                let origin = Origin::BuiltIn(name.clone());
+                let origin = TemplateOrigin::BuiltIn(name.clone());
                 let template = Template {
                     name: name.clone(),
                     text,
@@ -208,7 +208,7 @@ impl Templates {
             let template = Template {
                 name: name.clone(),
                 text,
-                origin: Origin::User(path.clone()),
+                origin: TemplateOrigin::User(path.clone()),
                 is_linked: opened.is_linked(&below),
             };
             let may_be_foreign = template.is_plain()
@@ -250,7 +250,7 @@ impl Templates {
             "jinja" | "jinja2" => Some(template),
             "yaml" | "yml" => {
                 let known = self.get(&template)?;
-                matches!(known.origin, Origin::BuiltIn(_)).then_some(template)
+                matches!(known.origin, TemplateOrigin::BuiltIn(_)).then_some(template)
             }
             "j2" | "sh" | "jq" if self.get(name).is_none() => {
                 let mut partials = self.files.keys().filter(|known| is_partial(known));
@@ -268,7 +268,7 @@ impl Templates {
     /// The user's templates, by name.
     pub fn users(&self) -> impl Iterator<Item = &Template> {
         self.iter()
-            .filter(|template| matches!(template.origin, Origin::User(_)))
+            .filter(|template| matches!(template.origin, TemplateOrigin::User(_)))
     }
 
     /// One template.
@@ -345,7 +345,7 @@ mod tests {
             fs::named::write(
                 &plain_path(dir.path().join(name)),
                 text.as_bytes(),
-                fs::Mode::Public,
+                fs::FileMode::Public,
             )
             .unwrap();
         }

@@ -11,7 +11,7 @@ const LARGEST_PAYLOAD: u64 = 100 << 20;
 
 /// One argument of a chaincode's function.
 #[derive(Clone, Debug)]
-pub struct Argument(Vec<Part>);
+pub struct ArgumentPattern(Vec<Part>);
 
 #[derive(Clone, Debug)]
 enum Part {
@@ -49,7 +49,7 @@ impl Part {
     }
 }
 
-impl FromStr for Argument {
+impl FromStr for ArgumentPattern {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -66,7 +66,7 @@ impl FromStr for Argument {
     }
 }
 
-impl Argument {
+impl ArgumentPattern {
     /// Its bytes in the call with this number. The first call has 0.
     pub fn for_call(&self, number: u64) -> Vec<u8> {
         let texts = self.0.iter().map(|part| match *part {
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     fn third_call(text: &str) -> Result<String, String> {
-        Ok(String::from_utf8(text.parse::<Argument>()?.for_call(2)).unwrap())
+        Ok(String::from_utf8(text.parse::<ArgumentPattern>()?.for_call(2)).unwrap())
     }
 
     #[test]

@@ -5,7 +5,7 @@ use super::Tally;
 use fabkube_generate::channel::Outline;
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
-use fabric_client::operations::Metrics;
+use fabric_client::operations::NodeMetrics;
 use serde::Serialize;
 
 /// The shares of all calls from which refusals and conflicts are the limit.
@@ -24,14 +24,14 @@ pub struct Evidence {
 /// A peer's metrics before and after the benchmark.
 #[derive(Clone, Debug)]
 pub struct PeerMetrics {
-    before: Metrics,
-    after: Metrics,
+    before: NodeMetrics,
+    after: NodeMetrics,
 }
 
 /// What limits the network, with the evidence and the remedy.
 #[derive(Clone, Debug, Serialize)]
 pub struct Limit {
-    pub cause: Cause,
+    pub cause: LimitCause,
     pub message: String,
     pub help: Advice,
 }
@@ -39,7 +39,7 @@ pub struct Limit {
 /// The kinds of limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Cause {
+pub enum LimitCause {
     BatchTimeout,
     ConcurrencyLimit,
     KeyConflicts,
@@ -52,8 +52,8 @@ pub enum Cause {
 
 impl PeerMetrics {
     /// `None` if the peer has restarted, which resets its counters.
-    pub fn new(before: Metrics, after: Metrics) -> Option<Self> {
-        let start = |metrics: &Metrics| metrics.total("process_start_time_seconds", &[]);
+    pub fn new(before: NodeMetrics, after: NodeMetrics) -> Option<Self> {
+        let start = |metrics: &NodeMetrics| metrics.total("process_start_time_seconds", &[]);
         ((start(&before) - start(&after)).abs() < 1.0).then_some(Self { before, after })
     }
 }
@@ -106,7 +106,7 @@ impl Limit {
             && tally.refusals as f64 >= calls * MANY_REFUSALS
         {
             return Some(Self {
-                cause: Cause::ConcurrencyLimit,
+                cause: LimitCause::ConcurrencyLimit,
                 message: format!(
                     "`{}: {}` of a peer, which has refused {} requests",
                     limit.key, limit.requests, tally.refusals
@@ -121,7 +121,7 @@ impl Limit {
         }
         let conflicts = ratio(tally.conflicts as f64, calls);
         if conflicts >= MANY_CONFLICTS {
-            return Some(Self::new(Cause::KeyConflicts, conflicts, evidence));
+            return Some(Self::new(LimitCause::KeyConflicts, conflicts, evidence));
         }
 
         let total = tally.total.mean() / 1e6;
@@ -130,16 +130,18 @@ impl Limit {
         (seconds > 0.0).then(|| Self::new(cause, ratio(seconds, total), evidence))
     }
 
-    fn new(cause: Cause, share: f64, evidence: &Evidence) -> Self {
+    fn new(cause: LimitCause, share: f64, evidence: &Evidence) -> Self {
         let config = &evidence.config;
         let percent = format!("{:.0}%", share.min(1.0) * 100.0);
         let place = match cause {
-            Cause::BatchTimeout => Some("the batch timeout"),
-            Cause::KeyConflicts => None,
-            Cause::StateDatabase => Some("the state database"),
-            Cause::Chaincode => Some("the chaincode"),
-            Cause::Connection => Some("this command's connection through the API server"),
-            Cause::Nodes | Cause::ConcurrencyLimit => Some("the work of peers and orderers"),
+            LimitCause::BatchTimeout => Some("the batch timeout"),
+            LimitCause::KeyConflicts => None,
+            LimitCause::StateDatabase => Some("the state database"),
+            LimitCause::Chaincode => Some("the chaincode"),
+            LimitCause::Connection => Some("this command's connection through the API server"),
+            LimitCause::Nodes | LimitCause::ConcurrencyLimit => {
+                Some("the work of peers and orderers")
+            }
         };
         let message = match place {
             Some(place) => format!("{place}, where calls spend {percent} of their time"),
@@ -148,43 +150,43 @@ impl Limit {
 
         let has_couchdb = evidence.growth("couchdb_processing_time_count", &[]) != 0.0;
         let help = match cause {
-            Cause::BatchTimeout => advice!(
+            LimitCause::BatchTimeout => advice!(
                 "the channel has `{}: {}`; halve it in configtx.yaml, and run {}",
                 config.batch_timeout_key(),
                 config.batch_timeout,
                 command::apply()
             ),
-            Cause::KeyConflicts => {
+            LimitCause::KeyConflicts => {
                 advice!(
                     "spread the calls over more keys; {} lists the conflicts",
                     command::on_cluster("ledger blocks --invalid")
                 )
             }
-            Cause::StateDatabase if has_couchdb => {
+            LimitCause::StateDatabase if has_couchdb => {
                 advice!(
                     "give CouchDB more CPU (`couchdb.resources`) or a faster disk; for a new \
                      network without rich queries, set `peer.stateDatabase` to `leveldb` in \
                      values.yaml"
                 )
             }
-            Cause::StateDatabase => {
+            LimitCause::StateDatabase => {
                 advice!(
                     "write less in each call, or choose faster disks with `peer.storage.className`"
                 )
             }
-            Cause::Chaincode => {
+            LimitCause::Chaincode => {
                 advice!(
                     "profile the function; if pods lack CPU, raise `chaincode.resources` and \
                      `peer.resources` in values.yaml"
                 )
             }
-            Cause::Connection => {
+            LimitCause::Connection => {
                 advice!(
                     "applications in the cluster do not have this delay; run `fabkube bench` \
                      closer to it, on an idle machine"
                 )
             }
-            Cause::Nodes | Cause::ConcurrencyLimit => {
+            LimitCause::Nodes | LimitCause::ConcurrencyLimit => {
                 advice!(
                     "give them more CPU with `peer.resources` and `orderer.resources` in \
                      values.yaml, or faster disks"
@@ -201,7 +203,7 @@ impl Limit {
 
 /// Divides the seconds of a mean call among their causes. The metrics are those of Fabric's
 /// `docs/source/metrics_reference.rst`.
-fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
+fn times(tally: &Tally, evidence: &Evidence) -> Vec<(LimitCause, f64)> {
     let total = tally.total.mean() / 1e6;
     let batch = batch_wait(tally, evidence);
     let endorsements = evidence.gateway(if tally.blocks.is_empty() {
@@ -212,7 +214,7 @@ fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
     if endorsements.count < tally.total.len() as f64 / 2.0 {
         // The gateway's metrics are missing, so only an obvious cause can be named.
         if batch > total / 2.0 {
-            return vec![(Cause::BatchTimeout, batch)];
+            return vec![(LimitCause::BatchTimeout, batch)];
         }
         return Vec::new();
     }
@@ -239,11 +241,11 @@ fn times(tally: &Tally, evidence: &Evidence) -> Vec<(Cause, f64)> {
 
     let in_gateway = endorsements.mean() + evidence.gateway("Submit").mean() + waiting;
     vec![
-        (Cause::BatchTimeout, batch),
-        (Cause::StateDatabase, reading + updating),
-        (Cause::Chaincode, endorsing - reading),
-        (Cause::Connection, total - in_gateway),
-        (Cause::Nodes, in_gateway - batch - updating - endorsing),
+        (LimitCause::BatchTimeout, batch),
+        (LimitCause::StateDatabase, reading + updating),
+        (LimitCause::Chaincode, endorsing - reading),
+        (LimitCause::Connection, total - in_gateway),
+        (LimitCause::Nodes, in_gateway - batch - updating - endorsing),
     ]
 }
 
@@ -315,25 +317,25 @@ mod tests {
                 batch_size: 500,
                 ..Outline::default()
             },
-            peers: PeerMetrics::new(Metrics::default(), Metrics(text))
+            peers: PeerMetrics::new(NodeMetrics::default(), NodeMetrics(text))
                 .into_iter()
                 .collect(),
         }
     }
 
-    fn cause(tally: &Tally, evidence: &Evidence) -> Option<Cause> {
+    fn cause(tally: &Tally, evidence: &Evidence) -> Option<LimitCause> {
         Limit::find(tally, evidence).map(|limit| limit.cause)
     }
 
     #[test]
     fn limit_is_where_calls_spend_most_time() {
         for (batch_timeout, seconds, expected) in [
-            ("8s", [1.0, 0.0, 9.0, 0.0], Cause::BatchTimeout),
-            ("1s", [9.0, 1.0, 1.0, 0.0], Cause::Chaincode),
-            ("1s", [9.0, 8.0, 1.0, 0.0], Cause::StateDatabase),
-            ("1s", [1.0, 0.0, 9.0, 7.0], Cause::StateDatabase),
-            ("1s", [1.0, 0.0, 9.0, 1.0], Cause::Nodes),
-            ("1s", [1.0, 0.0, 1.0, 0.0], Cause::Connection),
+            ("8s", [1.0, 0.0, 9.0, 0.0], LimitCause::BatchTimeout),
+            ("1s", [9.0, 1.0, 1.0, 0.0], LimitCause::Chaincode),
+            ("1s", [9.0, 8.0, 1.0, 0.0], LimitCause::StateDatabase),
+            ("1s", [1.0, 0.0, 9.0, 7.0], LimitCause::StateDatabase),
+            ("1s", [1.0, 0.0, 9.0, 1.0], LimitCause::Nodes),
+            ("1s", [1.0, 0.0, 1.0, 0.0], LimitCause::Connection),
         ] {
             let evidence = evidence(batch_timeout, seconds);
             assert_eq!(
@@ -349,7 +351,7 @@ mod tests {
         evidence.config.batch_size = 1;
         assert_eq!(
             cause(&tally(ValidationCode::VALID), &evidence),
-            Some(Cause::Nodes)
+            Some(LimitCause::Nodes)
         );
     }
 
@@ -358,7 +360,7 @@ mod tests {
         let evidence = Evidence::default();
         assert_eq!(cause(&tally(ValidationCode::VALID), &evidence), None);
         let mut tally = tally(ValidationCode::MVCC_READ_CONFLICT);
-        assert_eq!(cause(&tally, &evidence), Some(Cause::KeyConflicts));
+        assert_eq!(cause(&tally, &evidence), Some(LimitCause::KeyConflicts));
 
         let text = "too many requests for /gateway.Gateway, exceeding concurrency limit (500)";
         tally.fail(&Error::Unavailable(text.into()));
@@ -374,7 +376,7 @@ mod tests {
 
     #[test]
     fn metrics_of_a_restarted_peer_are_dropped() {
-        let started = |at| Metrics(format!("process_start_time_seconds {at}\n"));
+        let started = |at| NodeMetrics(format!("process_start_time_seconds {at}\n"));
         assert!(PeerMetrics::new(started(100), started(160)).is_none());
     }
 }

@@ -6,9 +6,9 @@ mod limit;
 mod report;
 mod tally;
 
-pub use arguments::Argument;
+pub use arguments::ArgumentPattern;
 pub(crate) use limit::{Evidence, Limit, PeerMetrics};
-pub use report::{Latency, Report};
+pub use report::{BenchReport, Latency};
 pub(crate) use tally::{Tally, Times};
 
 use std::num::NonZeroU32;
@@ -17,7 +17,7 @@ use std::time::Duration;
 /// What a benchmark sends.
 #[derive(Clone, Copy, Debug)]
 pub struct Load {
-    pub kind: Kind,
+    pub kind: CallKind,
     pub pace: Pace,
     /// For how long new calls start.
     pub duration: Duration,
@@ -27,7 +27,7 @@ pub struct Load {
 
 /// What each call does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum CallKind {
     Transaction,
     Query,
 }

@@ -12,7 +12,7 @@ const BARS: u64 = 8;
 /// What a benchmark has measured. Latencies are in milliseconds, and `None` without a sample.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Report {
+pub struct BenchReport {
     /// Valid transactions, or answered queries.
     pub valid: u64,
     /// From the first call to the last valid one.
@@ -31,8 +31,8 @@ pub struct Report {
     pub commit: Option<Latency>,
     pub total: Option<Latency>,
     /// Of the total.
-    pub histogram: Vec<Bar>,
-    pub blocks: Option<Blocks>,
+    pub histogram: Vec<LatencyBucket>,
+    pub blocks: Option<BlockStatistics>,
     pub limit: Option<Limit>,
 }
 
@@ -49,7 +49,7 @@ pub struct Latency {
 /// The calls that took longer than those of the previous bar, and at most `up_to` milliseconds.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Bar {
+pub struct LatencyBucket {
     pub up_to: f64,
     pub calls: u64,
 }
@@ -57,13 +57,13 @@ pub struct Bar {
 /// The blocks with transactions of the benchmark. Sizes count only these transactions.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Blocks {
+pub struct BlockStatistics {
     pub count: usize,
     pub mean_size: f64,
     pub max_size: u64,
 }
 
-impl Report {
+impl BenchReport {
     pub fn new(tally: &Tally, evidence: &Evidence) -> Self {
         let seconds = tally.elapsed.as_secs_f64();
         Self {
@@ -78,11 +78,15 @@ impl Report {
             commit: Latency::of(&tally.commit),
             total: Latency::of(&tally.total),
             histogram: bars(&tally.total),
-            blocks: tally.blocks.values().max().map(|&max_size| Blocks {
-                count: tally.blocks.len(),
-                mean_size: tally.total.len() as f64 / tally.blocks.len() as f64,
-                max_size,
-            }),
+            blocks: tally
+                .blocks
+                .values()
+                .max()
+                .map(|&max_size| BlockStatistics {
+                    count: tally.blocks.len(),
+                    mean_size: tally.total.len() as f64 / tally.blocks.len() as f64,
+                    max_size,
+                }),
             limit: Limit::find(tally, evidence),
         }
     }
@@ -102,13 +106,13 @@ impl Latency {
 }
 
 /// Bars of equal width from the fastest to the slowest call.
-fn bars(histogram: &Histogram<u64>) -> Vec<Bar> {
+fn bars(histogram: &Histogram<u64>) -> Vec<LatencyBucket> {
     let min = histogram.min();
     let width = histogram.max().saturating_sub(min) / BARS + 1;
     let mut bars = Vec::new();
     for value in histogram.iter_recorded() {
         let index = (value.value_iterated_to() - min) / width;
-        bars.extend((bars.len() as u64..=index).map(|index| Bar {
+        bars.extend((bars.len() as u64..=index).map(|index| LatencyBucket {
             up_to: milliseconds(min + (index + 1) * width),
             calls: 0,
         }));
@@ -147,7 +151,7 @@ mod tests {
         }
         tally.lose("ab", None);
 
-        let report = Report::new(&tally, &Evidence::default());
+        let report = BenchReport::new(&tally, &Evidence::default());
         assert_eq!((report.valid, report.rate, report.failed), (2, 0.5, 2));
         assert_eq!(report.failures["MVCC_READ_CONFLICT"].calls, 1);
         assert_eq!(report.ordering.unwrap().p50.round(), 20.0);
@@ -158,7 +162,7 @@ mod tests {
 
     #[test]
     fn run_without_an_answer_has_no_figures() {
-        let report = Report::new(&Tally::default(), &Evidence::default());
+        let report = BenchReport::new(&Tally::default(), &Evidence::default());
         assert_eq!(report.rate, 0.0);
         assert!(report.total.is_none() && report.histogram.is_empty() && report.limit.is_none());
     }

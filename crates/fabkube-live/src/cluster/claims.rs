@@ -2,10 +2,10 @@
 
 use super::labels::CLAIM_OWNER;
 use super::manifests::collection;
-use super::write::Mode;
+use super::write::WriteMode;
 use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::observed::Claim;
-use fabkube_generate::desired::{Key, Mark, Volume};
+use fabkube_generate::desired::{DesiredVolume, Key, Mark};
 use fabkube_model::network::quantity;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde::de::IgnoredAny;
@@ -30,7 +30,7 @@ impl Cluster {
     pub async fn claims(
         &self,
         namespace: &str,
-        volumes: &[Volume],
+        volumes: &[DesiredVolume],
     ) -> Result<BTreeMap<Key, Claim>, Error> {
         let path = collection("v1", "PersistentVolumeClaim", namespace).url_path;
         let sizes: BTreeMap<_, _> = volumes
@@ -56,7 +56,7 @@ impl Cluster {
             if let Some(wanted) = sizes.get(&key)
                 && quantity(wanted) > quantity(&claim.size)
             {
-                match self.grow(&key, wanted, Mode::DryRun).await {
+                match self.grow(&key, wanted, WriteMode::DryRun).await {
                     Err(Error::Forbidden(reason) | Error::Rejected(reason)) => {
                         claim.refusal = Some(reason);
                     }

@@ -3,14 +3,18 @@
 use super::manifests::collection;
 use super::workloads::read_pod;
 use super::{Cluster, Error, objects};
-use crate::reconcile::observed::{Job, JobState};
+use crate::reconcile::observed::{JobState, ObservedJob};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
 use kube::api::ListParams;
 
 impl Cluster {
     /// `None` if the namespace has no such Job.
-    pub async fn last_job(&self, network: &str, namespace: &str) -> Result<Option<Job>, Error> {
+    pub async fn last_job(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Option<ObservedJob>, Error> {
         let Some(name) = self.current_job(network, namespace).await? else {
             return Ok(None);
         };
@@ -18,7 +22,7 @@ impl Cluster {
         let jobs: Vec<objects::Job> = match self.list_jobs(network, namespace).await {
             Err(Error::Forbidden(_)) => {
                 let state = JobState::Hidden;
-                return Ok(Some(Job { name, state }));
+                return Ok(Some(ObservedJob { name, state }));
             }
             jobs => jobs?,
         };
@@ -29,7 +33,7 @@ impl Cluster {
             Some(_) => JobState::Complete,
             None => self.job_state(namespace, job).await?,
         };
-        Ok(Some(Job { name, state }))
+        Ok(Some(ObservedJob { name, state }))
     }
 
     async fn job_state(&self, namespace: &str, job: &objects::Job) -> Result<JobState, Error> {

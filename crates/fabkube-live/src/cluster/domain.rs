@@ -1,7 +1,7 @@
 //! Finds out whether the cluster's DNS knows the domain in the addresses of nodes.
 
 use super::{Cluster, Error, Script};
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 
 /// Prints the domain in the resolver's file `$2`, if it resolves and the domain `$1` does not. A
 /// cluster can serve several domains, and a single query can fail. BusyBox has no getent.
@@ -16,7 +16,7 @@ const OTHER_DOMAIN: &str = r#"
 impl Cluster {
     /// Fails only if a running node proves that `domain` is wrong. Users may lack the right to run
     /// commands in pods, and images may lack the programs.
-    pub(crate) async fn check_domain(&self, node: &Node, domain: &str) -> Result<(), Error> {
+    pub(crate) async fn check_domain(&self, node: &DesiredNode, domain: &str) -> Result<(), Error> {
         let script = Script {
             pod: &node.pod(),
             container: node.role.as_str(),

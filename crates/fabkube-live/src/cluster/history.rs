@@ -4,7 +4,7 @@
 use super::labels::MANAGER;
 use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
-use crate::reconcile::history::{Entry, Outcome};
+use crate::reconcile::history::{HistoryEntry, RunOutcome};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
 use kube::api::{Patch, PatchParams};
@@ -19,7 +19,11 @@ const MOST_ENTRIES: usize = 30;
 
 impl Cluster {
     /// The oldest first. Entries that cannot be read are left out: no decision depends on them.
-    pub async fn history(&self, network: &str, namespace: &str) -> Result<Vec<Entry>, Error> {
+    pub async fn history(
+        &self,
+        network: &str,
+        namespace: &str,
+    ) -> Result<Vec<HistoryEntry>, Error> {
         let texts = self.history_texts(network, namespace).await?;
         Ok(texts
             .unwrap_or_default()
@@ -33,7 +37,7 @@ impl Cluster {
         &self,
         network: &str,
         namespace: &str,
-        entry: &Entry,
+        entry: &HistoryEntry,
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::history(network));
         let mut known = self.history_texts(network, namespace).await?;
@@ -47,8 +51,9 @@ impl Cluster {
         // The operator writes an entry without changes after each start and each wait. Those must
         // not displace the others.
         let (empty, others): (Vec<_>, Vec<_>) = known.iter().partition(|(_, text)| {
-            serde_json::from_str(text)
-                .is_ok_and(|old: Entry| old.outcome == Outcome::Done && old.changes.is_empty())
+            serde_json::from_str(text).is_ok_and(|old: HistoryEntry| {
+                old.outcome == RunOutcome::Done && old.changes.is_empty()
+            })
         });
         let dropped = others.into_iter().rev().skip(MOST_ENTRIES - 1).chain(empty);
         let mut data: Map<_, _> = dropped

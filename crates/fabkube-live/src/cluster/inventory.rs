@@ -6,9 +6,9 @@ use super::labels::{
 };
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, Applied, HELM};
-use super::write::Mode;
+use super::write::WriteMode;
 use super::{Cluster, Error, concurrently, diff, objects};
-use crate::reconcile::observed::{Changed, Object};
+use crate::reconcile::observed::{Changed, ObjectState};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::desired::ObjectKey;
 use fabkube_model::network::{names, quantity};
@@ -27,7 +27,7 @@ pub struct Searched<'a> {
 
 /// The result of a search for a network's objects.
 #[derive(Default)]
-pub struct Found<T> {
+pub struct FoundObjects<T> {
     pub objects: BTreeMap<ObjectKey, T>,
     /// Those that a user has copied with their labels. They are never deleted.
     pub copies: BTreeSet<ObjectKey>,
@@ -84,7 +84,7 @@ impl Cluster {
         network: &str,
         namespaces: &Searched<'_>,
         manifests: &Manifests,
-    ) -> Result<BTreeMap<ObjectKey, Object>, Error> {
+    ) -> Result<BTreeMap<ObjectKey, ObjectState>, Error> {
         let mut found = self.labelled(network, namespaces).await?.objects;
         let mut objects = BTreeMap::new();
         // Nothing can be tried in a namespace that does not exist yet.
@@ -114,7 +114,7 @@ impl Cluster {
                 && component != NOTE
             {
                 let org = label(&found, "org").to_owned();
-                objects.insert(object, Object::Extra { org, component });
+                objects.insert(object, ObjectState::Extra { org, component });
             }
         }
         Ok(objects)
@@ -128,24 +128,24 @@ impl Cluster {
         manifests: &Manifests,
         object: &ObjectKey,
         listed: Option<Value>,
-        namespace: Option<&Object>,
-    ) -> Result<Object, Error> {
-        if namespace == Some(&Object::Missing) {
-            return Ok(Object::Missing);
+        namespace: Option<&ObjectState>,
+    ) -> Result<ObjectState, Error> {
+        if namespace == Some(&ObjectState::Missing) {
+            return Ok(ObjectState::Missing);
         }
         let state = self.compare(network, manifests, object, listed).await?;
         let existence = match state {
-            Object::Missing if object.is_workload() => Existence::New,
-            Object::Changed(_) if object.is_workload() => Existence::Existing,
+            ObjectState::Missing if object.is_workload() => Existence::New,
+            ObjectState::Changed(_) if object.is_workload() => Existence::Existing,
             _ => return Ok(state),
         };
 
         // The namespace's new labels may admit other pods.
-        let is_changing = matches!(namespace, Some(Object::Changed(_)));
+        let is_changing = matches!(namespace, Some(ObjectState::Changed(_)));
         let manifest = &manifests.all[object];
         match self.refusal_of_pod(object, manifest, existence).await? {
             Some(reason) if is_changing && reason.contains(POD_SECURITY) => Ok(state),
-            Some(reason) => Ok(Object::PodRefused(reason)),
+            Some(reason) => Ok(ObjectState::PodRefused(reason)),
             None => Ok(state),
         }
     }
@@ -156,14 +156,14 @@ impl Cluster {
         &self,
         network: &str,
         namespaces: &Searched<'_>,
-    ) -> Result<Found<String>, Error> {
+    ) -> Result<FoundObjects<String>, Error> {
         let found = self.labelled(network, namespaces).await?;
         let own = found.objects.into_iter().filter_map(|(key, object)| {
             let component = label(&object, names::COMPONENT);
             (component != NOTE && object["metadata"]["ownerReferences"].is_null())
                 .then(|| (key, component.to_owned()))
         });
-        Ok(Found {
+        Ok(FoundObjects {
             objects: own.collect(),
             copies: found.copies,
             in_release: found.in_release,
@@ -176,7 +176,7 @@ impl Cluster {
         &self,
         network: &str,
         namespaces: &Searched<'_>,
-    ) -> Result<Found<Value>, Error> {
+    ) -> Result<FoundObjects<Value>, Error> {
         let selection = format!("{MANAGED_BY} in ({MANAGER},{HELM}),{PART_OF}");
         let selection = &ListParams::default().labels(&selection);
         let all = namespaces
@@ -188,7 +188,7 @@ impl Cluster {
             (namespace, kind, self.list::<Value>(path, selection).await)
         });
 
-        let mut found = Found::default();
+        let mut found = FoundObjects::default();
         for (namespace, kind, items) in concurrently(lists).await {
             let has_nodes = namespaces.of_nodes.contains(namespace);
             let items = match items {
@@ -252,7 +252,7 @@ impl Cluster {
         manifests: &Manifests,
         object: &ObjectKey,
         listed: Option<Value>,
-    ) -> Result<Object, Error> {
+    ) -> Result<ObjectState, Error> {
         let manifest = &manifests.all[object];
         let live = match listed {
             None => match self.get(manifests, object).await {
@@ -264,44 +264,46 @@ impl Cluster {
         let Some(live) = live else {
             // Kubernetes checks a binding against its Role, which does not exist yet.
             if object.kind == "RoleBinding" {
-                return Ok(Object::Missing);
+                return Ok(ObjectState::Missing);
             }
-            let tried = self.patch(manifests, object, manifest, Mode::DryRun).await;
-            return tried.map(|_| Object::Missing).or_else(rejected);
+            let tried = self
+                .patch(manifests, object, manifest, WriteMode::DryRun)
+                .await;
+            return tried.map(|_| ObjectState::Missing).or_else(rejected);
         };
         let owner = owner(&live, manifest, network);
         match owner {
-            Owner::Network(other) => return Ok(Object::Foreign(other.to_owned())),
-            Owner::Shared => return Ok(Object::Same),
-            Owner::Unknown if is_redirection(manifest) => return Ok(Object::Occupied),
+            Owner::Network(other) => return Ok(ObjectState::Foreign(other.to_owned())),
+            Owner::Shared => return Ok(ObjectState::Same),
+            Owner::Unknown if is_redirection(manifest) => return Ok(ObjectState::Occupied),
             Owner::This | Owner::Unknown => {}
         }
         if !live["metadata"]["deletionTimestamp"].is_null() {
-            return Ok(Object::Deleting);
+            return Ok(ObjectState::Deleting);
         }
 
         let is_applied = match tools::applied(manifest, &live) {
             Some(Applied::Known(applied)) => matches!(
                 self.difference(manifests, object, &applied, &live).await?,
-                Object::Same | Object::Unadopted
+                ObjectState::Same | ObjectState::Unadopted
             ),
             Some(Applied::Unrecorded) => true,
             None => false,
         };
         if is_applied {
-            return Ok(Object::Same);
+            return Ok(ObjectState::Same);
         }
 
         let applier = tools::applier(&live);
         let state = self.difference(manifests, object, manifest, &live).await?;
         Ok(match state {
             // Applying it would undo an overlay, and Helm refuses to change fields of others.
-            Object::Changed(changed) => Object::Changed(Changed {
+            ObjectState::Changed(changed) => ObjectState::Changed(Changed {
                 is_unowned: owner == Owner::Unknown || applier.is_some(),
                 applier,
                 ..changed
             }),
-            Object::Rejected { reason, .. } => Object::Rejected { reason, applier },
+            ObjectState::Rejected { reason, .. } => ObjectState::Rejected { reason, applier },
             state => state,
         })
     }
@@ -313,7 +315,7 @@ impl Cluster {
         object: &ObjectKey,
         manifest: &Value,
         live: &Value,
-    ) -> Result<Object, Error> {
+    ) -> Result<ObjectState, Error> {
         let manifest = &*tools::autoscaled(manifest, live);
         let last = tools::last_applied(live);
         let mut removed = diff::fields(&last, manifest);
@@ -323,9 +325,9 @@ impl Cluster {
         differing.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
         let has_kubectl = managers(live).any(is_kubectl);
         let same = if last.is_null() && has_kubectl && object.kind != "Secret" {
-            Object::Unadopted
+            ObjectState::Unadopted
         } else {
-            Object::Same
+            ObjectState::Same
         };
         // A field stays while any manager owns it, whichever has applied the last manifest. The
         // entry of a client-side apply is of no use, because it also has all defaults.
@@ -339,7 +341,10 @@ impl Cluster {
         }
 
         let (claims, trial) = without_new_templates(live, manifest);
-        let result = match self.patch(manifests, object, &trial, Mode::DryRun).await {
+        let result = match self
+            .patch(manifests, object, &trial, WriteMode::DryRun)
+            .await
+        {
             // Until the object is adopted, the fields that kubectl has set stay beside the new
             // ones.
             Err(Error::Rejected(_)) if has_kubectl => {
@@ -374,7 +379,7 @@ impl Cluster {
         if fields.is_empty() {
             return Ok(same);
         }
-        Ok(Object::Changed(Changed {
+        Ok(ObjectState::Changed(Changed {
             fields,
             claims,
             ..Changed::default()
@@ -418,10 +423,10 @@ fn is_same_claim(old: &Value, new: &Value) -> bool {
 }
 
 /// Turns the failure of a dry run into the state of its object.
-fn rejected(error: Error) -> Result<Object, Error> {
+fn rejected(error: Error) -> Result<ObjectState, Error> {
     match error {
         Error::Rejected(reason) | Error::Forbidden(reason) | Error::NotFound(reason) => {
-            Ok(Object::Rejected {
+            Ok(ObjectState::Rejected {
                 reason,
                 applier: None,
             })

@@ -2,7 +2,7 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::crypto::RetiredKeys;
-use fabkube_generate::desired::{Key, Node, ObjectKey};
+use fabkube_generate::desired::{DesiredNode, Key, ObjectKey};
 use fabkube_generate::render::Manifest;
 use fabkube_model::network::names;
 use kube::core::{ApiResource, GroupVersionKind, Request};
@@ -96,7 +96,7 @@ impl Manifests {
 
     /// Gives an orderer keys that it had before. Its pod template changes too, so that a plan
     /// replaces them like any old keys.
-    pub fn use_former_keys(&mut self, orderer: &Node, keys: &RetiredKeys) {
+    pub fn use_former_keys(&mut self, orderer: &DesiredNode, keys: &RetiredKeys) {
         for (object, manifest) in &mut self.all {
             if object.key.namespace != orderer.key.namespace {
                 continue;

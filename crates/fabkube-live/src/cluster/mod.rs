@@ -30,14 +30,14 @@ mod write;
 pub use agents::EventKind;
 pub use backoff::Backoff;
 pub use exec::{Script, Stream};
-pub use inventory::{Found, Searched};
+pub use inventory::{FoundObjects, Searched};
 pub use jobs::Outdated;
 pub use logs::{Logs, Pods};
 pub use manifests::Manifests;
-pub use records::Restore;
+pub use records::RestoreMarker;
 pub use tunnel::Tunnel;
 pub use volumes::{HELPER, StatefulSet};
-pub use write::Mode;
+pub use write::WriteMode;
 
 use crate::reconcile::retry::RETRY_LIMIT;
 use base64::Engine as _;
@@ -185,7 +185,7 @@ impl Error {
 }
 
 /// A request, unless its name is invalid.
-type Prepared = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
+type PreparedRequest = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
 
 /// A Kubernetes cluster. Clones share their connections.
 #[derive(Clone)]
@@ -299,20 +299,23 @@ impl Cluster {
     }
 
     /// Sends a request that has the same effect if it arrives twice.
-    async fn send<T: DeserializeOwned>(&self, request: Prepared) -> Result<T, Error> {
+    async fn send<T: DeserializeOwned>(&self, request: PreparedRequest) -> Result<T, Error> {
         parse(&self.repeat(request, Error::is_passing).await?)
     }
 
     /// The same for a request with a precondition. [`Error::Conflict`] then says that this does not
     /// hold, possibly because of an earlier attempt whose answer was lost.
-    async fn send_conditional<T: DeserializeOwned>(&self, request: Prepared) -> Result<T, Error> {
+    async fn send_conditional<T: DeserializeOwned>(
+        &self,
+        request: PreparedRequest,
+    ) -> Result<T, Error> {
         let is_passing = |error: &Error| error.is_passing() && !matches!(error, Error::Conflict(_));
         parse(&self.repeat(request, is_passing).await?)
     }
 
     async fn repeat(
         &self,
-        request: Prepared,
+        request: PreparedRequest,
         is_passing: fn(&Error) -> bool,
     ) -> Result<String, Error> {
         let request = request.map_err(unexpected)?;

@@ -5,7 +5,7 @@ use super::labels::{MANAGED_BY, MANAGER, NETWORK, NOTE};
 use super::manifests::collection;
 use super::{Cluster, Error, objects, unexpected};
 use crate::reconcile::observed::{Claim, Revision};
-use crate::reconcile::record::{Record, Signature};
+use crate::reconcile::record::{PublishedSignature, Record};
 use fabkube_generate::desired::{Desired, Digests, Key};
 use fabkube_model::network::{check_channel_name, names};
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams};
@@ -27,7 +27,7 @@ const RESTORE: &str = "restore";
 
 /// A restore that has begun.
 #[derive(serde::Serialize, serde::Deserialize)]
-pub struct Restore {
+pub struct RestoreMarker {
     pub backup: String,
     /// The StatefulSets whose volumes it replaces.
     pub sets: BTreeSet<Key>,
@@ -39,7 +39,7 @@ pub struct Notes {
     /// The networks that have any note here.
     pub networks: BTreeSet<String>,
     pub records: Vec<(String, Record)>,
-    pub signatures: Vec<(String, Vec<Signature>)>,
+    pub signatures: Vec<(String, Vec<PublishedSignature>)>,
     /// By their ConfigMap.
     pub digests: BTreeMap<Key, Digests>,
     /// See [`crate::reconcile::observed::Inventory::stopped`].
@@ -146,7 +146,7 @@ impl Cluster {
         network: &str,
         namespace: &str,
         channel: &str,
-        signatures: &[Signature],
+        signatures: &[PublishedSignature],
     ) -> Result<(), Error> {
         let key = Key::new(namespace, &names::signatures(network, channel));
         self.write_note(network, &key, SIGNATURES, &signatures)
@@ -253,7 +253,7 @@ impl Cluster {
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,
-        restore: Option<&Restore>,
+        restore: Option<&RestoreMarker>,
     ) -> Result<(), Error> {
         for namespace in namespaces {
             let key = Key::new(namespace, &names::restore_marker(network));
@@ -270,7 +270,7 @@ impl Cluster {
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,
-    ) -> Result<Option<Restore>, Error> {
+    ) -> Result<Option<RestoreMarker>, Error> {
         for namespace in namespaces {
             let maps = collection("v1", "ConfigMap", namespace);
             let key = Key::new(namespace, &names::restore_marker(network));

@@ -4,7 +4,7 @@ use super::labels::{MANAGED_BY, MANAGER, NETWORK, name_of, selector};
 use super::manifests::collection;
 use super::objects::{self, ContainerStatus, Event, PersistentVolumeClaim};
 use super::{CONCURRENCY, Cluster, Error, HELPER};
-use crate::reconcile::observed::{Pod, PodState, Revision, Workload};
+use crate::reconcile::observed::{ObservedPod, ObservedWorkload, PodState, Revision};
 use fabkube_generate::desired::Key;
 use fabkube_model::network::names;
 use futures_util::{StreamExt, stream};
@@ -25,7 +25,10 @@ const IMAGE_ERRORS: [&str; 4] = [
 
 impl Cluster {
     /// The StatefulSets and Deployments that fabkube has rendered, with their pods.
-    pub async fn workloads(&self, namespace: &str) -> Result<BTreeMap<Key, Workload>, Error> {
+    pub async fn workloads(
+        &self,
+        namespace: &str,
+    ) -> Result<BTreeMap<Key, ObservedWorkload>, Error> {
         let selection = ListParams::default().labels(SELECTOR);
         let apps = format!("/apis/apps/v1/namespaces/{namespace}");
         let (pods, sets, deployments) = tokio::join!(
@@ -91,7 +94,7 @@ impl Cluster {
         namespace: &str,
         found: &objects::Workload,
         all: &[objects::Pod],
-    ) -> Workload {
+    ) -> ObservedWorkload {
         let revision = found.status.update_revision.as_ref();
         let main = found.spec.template.spec.main();
         let name = main.map_or("", |container| &container.name);
@@ -140,7 +143,7 @@ impl Cluster {
     }
 
     /// Adds what the pod's own status does not say. A failure here only costs details.
-    async fn explain(&self, namespace: &str, found: &objects::Pod, pod: &mut Pod) {
+    async fn explain(&self, namespace: &str, found: &objects::Pod, pod: &mut ObservedPod) {
         if let PodState::Crashing { container, .. } = &pod.state {
             let key = Key::new(namespace, &pod.name);
             pod.details.extend(self.last_words(&key, container).await);
@@ -163,7 +166,7 @@ impl Cluster {
     }
 
     /// Tells claims that cannot get a volume from those that wait for one.
-    async fn explain_claims(&self, namespace: &str, found: &objects::Pod, pod: &mut Pod) {
+    async fn explain_claims(&self, namespace: &str, found: &objects::Pod, pod: &mut ObservedPod) {
         // The scheduler keeps this reason until it tries again.
         if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
             pod.state = PodState::Starting;
@@ -247,7 +250,7 @@ fn is_of_fabkube(workload: &objects::Workload) -> bool {
         || workload.spec.template.metadata.label(MANAGED_BY) == MANAGER
 }
 
-fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
+fn read_workload(found: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedWorkload {
     let objects::Workload {
         metadata,
         spec,
@@ -260,7 +263,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
     // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
     let is_replacing = status.update_revision.is_none()
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
-    Workload {
+    ObservedWorkload {
         settings: found.settings(),
         mounts: objects::mounts(&spec.template.spec.volumes),
         package: package.map(|variable| variable.value.clone()),
@@ -281,7 +284,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<Pod>) -> Workload {
 }
 
 /// `main` is the name of its main container, and `revision` the newest one of its StatefulSet.
-pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> Pod {
+pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> ObservedPod {
     let status = &pod.status;
     let unscheduled = status.condition("PodScheduled", "False");
     let is_running = !pod.has_lost_its_machine()
@@ -319,7 +322,7 @@ pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>
     let messages = of_containers
         .map(|state| &state.message)
         .chain(unscheduled.map(|condition| &condition.message));
-    Pod {
+    ObservedPod {
         name: pod.metadata.name.clone(),
         uid: pod.metadata.uid.clone(),
         state,

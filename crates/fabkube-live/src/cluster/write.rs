@@ -16,7 +16,7 @@ use std::time::Duration;
 
 /// Whether a request has an effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Mode {
+pub enum WriteMode {
     Write,
     DryRun,
 }
@@ -39,9 +39,14 @@ impl Cluster {
             );
             self.send_conditional::<IgnoredAny>(request).await?;
         }
-        self.patch(manifests, object, &autoscaled(manifest, &live), Mode::Write)
-            .await
-            .map(drop)
+        self.patch(
+            manifests,
+            object,
+            &autoscaled(manifest, &live),
+            WriteMode::Write,
+        )
+        .await
+        .map(drop)
     }
 
     /// Creates the objects that do not exist. StatefulSets come last, so that one of them is still
@@ -85,10 +90,10 @@ impl Cluster {
         manifests: &Manifests,
         object: &ObjectKey,
         manifest: &Value,
-        mode: Mode,
+        mode: WriteMode,
     ) -> Result<Value, Error> {
         let mut options = PatchParams::apply(MANAGER).force();
-        options.dry_run = mode == Mode::DryRun;
+        options.dry_run = mode == WriteMode::DryRun;
         let patch = Patch::Apply(annotated(manifest));
         let collection = manifests.collection(object);
         let request = collection.patch(&object.key.name, &options, &patch);
@@ -161,9 +166,9 @@ impl Cluster {
     }
 
     /// Requests a larger size for a volume claim.
-    pub async fn grow(&self, claim: &Key, size: &str, mode: Mode) -> Result<(), Error> {
+    pub async fn grow(&self, claim: &Key, size: &str, mode: WriteMode) -> Result<(), Error> {
         let options = PatchParams {
-            dry_run: mode == Mode::DryRun,
+            dry_run: mode == WriteMode::DryRun,
             field_manager: Some(MANAGER.to_owned()),
             ..PatchParams::default()
         };

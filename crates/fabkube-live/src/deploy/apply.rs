@@ -3,12 +3,12 @@
 use super::prepare::{save_block, unsaved_blocks};
 use super::proposals::{self, Waiting};
 use super::state::State;
-use super::target::Target;
-use super::{Error, Message, Question, User, quietly, until};
+use super::target::DeployTarget;
+use super::{Error, Message, Question, UserInterface, quietly, until};
 use crate::engine::Proposals;
 use crate::reconcile::Plan;
 use crate::reconcile::action::Action;
-use crate::reconcile::history::{Command, Outcome};
+use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending};
 use fabkube_generate::channel::Signable;
 use fabkube_generate::pipeline;
@@ -16,9 +16,9 @@ use fabkube_generate::pipeline;
 /// Shows the proposals of other companies, and returns the first plan that `apply` would carry
 /// out. Writes nothing.
 pub async fn plan(
-    target: &mut Target,
+    target: &mut DeployTarget,
     given: &[Signable],
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<Plan, Error> {
     target.follow_cluster().await?;
     for proposal in given {
@@ -38,13 +38,13 @@ pub async fn plan(
 /// Signs the proposals of other companies, and makes the network equal to the files. Nothing is
 /// written before the user has agreed. If `stop` ends first, it releases the Lease.
 pub async fn apply(
-    target: Target,
+    target: DeployTarget,
     given: Vec<Signable>,
-    user: &impl User,
+    user: &impl UserInterface,
     stop: impl Future,
 ) -> Result<(), Error> {
     let mut apply = Apply {
-        state: State::new(Command::Apply, &target.options.project),
+        state: State::new(RunKind::Apply, &target.options.project),
         target,
         waiting: Vec::new(),
         user,
@@ -54,14 +54,14 @@ pub async fn apply(
 }
 
 struct Apply<'a, U> {
-    target: Target,
+    target: DeployTarget,
     state: State,
     /// The proposals that lack the signatures of others.
     waiting: Vec<Waiting>,
     user: &'a U,
 }
 
-impl<U: User> Apply<'_, U> {
+impl<U: UserInterface> Apply<'_, U> {
     async fn run(&mut self, given: Vec<Signable>) -> Result<(), Error> {
         self.target.follow_cluster().await?;
         self.target.suggest_context(self.user).await;
@@ -71,11 +71,14 @@ impl<U: User> Apply<'_, U> {
 
         self.apply_stage().await?;
         while self.target.next_stage()? {
-            self.state.summary = (Outcome::Waiting, Some("a CA is being replaced".to_owned()));
+            self.state.summary = (
+                RunOutcome::Waiting,
+                Some("a CA is being replaced".to_owned()),
+            );
             self.apply_stage().await?;
         }
 
-        let Target {
+        let DeployTarget {
             options,
             network,
             live,
@@ -94,11 +97,11 @@ impl<U: User> Apply<'_, U> {
         }
         if !self.waiting.is_empty() {
             let reason = "a proposal needs more signatures".to_owned();
-            self.state.summary = (Outcome::Waiting, Some(reason));
+            self.state.summary = (RunOutcome::Waiting, Some(reason));
             return Err(Error::Others(Box::default(), self.waiting.clone()));
         }
 
-        self.state.summary = (Outcome::Done, None);
+        self.state.summary = (RunOutcome::Done, None);
         let name = &network.name;
         self.user.note(&match &options.org {
             Some(org) => format!("{org}'s part of the network `{name}` equals your files"),
@@ -170,7 +173,7 @@ impl<U: User> Apply<'_, U> {
 
     /// Saves the keys, the blocks and the lock file that the plan was made with.
     fn save(&mut self, plan: &Plan) -> Result<(), Error> {
-        let Target {
+        let DeployTarget {
             options, unsaved, ..
         } = &mut self.target;
         if let Some(stores) =

@@ -1,11 +1,11 @@
 //! Creates, lists, verifies and deletes the backups of a project. `engine::backup` copies the data.
 
-use super::prepare::{Options, Prepared, former_keys};
-use super::{Error, Message, Question, User, quietly};
+use super::prepare::{DeployOptions, Prepared, former_keys};
+use super::{Error, Message, Question, UserInterface, quietly};
 use crate::cluster::{self, Cluster};
 use crate::engine::Live;
-use crate::engine::backup::{self, Run, Store};
-use crate::reconcile::backup::Index;
+use crate::engine::backup::{self, BackupStore, Run};
+use crate::reconcile::backup::BackupIndex;
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Desired, Key, digest};
@@ -25,16 +25,16 @@ pub enum BackupAccess {
 }
 
 /// A project with its open store of backups.
-pub struct Backups {
+pub struct BackupSession {
     pub desired: Desired,
-    pub store: Store,
-    pub(super) options: Options,
+    pub store: BackupStore,
+    pub(super) options: DeployOptions,
     pub(super) network: Network,
     /// Not every command needs a cluster.
     live: Result<Live, cluster::Error>,
 }
 
-impl Backups {
+impl BackupSession {
     /// Reads the key for backups, and opens the store. The caller closes it.
     pub async fn open(
         prepared: Prepared,
@@ -58,17 +58,19 @@ impl Backups {
         };
 
         let mut location = network.agents.backups.store.clone();
-        if let settings::Store::Folder { path } = &mut location {
+        if let settings::BackupLocation::Folder { path } = &mut location {
             *path = options.project.env_path(&path);
         }
         let mut store = match &location {
-            settings::Store::Folder { path }
+            settings::BackupLocation::Folder { path }
                 if access != BackupAccess::Create && !path.exists() =>
             {
-                Store::empty()
+                BackupStore::empty()
             }
-            settings::Store::Folder { path } => Store::folder(&options.project.named(path))?,
-            _ => Store::open(&location, &desired, &cluster).await?,
+            settings::BackupLocation::Folder { path } => {
+                BackupStore::folder(&options.project.named(path))?
+            }
+            _ => BackupStore::open(&location, &desired, &cluster).await?,
         };
         store.key = key;
         Ok(Self {
@@ -81,7 +83,7 @@ impl Backups {
     }
 
     /// The running network, after the user has seen which one it is.
-    pub(super) fn announce(&self, user: &impl User) -> Result<&Live, Error> {
+    pub(super) fn announce(&self, user: &impl UserInterface) -> Result<&Live, Error> {
         let live = self.live()?;
         user.note(&live.heading());
         Ok(live)
@@ -92,14 +94,14 @@ impl Backups {
     }
 
     /// Saves a new backup. A project without a key for backups gets one first.
-    pub async fn create(&mut self, name: &str, user: &impl User) -> Result<(), Error> {
+    pub async fn create(&mut self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         self.announce(user)?;
         if self.store.key.is_none() {
             self.store.key = Some(self.first_key(user).await?);
         }
         check_agreed(self.live()?, &self.store).await?;
         create(self.live()?, &self.store, name, user).await?;
-        if let settings::Store::Folder { path } = &self.network.agents.backups.store {
+        if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy on another machine",
                 self.options.project.env_path(path).display()
@@ -110,7 +112,7 @@ impl Backups {
 
     /// Generates the project's key for backups. In CI, it could be lost after each run: then the
     /// store has encrypted backups, and the project has no key.
-    async fn first_key(&self, user: &impl User) -> Result<BackupKey, Error> {
+    async fn first_key(&self, user: &impl UserInterface) -> Result<BackupKey, Error> {
         let all = self.store.list().await?;
         if let Some((name, _)) = all.iter().find(|(_, file)| file.is_ok()) {
             let message = format!("the project has no key for backups, but `{name}` is encrypted");
@@ -137,7 +139,7 @@ impl Backups {
     }
 
     /// Reads a whole backup, and checks that it is intact and fits the files.
-    pub async fn verify(&self, name: &str, user: &impl User) -> Result<(), Error> {
+    pub async fn verify(&self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         let former = former_keys(&self.options.project, &self.network)?;
         let index = self.store.index(name).await?;
         self.store.verify(&index, &user.copy_progress()).await?;
@@ -149,10 +151,10 @@ impl Backups {
     }
 
     /// Deletes a backup with consent, unless it is still being written or restored.
-    pub async fn delete(&self, name: &str, user: &impl User) -> Result<(), Error> {
+    pub async fn delete(&self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         let all = self.store.list().await?;
         let Some((_, index)) = all.iter().find(|(other, _)| other == name) else {
-            return Err(Index::unusable(name, "was not found").into());
+            return Err(BackupIndex::unusable(name, "was not found").into());
         };
         let is_complete = index.is_ok();
         user.confirm(Question::Loss(&format!("delete the backup `{name}`")))
@@ -199,7 +201,7 @@ fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Err
 
 /// Fails if the records have another key than the store. Old files still have valid proofs, and
 /// kubectl replaces the CronJob's Secret without asking.
-async fn check_agreed(live: &Live, store: &Store) -> Result<(), Error> {
+async fn check_agreed(live: &Live, store: &BackupStore) -> Result<(), Error> {
     let mut records = Vec::new();
     for namespace in live.desired.managed_namespaces() {
         records.extend(live.cluster.notes(namespace).await?.records);
@@ -236,16 +238,16 @@ async fn check_agreed(live: &Live, store: &Store) -> Result<(), Error> {
 pub async fn scheduled_backup(
     live: &Live,
     secret: &Key,
-    location: &settings::Store,
+    location: &settings::BackupLocation,
     keep: usize,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<(), Error> {
     let mut keys = live.cluster.secret(secret).await?;
     let recipient = keys.remove(settings::RECIPIENT).unwrap_or_default();
     let hmac_key = keys.remove(settings::HMAC_KEY).unwrap_or_default();
     let key = BackupKey::for_writing(&recipient, &hmac_key)
         .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret}` has no key")))?;
-    let mut store = Store::open(location, &live.desired, &Ok(live.cluster.clone())).await?;
+    let mut store = BackupStore::open(location, &live.desired, &Ok(live.cluster.clone())).await?;
     store.key = Some(key);
     check_agreed(live, &store).await?;
 
@@ -259,10 +261,10 @@ pub async fn scheduled_backup(
 
 async fn prune(
     live: &Live,
-    store: &Store,
+    store: &BackupStore,
     prefix: &str,
     keep: usize,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<(), Error> {
     let namespaces = live.desired.managed_namespaces();
     let work = store.prune(prefix, keep);
@@ -276,7 +278,12 @@ async fn prune(
     Ok(())
 }
 
-async fn create(live: &Live, store: &Store, name: &str, user: &impl User) -> Result<(), Error> {
+async fn create(
+    live: &Live,
+    store: &BackupStore,
+    name: &str,
+    user: &impl UserInterface,
+) -> Result<(), Error> {
     let index = Run::new(live, store, user.timeout(), &user.copy_progress())
         .create(name, user.interrupted())
         .await?;

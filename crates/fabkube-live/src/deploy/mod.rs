@@ -1,7 +1,7 @@
 //! The order of the work in `plan`, `apply`, `repair` and `backup`.
 //!
 //! A command reads the files once, with [`fabkube_generate::pipeline::network`] and [`prepare()`].
-//! The functions here get the result, and reach the person who runs them only through [`User`].
+//! The functions here get the result, and reach the person who runs them only through [`UserInterface`].
 
 mod apply;
 mod backups;
@@ -14,17 +14,17 @@ mod state;
 mod target;
 
 pub use apply::{apply, plan};
-pub use backups::{BackupAccess, Backups, scheduled_backup};
-pub use prepare::{AppliedBy, Options, Prepared, prepare, prepare_despite_faults, rendered};
+pub use backups::{BackupAccess, BackupSession, scheduled_backup};
+pub use prepare::{AppliedBy, DeployOptions, Prepared, prepare, prepare_despite_faults, rendered};
 pub use proposals::Waiting;
 pub use repair::repair;
-pub use target::Target;
+pub use target::DeployTarget;
 
 use crate::cluster;
-use crate::engine::{Event, StepError, backup};
+use crate::engine::{RunEvent, StepError, backup};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Step;
-use crate::reconcile::backup::Index;
+use crate::reconcile::backup::BackupIndex;
 use crate::reconcile::damage::Damage;
 use crate::reconcile::progress::{Consent, Ending};
 use fabkube_generate::channel::{Review, Signable};
@@ -37,11 +37,11 @@ use std::time::Duration;
 
 /// The person who runs a command. A method that fails has already said why.
 #[expect(async_fn_in_trait, reason = "a command runs on one thread")]
-pub trait User {
+pub trait UserInterface {
     fn tell(&self, message: Message<'_>);
 
     /// Shows a plan, and returns which of its steps may run.
-    async fn confirm_plan(&self, target: &Target, plan: &Plan) -> Result<Consent, Stop>;
+    async fn confirm_plan(&self, target: &DeployTarget, plan: &Plan) -> Result<Consent, Stop>;
 
     /// Fails unless the user agrees.
     async fn confirm(&self, question: Question<'_>) -> Result<(), Stop>;
@@ -56,10 +56,10 @@ pub trait User {
     fn timeout(&self) -> Duration;
 
     /// Shows the events of one run of the loop, until it is dropped.
-    fn loop_progress(&self) -> impl Fn(Event<'_>);
+    fn loop_progress(&self) -> impl Fn(RunEvent<'_>);
 
     /// The same for copying volumes.
-    fn copy_progress(&self) -> impl backup::Progress;
+    fn copy_progress(&self) -> impl backup::CopyProgress;
 
     /// Shows a line of progress or advice.
     fn note(&self, text: &str) {
@@ -76,13 +76,13 @@ pub enum Message<'a> {
     Warnings(&'a Problems),
     /// Keys and blocks have been written.
     Generated(&'a Project, &'a Additions),
-    Plan(&'a Target, &'a Plan),
+    Plan(&'a DeployTarget, &'a Plan),
     /// What a proposal would do to its channel.
     Review(&'a Signable, &'a Review),
     /// A backup is complete.
-    Saved(&'a Index),
+    Saved(&'a BackupIndex),
     /// A backup has been verified.
-    Intact(&'a Index),
+    Intact(&'a BackupIndex),
     /// The run with this name holds the Lease.
     Locked(&'a str),
 }
@@ -92,7 +92,7 @@ pub enum Question<'a> {
     /// Signing the proposal that was just shown.
     Proposal(&'a Review),
     Repair {
-        target: &'a Target,
+        target: &'a DeployTarget,
         damage: &'a [Damage],
         cures: &'a [Step],
         /// The changes in the files, which the loop makes too.

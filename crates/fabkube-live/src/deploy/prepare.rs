@@ -8,7 +8,7 @@ use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
 use fabkube_generate::render::{SecretsMode, Templates};
 use fabkube_model::clock;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::FileMode;
 use fabkube_model::lock::{Lock, Replacements};
 use fabkube_model::network::{CreatedBy, Network, Org};
 use fabkube_model::project::Project;
@@ -38,7 +38,7 @@ impl AppliedBy {
 
 /// How the files of a project are deployed.
 #[derive(Clone)]
-pub struct Options {
+pub struct DeployOptions {
     pub project: Project,
     /// Otherwise, `apply` saves missing keys and blocks after it has consent.
     pub is_frozen: bool,
@@ -52,7 +52,7 @@ pub struct Options {
     pub org: Option<String>,
 }
 
-impl Options {
+impl DeployOptions {
     /// For all orgs, with the built-in templates.
     pub fn new(project: Project) -> Self {
         Self {
@@ -66,24 +66,24 @@ impl Options {
         }
     }
 
-    fn for_build(&self) -> pipeline::Options<'_> {
+    fn for_build(&self) -> pipeline::BuildOptions<'_> {
         let mode = if self.is_frozen {
-            pipeline::Mode::Frozen
+            pipeline::BuildMode::Frozen
         } else {
-            pipeline::Mode::Plan
+            pipeline::BuildMode::Plan
         };
-        pipeline::Options {
+        pipeline::BuildOptions {
             private_keys: self.applied_by.secrets().private_keys(),
             creates_shared_channels: self.creates_shared_channels,
             replacing: self.replacing.as_ref(),
-            ..pipeline::Options::new(&self.project, mode)
+            ..pipeline::BuildOptions::new(&self.project, mode)
         }
     }
 }
 
 /// A network, ready to be compared with the cluster.
 pub struct Prepared {
-    pub options: Options,
+    pub options: DeployOptions,
     pub generated: Generated,
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
@@ -92,7 +92,7 @@ pub struct Prepared {
 }
 
 /// Builds a network as `render` does, and adds what the actions of a plan send. Writes nothing.
-pub fn prepare(options: Options, problems: &mut Problems) -> Result<Prepared, Stop> {
+pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
     let network = pipeline::network(&options.project, problems)?;
     let build = pipeline::build(options.for_build(), network, &options.templates, problems)?;
     assemble(build, options, problems)
@@ -101,7 +101,7 @@ pub fn prepare(options: Options, problems: &mut Problems) -> Result<Prepared, St
 /// Like [`prepare`], without reporting what would not work after a deployment.
 pub fn prepare_despite_faults(
     network: Network,
-    options: Options,
+    options: DeployOptions,
     problems: &mut Problems,
 ) -> Result<Prepared, Stop> {
     let build =
@@ -110,8 +110,8 @@ pub fn prepare_despite_faults(
 }
 
 /// The files as [`crate::reconcile::status::Status::require_files`] needs them. Needs no private keys of nodes.
-pub fn rendered(options: Options, problems: &mut Problems) -> Result<Desired, Stop> {
-    let options = Options {
+pub fn rendered(options: DeployOptions, problems: &mut Problems) -> Result<Desired, Stop> {
+    let options = DeployOptions {
         is_frozen: true,
         applied_by: AppliedBy::Others,
         ..options
@@ -143,12 +143,16 @@ pub fn rendered(options: Options, problems: &mut Problems) -> Result<Desired, St
     Ok(desired)
 }
 
-fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<Prepared, Stop> {
+fn assemble(
+    build: Build,
+    options: DeployOptions,
+    problems: &mut Problems,
+) -> Result<Prepared, Stop> {
     let Generated {
         network, stores, ..
     } = &build.generated;
     let store = &stores.keys;
-    let keys = fabkube_generate::crypto::Request::new(network, store, &stores.old_lock);
+    let keys = fabkube_generate::crypto::KeyRequest::new(network, store, &stores.old_lock);
     let wallets = fabkube_generate::crypto::wallets(&keys, problems)?;
     fabkube_generate::crypto::warn_of_unsealed(
         &Store::with_keys(&options.project.crypto_store())?,
@@ -171,10 +175,10 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
         only.is_none_or(|only| org.map_or(only.namespace == namespace, |name| name == only.name))
     });
     let mode = match options.applied_by {
-        AppliedBy::Fabkube => desired::Mode::WithManifests(manifests.keys()),
+        AppliedBy::Fabkube => desired::RunMode::WithManifests(manifests.keys()),
         AppliedBy::Others => {
             add_checksums(&all, &mut desired);
-            desired::Mode::WithoutManifests
+            desired::RunMode::WithoutManifests
         }
     };
 
@@ -220,7 +224,11 @@ fn assemble(build: Build, options: Options, problems: &mut Problems) -> Result<P
 
 /// Why this project must not create a channel. Only the cluster shows whether it is new, so the
 /// plan refuses that.
-fn unworkable(build: &Build, desired: &Desired, options: &Options) -> BTreeMap<String, Problem> {
+fn unworkable(
+    build: &Build,
+    desired: &Desired,
+    options: &DeployOptions,
+) -> BTreeMap<String, Problem> {
     let mut all = BTreeMap::new();
     for channel in &desired.channels {
         let may_create = channel.others.is_empty() || options.creates_shared_channels;
@@ -234,7 +242,7 @@ fn unworkable(build: &Build, desired: &Desired, options: &Options) -> BTreeMap<S
 /// The org that `--org` selects.
 fn only_org<'a>(
     network: &'a Network,
-    options: &Options,
+    options: &DeployOptions,
     problems: &mut Problems,
 ) -> Result<Option<&'a Org>, Stop> {
     let Some(name) = &options.org else {
@@ -314,7 +322,11 @@ pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec
 /// Saves one of these blocks.
 pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
     let store = Store::open(&project.artifacts_store())?;
-    store.add(Path::new(&format!("{channel}.block")), block, Mode::Public)?;
+    store.add(
+        Path::new(&format!("{channel}.block")),
+        block,
+        FileMode::Public,
+    )?;
     Ok(store.keep()?)
 }
 

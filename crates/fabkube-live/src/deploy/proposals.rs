@@ -1,14 +1,14 @@
 //! Updates that several companies must sign: `apply` writes them to files, and signs those of
 //! others.
 
-use super::target::Target;
-use super::{Error, Message, User, quietly};
+use super::target::DeployTarget;
+use super::{Error, Message, UserInterface, quietly};
 use crate::engine::{Journal, Proposals};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
-use fabkube_generate::channel::{Change, Review, Signable, Standing};
+use fabkube_generate::channel::{ConfigChange, Review, Signable, Standing};
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -16,7 +16,7 @@ use std::path::PathBuf;
 /// A proposal that lacks signatures.
 #[derive(Clone, Debug)]
 pub struct Waiting {
-    changes: Vec<Change>,
+    changes: Vec<ConfigChange>,
     /// MSP IDs.
     pub missing: BTreeSet<String>,
     /// Those of them for which this run signs, so that a colleague has the missing key.
@@ -28,7 +28,7 @@ pub struct Waiting {
 pub(super) async fn review(
     proposals: &Proposals<'_>,
     proposal: &Signable,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<Option<Review>, Error> {
     let review = open(proposals.review(proposal).await?, proposal, user)?;
     if let Some(review) = &review {
@@ -53,7 +53,7 @@ fn check_harmless(proposal: &Signable, review: &Review) -> Result<(), Error> {
 fn open(
     standing: Standing,
     proposal: &Signable,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<Option<Review>, Error> {
     let channel = &proposal.channel;
     match standing {
@@ -81,11 +81,11 @@ fn open(
 
 /// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it.
 pub(super) async fn sign(
-    target: &Target,
+    target: &DeployTarget,
     proposals: &Proposals<'_>,
     mut proposal: Signable,
     journal: &Journal,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<Option<Waiting>, Error> {
     let file = target
         .options
@@ -111,7 +111,7 @@ pub(super) async fn sign(
         ));
         return Ok(None);
     };
-    fs::named::write(&file, &proposal.to_envelope(), Mode::Public).map_err(Stop::from)?;
+    fs::named::write(&file, &proposal.to_envelope(), FileMode::Public).map_err(Stop::from)?;
     let missing: BTreeSet<_> = missing.into_iter().map(str::to_owned).collect();
     Ok(Some(Waiting {
         own: &missing & &target.live.desired.limits.signers,
@@ -124,11 +124,11 @@ pub(super) async fn sign(
 /// Adds a proposal for each channel whose next update waits for others, unless there is one with
 /// the same changes.
 pub(super) async fn write(
-    target: &Target,
+    target: &DeployTarget,
     plan: &Plan,
     waiting: &mut Vec<Waiting>,
     journal: &Journal,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<(), Error> {
     let observed = target.live.survey(&target.deployment).await?;
     let proposals = Proposals::new(&target.live, &target.deployment, &observed);

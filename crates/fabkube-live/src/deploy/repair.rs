@@ -2,11 +2,11 @@
 //! cure was enough.
 
 use super::state::State;
-use super::target::Target;
-use super::{Error, Question, User, until};
-use crate::engine::backup::{Cured, Run, Store};
-use crate::reconcile::damage::{self, Cure, Damage, Fault};
-use crate::reconcile::history::{Command, Outcome};
+use super::target::DeployTarget;
+use super::{Error, Question, UserInterface, until};
+use crate::engine::backup::{BackupStore, Cured, Run};
+use crate::reconcile::damage::{self, Cure, Damage, NodeFault};
+use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::Ending;
 use crate::reconcile::{self, Plan};
 use fabkube_generate::desired::Key;
@@ -14,18 +14,22 @@ use std::rc::Rc;
 
 /// Cures all damage that is certain, or all damage of one node. If that node shows none, its
 /// databases are rebuilt.
-pub async fn repair(mut target: Target, node: Option<&Key>, user: &impl User) -> Result<(), Error> {
-    let mut state = State::new(Command::Repair, &target.options.project);
+pub async fn repair(
+    mut target: DeployTarget,
+    node: Option<&Key>,
+    user: &impl UserInterface,
+) -> Result<(), Error> {
+    let mut state = State::new(RunKind::Repair, &target.options.project);
     let ended = Box::pin(take_turns(&mut target, node, &mut state, user)).await;
     state.end(&target, ended.transpose()).await
 }
 
 /// Returns `None` if it was interrupted.
 async fn take_turns(
-    target: &mut Target,
+    target: &mut DeployTarget,
     node: Option<&Key>,
     state: &mut State,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<Option<()>, Error> {
     let desired = target.live.desired.clone();
     let mut done = Vec::new();
@@ -70,7 +74,7 @@ async fn take_turns(
             ending => ending,
         };
     }
-    state.summary = (Outcome::Done, None);
+    state.summary = (RunOutcome::Done, None);
     user.note(&format!(
         "the network `{}` shows no damage, and equals your files",
         desired.name
@@ -86,7 +90,7 @@ fn damage_to_cure(plan: &Plan, node: Option<&Key>, suspect: Option<&Key>) -> Vec
     {
         damage.push(Damage::Node {
             node: node.clone(),
-            fault: Fault::Database,
+            fault: NodeFault::Database,
             details: Vec::new(),
         });
     }
@@ -94,10 +98,10 @@ fn damage_to_cure(plan: &Plan, node: Option<&Key>, suspect: Option<&Key>) -> Vec
 }
 
 async fn confirm(
-    target: &Target,
+    target: &DeployTarget,
     plan: &Plan,
     cures: &[Cure<'_>],
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<(), Error> {
     let cures: Vec<_> = cures
         .iter()
@@ -120,12 +124,12 @@ async fn confirm(
 }
 
 async fn cure(
-    target: &mut Target,
+    target: &mut DeployTarget,
     cures: &[Cure<'_>],
     state: &State,
-    user: &impl User,
+    user: &impl UserInterface,
 ) -> Result<Cured, Error> {
-    let store = Store::empty();
+    let store = BackupStore::empty();
     let progress = user.copy_progress();
     let mut all = Cured::Yes;
     for cure in cures {

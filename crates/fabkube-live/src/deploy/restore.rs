@@ -1,28 +1,28 @@
 //! Restores a backup, and then replaces the keys that have changed since it was saved.
 
-use super::backups::Backups;
+use super::backups::BackupSession;
 use super::prepare::{AppliedBy, Prepared, former_keys, prepare_despite_faults};
 use super::state::State;
-use super::target::Target;
-use super::{Error, Message, Question, User, quietly, until};
+use super::target::DeployTarget;
+use super::{Error, Message, Question, UserInterface, quietly, until};
 use crate::cluster::{self, Manifests};
 use crate::engine::backup::{Missing, Restoration, Run};
-use crate::reconcile::backup::{self, Index};
-use crate::reconcile::history::Command;
+use crate::reconcile::backup::{self, BackupIndex};
+use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
-use fabkube_generate::desired::{CouchDb, Desired};
+use fabkube_generate::desired::{CouchDbLocation, Desired};
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
-impl Backups {
+impl BackupSession {
     /// Replaces the data of the nodes with a backup, after the user has agreed to the loss.
     /// `applied_by` says who deploys the nodes that the cluster lacks.
     pub async fn restore(
         &self,
         name: &str,
         applied_by: AppliedBy,
-        user: &impl User,
+        user: &impl UserInterface,
     ) -> Result<(), Error> {
         let live = self.announce(user)?;
         let desired = &self.desired;
@@ -89,7 +89,7 @@ impl Backups {
             manifests: &manifests,
             accepts_old_keys: fit.accepts_old_keys,
         };
-        let journal = State::new(Command::Restore, &self.options.project).journal;
+        let journal = State::new(RunKind::Restore, &self.options.project).journal;
         Run::new(live, &self.store, user.timeout(), &progress)
             .restore(&restoration, &journal, user.interrupted())
             .await?;
@@ -101,7 +101,7 @@ impl Backups {
         {
             // An older backup needs an older key, which is not meant for new ones.
             files.desired.backup_key = None;
-            return replace_old_keys(&Target::new(files, live.cluster.clone()), user).await;
+            return replace_old_keys(&DeployTarget::new(files, live.cluster.clone()), user).await;
         }
         let apply = match applied_by {
             AppliedBy::Fabkube => "apply",
@@ -122,9 +122,9 @@ impl Backups {
 }
 
 /// Makes a restored network equal to the files, as far as that needs no consent.
-async fn replace_old_keys(target: &Target, user: &impl User) -> Result<(), Error> {
+async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> Result<(), Error> {
     user.note("the peers start when the channels have your new keys and revocations again");
-    let mut state = State::new(Command::Restore, &target.options.project);
+    let mut state = State::new(RunKind::Restore, &target.options.project);
     let ended = until(user.interrupted(), Box::pin(state.follow_up(target, user))).await;
     match state.end(target, ended).await? {
         Ending::Done => {
@@ -139,14 +139,14 @@ async fn replace_old_keys(target: &Target, user: &impl User) -> Result<(), Error
 }
 
 /// What a restore does and loses.
-fn loss(desired: &Desired, index: &Index, targets: &[backup::Target<'_>]) -> String {
+fn loss(desired: &Desired, index: &BackupIndex, targets: &[backup::RestoreTarget<'_>]) -> String {
     let nodes = first_few(4, targets.iter().map(|target| &target.set.key.name));
     let mut text = format!("replace the data of {nodes} with that of {}", index.time());
     let mut restored = desired
         .nodes
         .iter()
         .filter(|node| targets.iter().any(|target| target.set.key == node.key));
-    if restored.any(|node| node.couchdb == Some(CouchDb::External)) {
+    if restored.any(|node| node.couchdb == Some(CouchDbLocation::External)) {
         text += ", empty their external CouchDB";
     }
     if !backup::goes_back(targets) || index.channels.is_empty() {

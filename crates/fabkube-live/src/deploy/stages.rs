@@ -4,15 +4,15 @@
 //! The cluster says how far it has come. The lock file can be behind it, such as in CI, or ahead.
 
 use super::prepare::prepare_despite_faults;
-use super::target::Target;
-use super::{Error, User, quietly};
+use super::target::DeployTarget;
+use super::{Error, UserInterface, quietly};
 use crate::cluster;
-use fabkube_generate::desired::Org;
+use fabkube_generate::desired::DesiredOrg;
 use fabkube_model::lock::{self, Replacements, RotationStage};
 use fabkube_model::words::first_few;
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
-fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {
+fn managed(target: &DeployTarget) -> impl Iterator<Item = (String, &DesiredOrg)> {
     let desired = &target.live.desired;
     let keys = target.network.orgs.iter().map(|org| lock::key(&org.dir()));
     let orgs = keys.zip(&desired.orgs);
@@ -20,12 +20,12 @@ fn managed(target: &Target) -> impl Iterator<Item = (String, &Org)> {
 }
 
 /// The earliest stage of these orgs.
-fn earliest(target: &Target) -> Option<RotationStage> {
+fn earliest(target: &DeployTarget) -> Option<RotationStage> {
     let all = managed(target).filter_map(|(key, _)| target.replacing.get(&key));
     all.map(|replacing| replacing.stage).min()
 }
 
-impl Target {
+impl DeployTarget {
     fn enter(&mut self, replacing: Replacements) -> Result<(), Error> {
         if replacing != self.replacing {
             let mut options = self.options.clone();
@@ -85,7 +85,7 @@ impl Target {
     }
 
     /// Says what the next plan is for, and what follows it.
-    pub(super) fn announce_stage(&self, user: &impl User) {
+    pub(super) fn announce_stage(&self, user: &impl UserInterface) {
         let what = match earliest(self) {
             None => return,
             Some(RotationStage::Switch) => "2 of 3: nodes and administrators get their new keys",

@@ -1,12 +1,12 @@
 //! A run of the loop by a person, and what is known about it when it ends or is interrupted.
 
-use super::target::Target;
-use super::{Error, Message, User};
+use super::target::DeployTarget;
+use super::{Error, Message, UserInterface};
 use crate::cluster::Outdated;
 use crate::engine::{self, ClusterDriver, Journal, Run};
 use crate::reconcile::Plan;
-use crate::reconcile::history::{Command, Outcome};
-use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::reconcile::history::{RunKind, RunOutcome};
+use crate::reconcile::progress::{Consent, Ending, RunState};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::Dir;
 use fabkube_model::project::Project;
@@ -16,13 +16,13 @@ use tokio::time::Instant;
 
 pub(super) struct State {
     pub journal: Journal,
-    progress: Progress,
+    progress: RunState,
     /// See [`engine::summary`].
-    pub summary: (Outcome, Option<String>),
+    pub summary: (RunOutcome, Option<String>),
 }
 
 impl State {
-    pub(super) fn new(command: Command, project: &Project) -> Self {
+    pub(super) fn new(command: RunKind, project: &Project) -> Self {
         Self {
             journal: Journal::new(
                 command,
@@ -30,18 +30,18 @@ impl State {
                     .ok()
                     .and_then(|dir| dir.commit()),
             ),
-            progress: Progress::default(),
-            summary: (Outcome::Failed, None),
+            progress: RunState::default(),
+            summary: (RunOutcome::Failed, None),
         }
     }
 
     /// One run of the loop, which begins with a plan that the user has accepted.
     pub(super) async fn converge(
         &mut self,
-        target: &Target,
+        target: &DeployTarget,
         plan: Plan,
         consent: &Consent,
-        user: &impl User,
+        user: &impl UserInterface,
     ) -> Result<Ending, Error> {
         let run = Run {
             driver: &ClusterDriver {
@@ -55,11 +55,11 @@ impl State {
             begun: Instant::now(),
             report: &user.loop_progress(),
         };
-        self.progress = Progress::new(plan);
+        self.progress = RunState::new(plan);
         let ending = run.converge(&mut self.progress).await;
         self.summary = match &ending {
             Ok(ending) => engine::summary(ending),
-            Err(error) => (Outcome::Failed, Some(error.to_string())),
+            Err(error) => (RunOutcome::Failed, Some(error.to_string())),
         };
         Ok(ending?)
     }
@@ -68,8 +68,8 @@ impl State {
     /// destructive step.
     pub(super) async fn follow_up(
         &mut self,
-        target: &Target,
-        user: &impl User,
+        target: &DeployTarget,
+        user: &impl UserInterface,
     ) -> Result<Ending, Error> {
         let consent = Consent::Only(BTreeSet::new());
         let ending = self
@@ -95,7 +95,7 @@ impl State {
     /// Writes the history. `ended` is `None` after an interruption, which also releases the Lease.
     pub(super) async fn end<T>(
         self,
-        target: &Target,
+        target: &DeployTarget,
         ended: Option<Result<T, Error>>,
     ) -> Result<T, Error> {
         let live = &target.live;
@@ -113,7 +113,7 @@ impl State {
             return ended;
         }
         live.cluster.release(&live.leases()).await;
-        self.journal.end(live, Outcome::Interrupted, None).await;
+        self.journal.end(live, RunOutcome::Interrupted, None).await;
 
         let mut left = self.progress.plan;
         left.steps.retain(|step| !self.journal.has(step));

@@ -1,14 +1,14 @@
 //! The files as they were read, and access to their network.
 
-use super::prepare::{Options, Prepared};
-use super::{Error, User};
+use super::prepare::{DeployOptions, Prepared};
+use super::{Error, UserInterface};
 use crate::cluster::{Cluster, IN_CLUSTER};
 use crate::engine::{Deployment, Live};
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::{self, Observed, Plan};
 use fabkube_generate::chaincode::image;
 use fabkube_generate::crypto::EntryRole;
-use fabkube_generate::desired::{Key, Org};
+use fabkube_generate::desired::{DesiredOrg, Key};
 use fabkube_generate::pipeline::Stores;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::Replacements;
@@ -20,8 +20,8 @@ use std::path::Path;
 use std::rc::Rc;
 
 /// A network in a cluster. Its files are not read again, so what was shown is what runs.
-pub struct Target {
-    pub(super) options: Options,
+pub struct DeployTarget {
+    pub(super) options: DeployOptions,
     pub(super) network: Network,
     pub live: Rc<Live>,
     pub(super) deployment: Deployment,
@@ -31,7 +31,7 @@ pub struct Target {
     pub(super) replacing: Replacements,
 }
 
-impl Target {
+impl DeployTarget {
     /// Does not connect yet.
     pub fn new(prepared: Prepared, cluster: Cluster) -> Self {
         let Prepared {
@@ -130,7 +130,7 @@ impl Target {
     }
 
     /// Before the first run in a remote cluster, advises to name its context in the files.
-    pub(super) async fn suggest_context(&self, user: &impl User) {
+    pub(super) async fn suggest_context(&self, user: &impl UserInterface) {
         let Live {
             cluster, desired, ..
         } = &*self.live;
@@ -150,7 +150,10 @@ impl Target {
 
     /// Whether a later stage follows.
     pub fn is_replacing_ca(&self) -> bool {
-        self.live.desired.managed_orgs().any(Org::is_replacing_ca)
+        self.live
+            .desired
+            .managed_orgs()
+            .any(DesiredOrg::is_replacing_ca)
     }
 }
 

@@ -1,15 +1,15 @@
 //! The loop in a pod: the operator, which never ends, Jobs and flows.
 
 use super::metrics::Metrics;
-use super::{ClusterDriver, Deployment, Event, Journal, Live, Route, Run, summary};
+use super::{ClusterDriver, Deployment, Journal, Live, Route, Run, RunEvent, summary};
 use crate::cluster::{self, Cluster, EventKind, Manifests, Outdated};
 use crate::reconcile::Plan;
 use crate::reconcile::action::{Step, Wait};
-use crate::reconcile::history::{Command, Outcome};
-use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::reconcile::history::{RunKind, RunOutcome};
+use crate::reconcile::progress::{Consent, Ending, RunState};
 use crate::reconcile::retry::RETRY_LIMIT;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{Bundle, Key, Mode, Org, RunLimits, digest};
+use fabkube_generate::desired::{Bundle, DesiredOrg, Key, RunLimits, RunMode, digest};
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::fs::NamedPath;
 use fabkube_model::network::agent::KEYS;
@@ -86,7 +86,7 @@ impl Loaded {
             .iter()
             .filter(|org| org.secret.namespace == bundle.namespace);
         desired.limits = RunLimits {
-            mode: Mode::Agent {
+            mode: RunMode::Agent {
                 bundle: bundle.clone(),
             },
             orgs: Some(own.map(|org| org.name.clone()).collect()),
@@ -154,7 +154,7 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
 
 /// The credentials of an org's administrator in a folder, and all identities by which channels may
 /// know that administrator. `None` unless the newest one is that of the files.
-fn mounted_admin(org: &Org, dir: &Path) -> Option<(Credentials, Vec<SigningIdentity>)> {
+fn mounted_admin(org: &DesiredOrg, dir: &Path) -> Option<(Credentials, Vec<SigningIdentity>)> {
     let dir = NamedPath::without_project(dir);
     let msp = Store::with_keys(&dir.join("msp")).ok()?;
     let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new()).ok()?;
@@ -166,16 +166,16 @@ fn mounted_admin(org: &Org, dir: &Path) -> Option<(Credentials, Vec<SigningIdent
 }
 
 /// The operator or a flow. See [`Loaded::for_agent`].
-pub struct Agent {
+pub struct AgentLoop {
     live: Rc<Live>,
     deployment: Deployment,
-    command: Command,
+    command: RunKind,
     metrics: Metrics,
     journal: Journal,
     /// The lines that are not Events yet.
     unsent: RefCell<Vec<Line>>,
     /// What the history should say next: an outcome with its reason.
-    state: Cell<Option<(Outcome, Option<String>)>>,
+    state: Cell<Option<(RunOutcome, Option<String>)>>,
     /// Tells [`Self::publish`] that one of these two has changed.
     news: Notify,
     /// The lines since the last progress, which are not repeated.
@@ -184,8 +184,8 @@ pub struct Agent {
     last_progress: Cell<Instant>,
 }
 
-impl Agent {
-    pub fn new(loaded: Loaded, command: Command) -> Self {
+impl AgentLoop {
+    pub fn new(loaded: Loaded, command: RunKind) -> Self {
         Self {
             live: loaded.live.into(),
             deployment: loaded.deployment,
@@ -244,7 +244,7 @@ impl Agent {
         self.live.cluster.release(&self.live.leases()).await;
         if self.journal.is_unfinished() {
             self.journal
-                .end(&self.live, Outcome::Interrupted, None)
+                .end(&self.live, RunOutcome::Interrupted, None)
                 .await;
         }
     }
@@ -275,7 +275,7 @@ impl Agent {
         self.live.cluster.release(&self.live.leases()).await;
         let (outcome, reason) = ending
             .as_ref()
-            .map_or((Outcome::Interrupted, None), summary);
+            .map_or((RunOutcome::Interrupted, None), summary);
         self.journal.end(&self.live, outcome, reason).await;
         ending
     }
@@ -309,7 +309,7 @@ impl Agent {
             begun: Instant::now(),
             report: &|event| self.report(event),
         };
-        let mut progress = Progress::default();
+        let mut progress = RunState::default();
         let mut forbidden_since = None;
         while !run.time_left(&progress).is_zero() {
             let ended = run.converge(&mut progress).await;
@@ -341,13 +341,13 @@ impl Agent {
         progress.timed_out()
     }
 
-    fn report(&self, event: Event<'_>) {
+    fn report(&self, event: RunEvent<'_>) {
         match event {
-            Event::Planned(observed, plan) => {
+            RunEvent::Planned(observed, plan) => {
                 self.metrics.update(&self.live.desired, observed, plan);
                 self.explain(plan);
             }
-            Event::Done(steps) => {
+            RunEvent::Done(steps) => {
                 for step in steps {
                     self.last_progress.set(Instant::now());
                     if step.is_change() {
@@ -357,7 +357,7 @@ impl Agent {
                             Reason::Done
                         };
                         self.said.borrow_mut().clear();
-                        self.set_state(Outcome::Unfinished, None);
+                        self.set_state(RunOutcome::Unfinished, None);
                         let message = match &*step.reason {
                             "" => step.label(),
                             why => format!("{} ({why})", step.label()),
@@ -366,20 +366,20 @@ impl Agent {
                     }
                 }
             }
-            Event::Failed(step, reason) => {
+            RunEvent::Failed(step, reason) => {
                 let message = format!("{}: {reason}", step.label());
                 if self.is_lasting() {
-                    self.set_state(Outcome::Failed, Some(message.clone()));
+                    self.set_state(RunOutcome::Failed, Some(message.clone()));
                 }
                 self.say(Reason::Retrying, message);
             }
-            Event::Fault(finding) => {
+            RunEvent::Fault(finding) => {
                 let subjects = first_few(3, finding.subjects.iter());
                 let help = finding.help.without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
                 self.say(Reason::PodFailure, message);
             }
-            Event::Locked(_) | Event::Waiting(_) => {}
+            RunEvent::Locked(_) | RunEvent::Waiting(_) => {}
         }
     }
 
@@ -420,9 +420,9 @@ impl Agent {
     fn explain_wait(&self, reason: Reason, messages: Vec<String>) {
         if self.is_lasting() {
             let outcome = if reason == Reason::Blocked {
-                Outcome::Blocked
+                RunOutcome::Blocked
             } else {
-                Outcome::Waiting
+                RunOutcome::Waiting
             };
             self.set_state(outcome, Some(messages.join("\n")));
             for message in messages {
@@ -431,7 +431,7 @@ impl Agent {
         }
     }
 
-    fn set_state(&self, outcome: Outcome, reason: Option<String>) {
+    fn set_state(&self, outcome: RunOutcome, reason: Option<String>) {
         self.state.set(Some((outcome, reason)));
         self.news.notify_one();
     }
@@ -454,7 +454,7 @@ impl Agent {
             EventKind::Normal => info!("{reason:?}: {}", line.message),
             EventKind::Warning => warn!("{reason:?}: {}", line.message),
         }
-        if self.command == Command::Operator {
+        if self.command == RunKind::Operator {
             self.unsent.borrow_mut().push(line);
             self.news.notify_one();
         }

@@ -3,16 +3,18 @@
 use super::is_unanswered;
 use super::ledger::{Caller, POLL_PERIOD, at};
 use super::transactions::{TIME_TO_DISCOVER, is_refusal};
-use crate::bench::{Argument, Evidence, Kind, Load, Pace, PeerMetrics, Report, Tally, Times};
+use crate::bench::{
+    ArgumentPattern, BenchReport, CallKind, Evidence, Load, Pace, PeerMetrics, Tally, Times,
+};
 use crate::cluster::concurrently;
-use crate::ledger::Failure;
+use crate::ledger::NodeFailure;
 use fabkube_generate::channel::Outline;
 use fabkube_model::network::{Listener, Role};
 use fabric_client::Error;
-use fabric_client::deliver::{Commit, Position};
-use fabric_client::operations::{Metrics, Operations};
-use fabric_client::peer::Peer;
-use fabric_client::proposal::{Invocation, Transaction};
+use fabric_client::deliver::{BlockPosition, Commit};
+use fabric_client::operations::{NodeMetrics, OperationsClient};
+use fabric_client::peer::PeerClient;
+use fabric_client::proposal::{EndorsedTransaction, Invocation};
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use std::cell::{Cell, Ref, RefCell};
@@ -35,7 +37,7 @@ pub struct Bench<'a> {
     load: Load,
     /// The call with only its function, to which `arguments` are added.
     function: Invocation,
-    arguments: &'a [Argument],
+    arguments: &'a [ArgumentPattern],
     gateway: Mutex<Gateway>,
     calls: Cell<u64>,
     start: Cell<Instant>,
@@ -48,7 +50,7 @@ pub struct Bench<'a> {
 /// The connection that all calls share.
 #[derive(Clone)]
 struct Gateway {
-    peer: Peer,
+    peer: PeerClient,
     /// When it was chosen.
     since: Instant,
 }
@@ -59,8 +61,8 @@ impl<'a> Bench<'a> {
         caller: &'a Caller,
         load: Load,
         invocation: &Invocation,
-        arguments: &'a [Argument],
-    ) -> Result<Self, Failure> {
+        arguments: &'a [ArgumentPattern],
+    ) -> Result<Self, NodeFailure> {
         let first = caller.gateway(load.timeout).await?;
         let mut function = invocation.clone();
         let now = Instant::now();
@@ -100,8 +102,8 @@ impl<'a> Bench<'a> {
     }
 
     /// Makes the calls, and waits for the outcome of each.
-    pub async fn run(&self) -> Result<Report, Failure> {
-        let block = self.caller.block(Position::Config).await?;
+    pub async fn run(&self) -> Result<BenchReport, NodeFailure> {
+        let block = self.caller.block(BlockPosition::Config).await?;
         let config = Outline::of(&block.config().unwrap_or_default());
         let before = self.metrics().await;
 
@@ -125,7 +127,7 @@ impl<'a> Bench<'a> {
                 .filter_map(|(before, after)| PeerMetrics::new(before?, after?))
                 .collect(),
         };
-        Ok(Report::new(&self.tally(), &evidence))
+        Ok(BenchReport::new(&self.tally(), &evidence))
     }
 
     /// Starts no more calls.
@@ -220,7 +222,11 @@ impl<'a> Bench<'a> {
     }
 
     /// Runs the chaincode. A query yields no transaction.
-    async fn endorse(&self, peer: &Peer, number: u64) -> Result<Option<Transaction>, Error> {
+    async fn endorse(
+        &self,
+        peer: &PeerClient,
+        number: u64,
+    ) -> Result<Option<EndorsedTransaction>, Error> {
         let mut invocation = self.function.clone();
         let arguments = self
             .arguments
@@ -229,15 +235,15 @@ impl<'a> Bench<'a> {
         invocation.arguments.extend(arguments);
         let proposal = invocation.sign(&*self.caller.user)?;
         match self.load.kind {
-            Kind::Query => peer.evaluate(&proposal).await.map(|_| None),
-            Kind::Transaction => peer.prepare(&proposal).await.map(Some),
+            CallKind::Query => peer.evaluate(&proposal).await.map(|_| None),
+            CallKind::Transaction => peer.prepare(&proposal).await.map(Some),
         }
     }
 
     /// Waits for a commit, at another peer if this one fails, for as long as the network commits
     /// other calls: an overloaded network can be minutes behind. Fails with `None` if a working peer
     /// does not have the transaction.
-    async fn commit(&self, transaction: &Transaction) -> Result<Commit, Option<Error>> {
+    async fn commit(&self, transaction: &EndorsedTransaction) -> Result<Commit, Option<Error>> {
         let mut gateway = self.gateway.lock().await.clone();
         let asking = async {
             loop {
@@ -298,12 +304,12 @@ impl<'a> Bench<'a> {
     }
 
     /// Of each peer in the channel. Users can disable metrics, or reserve them for Prometheus.
-    async fn metrics(&self) -> Vec<Option<Metrics>> {
+    async fn metrics(&self) -> Vec<Option<NodeMetrics>> {
         let live = &self.caller.live;
         let peers = self.caller.nodes(Role::Peer).into_iter();
         concurrently(peers.map(async |node| {
             let endpoint = live.endpoint(node, Listener::Operations, live.admin(&node.org).ok());
-            Operations::new(endpoint.ok()?).metrics().await.ok()
+            OperationsClient::new(endpoint.ok()?).metrics().await.ok()
         }))
         .await
     }

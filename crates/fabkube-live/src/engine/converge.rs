@@ -1,15 +1,15 @@
 //! The one loop of `apply`, the operator, flows and simulations: observe, plan, execute, until the
 //! plan is empty or cannot shrink.
 //!
-//! It decides nothing itself. [`plan`] says what to do, [`Progress`] says when to give up, and
+//! It decides nothing itself. [`plan`] says what to do, [`RunState`] says when to give up, and
 //! everything else is behind [`Driver`].
 
 use super::driver::{Driver, Objects};
 use super::running::{Ended, Running};
 use crate::cluster;
 use crate::reconcile::action::{Action, Effect, Step};
-use crate::reconcile::observed::Object;
-use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
+use crate::reconcile::observed::ObjectState;
+use crate::reconcile::progress::{Attempt, Consent, Ending, RunState};
 use crate::reconcile::status::{Finding, Status};
 use crate::reconcile::{Observed, Plan, plan, retry};
 use fabkube_model::clock;
@@ -25,7 +25,7 @@ const TIME_FOR_A_TURN: Duration = Duration::from_secs(30);
 const TIME_FOR_OTHERS: Duration = Duration::from_secs(2);
 
 /// What happens in a run.
-pub enum Event<'a> {
+pub enum RunEvent<'a> {
     /// The run with this name holds the Lease.
     Locked(&'a str),
     Planned(&'a Observed, &'a Plan),
@@ -42,10 +42,10 @@ pub enum Event<'a> {
 pub(crate) struct Run<'a, O> {
     pub driver: &'a O,
     pub consent: &'a Consent,
-    /// See [`Progress::time_left`].
+    /// See [`RunState::time_left`].
     pub timeout: Duration,
     pub begun: Instant,
-    pub report: &'a dyn Fn(Event<'_>),
+    pub report: &'a dyn Fn(RunEvent<'_>),
 }
 
 /// Whether this run is the only writer. Without the Lease, it only observes.
@@ -68,7 +68,7 @@ impl<O: Driver> Run<'_, O> {
     ///
     /// The Lease is taken when the first step is ready. A person's run then keeps it to the end. An
     /// agent releases it when it cannot continue, because it may wait for other agents.
-    pub(crate) async fn converge(&self, progress: &mut Progress) -> Result<Ending, cluster::Error> {
+    pub(crate) async fn converge(&self, progress: &mut RunState) -> Result<Ending, cluster::Error> {
         if let Some(ending) = self.create_namespaces(&progress.plan).await {
             return Ok(ending);
         }
@@ -86,7 +86,7 @@ impl<O: Driver> Run<'_, O> {
                     } else {
                         self.time_left(progress)
                     };
-                    let on_wait = |holder: &str| (self.report)(Event::Locked(holder));
+                    let on_wait = |holder: &str| (self.report)(RunEvent::Locked(holder));
                     let work = Box::pin(self.rounds_in_time(progress, Lease::Held));
                     self.driver.exclusively(limit, on_wait, work).await?
                 }
@@ -108,7 +108,7 @@ impl<O: Driver> Run<'_, O> {
                         reason: error.to_string(),
                     });
                 }
-                (self.report)(Event::Done(&[step]));
+                (self.report)(RunEvent::Done(&[step]));
             }
         }
         None
@@ -116,7 +116,7 @@ impl<O: Driver> Run<'_, O> {
 
     async fn rounds_in_time(
         &self,
-        progress: &mut Progress,
+        progress: &mut RunState,
         lease: Lease,
     ) -> Result<Next, cluster::Error> {
         loop {
@@ -133,7 +133,7 @@ impl<O: Driver> Run<'_, O> {
 
     /// Steps that still run when it returns are dropped, as if the process had been killed. The
     /// next observation shows how far they have come.
-    async fn rounds(&self, progress: &mut Progress, lease: Lease) -> Result<Next, cluster::Error> {
+    async fn rounds(&self, progress: &mut RunState, lease: Lease) -> Result<Next, cluster::Error> {
         let desired = self.driver.desired();
         let mut running = Running::new(self.driver);
         let mut objects = None;
@@ -144,7 +144,7 @@ impl<O: Driver> Run<'_, O> {
                 .await?;
             let plan = plan(desired, &observed);
             log(&plan);
-            (self.report)(Event::Planned(&observed, &plan));
+            (self.report)(RunEvent::Planned(&observed, &plan));
             if let Some(ending) = progress.note_plan(plan, self.consent) {
                 return Ok(Next::End(ending));
             }
@@ -160,7 +160,7 @@ impl<O: Driver> Run<'_, O> {
             progress.note_lags(desired, &observed, self.now());
             let status = Status::new(desired, &observed, clock::now());
             for fault in progress.note_pods(desired, status.problems, self.now()) {
-                (self.report)(Event::Fault(&fault));
+                (self.report)(RunEvent::Fault(&fault));
             }
             if lease == Lease::NotHeld && progress.plan.ready().next().is_some() {
                 return Ok(Next::TakeLease);
@@ -184,13 +184,13 @@ impl<O: Driver> Run<'_, O> {
                 }
             }
             let reasons = progress.plan.waits().map(|(_, reason)| reason);
-            (self.report)(Event::Waiting(reasons.collect()));
+            (self.report)(RunEvent::Waiting(reasons.collect()));
             sleep(retry::pause(progress.idle(self.now()))).await;
         }
     }
 
     /// Returns whether one of them has succeeded.
-    fn note_attempts(&self, ended: &[Ended], progress: &mut Progress) -> bool {
+    fn note_attempts(&self, ended: &[Ended], progress: &mut RunState) -> bool {
         let mut done = Vec::new();
         for (step, result) in ended {
             let attempt = match result {
@@ -201,10 +201,10 @@ impl<O: Driver> Run<'_, O> {
             progress.note_attempt(step, attempt, self.now());
             match result {
                 Ok(()) => done.push(step),
-                Err(error) => (self.report)(Event::Failed(step, error.to_string())),
+                Err(error) => (self.report)(RunEvent::Failed(step, error.to_string())),
             }
         }
-        (self.report)(Event::Done(&done));
+        (self.report)(RunEvent::Done(&done));
         !done.is_empty()
     }
 
@@ -216,7 +216,7 @@ impl<O: Driver> Run<'_, O> {
         self.begun.elapsed()
     }
 
-    pub(crate) fn time_left(&self, progress: &Progress) -> Duration {
+    pub(crate) fn time_left(&self, progress: &RunState) -> Duration {
         progress.time_left(self.timeout, self.now())
     }
 }
@@ -225,7 +225,9 @@ impl<O: Driver> Run<'_, O> {
 fn reusable_objects(observed: &Observed, plan: &Plan) -> Option<Objects> {
     let objects = &observed.inventory.objects;
     let may_change = plan.ready().any(|step| step.action.kind().changes_object())
-        || objects.values().any(|object| *object == Object::Deleting);
+        || objects
+            .values()
+            .any(|object| *object == ObjectState::Deleting);
     (!may_change).then(|| objects.clone())
 }
 

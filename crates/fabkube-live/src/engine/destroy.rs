@@ -1,7 +1,7 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use crate::cluster::{Error, Found, Searched, concurrently};
+use crate::cluster::{Error, FoundObjects, Searched, concurrently};
 use crate::reconcile::observed::Inventory;
 use crate::reconcile::{self, Observed};
 use fabkube_generate::desired::{Desired, Key, ObjectKey};
@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// What happens to the volumes of a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Volumes {
+pub enum VolumeFate {
     Keep,
     Delete,
 }
@@ -19,7 +19,7 @@ pub enum Volumes {
 /// What a network has in the cluster. Its namespaces stay, because they can contain other things.
 pub struct Teardown {
     pub objects: Vec<ObjectKey>,
-    /// See [`Found::copies`].
+    /// See [`FoundObjects::copies`].
     pub copies: BTreeSet<ObjectKey>,
     /// The claims of its present and former nodes.
     pub claims: Vec<ObjectKey>,
@@ -37,10 +37,10 @@ pub struct Teardown {
 
 impl Teardown {
     /// Whether [`Live::destroy`] would find nothing to delete.
-    pub fn is_empty(&self, volumes: Volumes) -> bool {
+    pub fn is_empty(&self, volumes: VolumeFate) -> bool {
         match volumes {
-            Volumes::Keep => self.objects.is_empty(),
-            Volumes::Delete => self.objects.is_empty() && self.namespaces.is_empty(),
+            VolumeFate::Keep => self.objects.is_empty(),
+            VolumeFate::Delete => self.objects.is_empty() && self.namespaces.is_empty(),
         }
     }
 }
@@ -60,14 +60,14 @@ fn other_name(desired: &Desired, observed: &Observed) -> Option<Problem> {
 impl Live {
     /// Finds the objects of a network, or why they must stay. The files of a new network can delete
     /// an earlier one with the same name, but only together with its volumes.
-    pub async fn teardown(&self, volumes: Volumes) -> Result<Result<Teardown, Problem>, Error> {
+    pub async fn teardown(&self, volumes: VolumeFate) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
         let observed = self.without_nodes().await?;
         let completed = observed.with_marked_authorities(desired);
         let other_network = reconcile::other_network(&completed, &observed);
         let refusal = match volumes {
-            Volumes::Keep => other_network.clone(),
-            Volumes::Delete => other_name(desired, &observed),
+            VolumeFate::Keep => other_network.clone(),
+            VolumeFate::Delete => other_name(desired, &observed),
         };
         if let Some(refusal) = refusal {
             return Ok(Err(refusal));
@@ -154,7 +154,7 @@ impl Live {
     }
 
     /// The objects of this project in the namespaces that the files name.
-    async fn deletable(&self) -> Result<Found<String>, Error> {
+    async fn deletable(&self) -> Result<FoundObjects<String>, Error> {
         let desired = &self.desired;
         let namespaces = Searched {
             all: desired.named_namespaces(),
@@ -170,7 +170,7 @@ impl Live {
     pub async fn destroy(
         &self,
         teardown: &Teardown,
-        volumes: Volumes,
+        volumes: VolumeFate,
         timeout: Duration,
         on_wait: impl Fn(&str),
     ) -> Result<(), Error> {
@@ -188,7 +188,7 @@ impl Live {
                     .wait_for_no_pods(network, namespace, &teardown.copies, timeout)
                     .await?;
             }
-            if volumes == Volumes::Delete {
+            if volumes == VolumeFate::Delete {
                 // The notes protect the volumes, so they go last.
                 self.delete_all(teardown.claims.iter()).await?;
                 for namespace in &namespaces {

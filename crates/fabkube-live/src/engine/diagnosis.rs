@@ -2,7 +2,7 @@
 
 use super::ledger::Caller;
 use crate::cluster::concurrently;
-use crate::ledger::{Answer, Disagreement};
+use crate::ledger::{Disagreement, PeerAnswer};
 use fabkube_model::network::Role;
 use fabric_client::proposal::Invocation;
 use serde_json::Value;
@@ -28,7 +28,7 @@ impl Caller {
             let later = second.effects().ok()?;
             // Another transaction can have changed a key meanwhile.
             let is_newer = effects.saw_other_state(&later);
-            Some(Answer {
+            Some(PeerAnswer {
                 peer: node.key.name.clone(),
                 is_stable: is_newer || first.agrees_with(&second),
                 event: first.event().ok()?,

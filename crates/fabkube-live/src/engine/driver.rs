@@ -4,13 +4,13 @@ use super::execute;
 use crate::cluster;
 use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
-use crate::reconcile::observed::Object;
+use crate::reconcile::observed::ObjectState;
 use fabkube_generate::desired::{Desired, ObjectKey};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// See [`crate::reconcile::observed::Inventory::objects`].
-pub(crate) type Objects = BTreeMap<ObjectKey, Object>;
+pub(crate) type Objects = BTreeMap<ObjectKey, ObjectState>;
 
 /// The cluster with its network, or a simulation of them.
 pub(crate) trait Driver {

@@ -2,13 +2,13 @@
 
 use super::ledger::{Caller, at};
 use super::transactions::Gateway;
-use crate::ledger::Failure;
+use crate::ledger::NodeFailure;
 use fabkube_generate::channel::{commit_policy, endorsement_rule};
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::{Role, Rule};
 use fabric_client::Error;
-use fabric_client::peer::{EndorserGroup, Peer};
-use fabric_client::proposal::{Endorsed, Invocation, Proposal, Transaction};
+use fabric_client::peer::{EndorserGroup, PeerClient};
+use fabric_client::proposal::{Endorsed, EndorsedTransaction, Invocation, Proposal};
 use fabric_proto::msp::SerializedIdentity;
 
 impl Caller {
@@ -18,7 +18,7 @@ impl Caller {
         gateway: &Gateway<'_>,
         invocation: &Invocation,
         proposal: &Proposal,
-    ) -> Result<Transaction, Failure> {
+    ) -> Result<EndorsedTransaction, NodeFailure> {
         let Gateway { node, peer, .. } = gateway;
         let transaction = match peer.prepare(proposal).await {
             Err(Error::Unsupported(_)) => self.endorse(gateway, invocation, proposal).await?,
@@ -53,9 +53,9 @@ impl Caller {
     /// Fails if a gateway has chosen endorsers that would make a transaction invalid.
     pub(super) async fn check_endorsers(
         &self,
-        peer: &Peer,
+        peer: &PeerClient,
         chaincode: &str,
-        transaction: &Transaction,
+        transaction: &EndorsedTransaction,
     ) -> Result<(), Error> {
         let endorsers = transaction.endorsers()?;
         let endorsers: Vec<_> = endorsers.iter().map(String::as_str).collect();
@@ -66,7 +66,7 @@ impl Caller {
     }
 
     /// The endorsement policy of a chaincode; `None` if this user cannot read it.
-    async fn rule(&self, peer: &Peer, chaincode: &str) -> Option<Rule> {
+    async fn rule(&self, peer: &PeerClient, chaincode: &str) -> Option<Rule> {
         let config = peer.config(&self.channel).await.ok()?;
         if chaincode == "_lifecycle" {
             return config.channel_group.as_ref().map(commit_policy);
@@ -81,7 +81,7 @@ impl Caller {
         gateway: &Gateway<'_>,
         invocation: &Invocation,
         proposal: &Proposal,
-    ) -> Result<Transaction, Failure> {
+    ) -> Result<EndorsedTransaction, NodeFailure> {
         let Gateway { node, peer, .. } = gateway;
         let mut layouts = match peer.endorsers(&self.channel, &invocation.chaincode).await {
             Ok(layouts) => layouts,
@@ -111,7 +111,7 @@ impl Caller {
         gateway: &Gateway<'_>,
         layouts: &[Vec<EndorserGroup>],
         proposal: &Proposal,
-    ) -> Result<Transaction, Failure> {
+    ) -> Result<EndorsedTransaction, NodeFailure> {
         let mut endorsed = Ok(Vec::new());
         for layout in layouts {
             endorsed = self.endorse_layout(gateway, layout, proposal).await;
@@ -131,7 +131,7 @@ impl Caller {
         gateway: &Gateway<'_>,
         layout: &[EndorserGroup],
         proposal: &Proposal,
-    ) -> Result<Vec<Endorsed>, Failure> {
+    ) -> Result<Vec<Endorsed>, NodeFailure> {
         let mut unused = self.nodes(Role::Peer);
         unused.sort_by_key(|node| node.key != gateway.node.key);
         let mut answers = Vec::new();
@@ -184,11 +184,11 @@ fn one_peer_of(msp_id: &str) -> EndorserGroup {
     }
 }
 
-fn count_other_orgs(layout: &[EndorserGroup], own: &Node) -> usize {
+fn count_other_orgs(layout: &[EndorserGroup], own: &DesiredNode) -> usize {
     layout.iter().filter(|group| !has_org(group, own)).count()
 }
 
-fn has_org(group: &EndorserGroup, node: &Node) -> bool {
+fn has_org(group: &EndorserGroup, node: &DesiredNode) -> bool {
     group.peers.iter().any(|peer| peer.mspid == node.msp_id)
 }
 

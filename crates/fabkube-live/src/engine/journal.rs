@@ -1,8 +1,8 @@
 //! Writes the entry of one run into the history.
 
 use super::Live;
-use crate::reconcile::action::{Kind, Step};
-use crate::reconcile::history::{Command, Entry, Outcome};
+use crate::reconcile::action::{ActionKind, Step};
+use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
 use crate::reconcile::progress::Ending;
 use fabkube_model::words::first_few;
 use std::cell::RefCell;
@@ -18,16 +18,16 @@ const MOST_CHANGES: usize = 30;
 
 /// The entry of a run.
 pub(crate) struct Journal {
-    command: Command,
+    command: RunKind,
     commit: Option<String>,
     /// The subjects of the steps that have succeeded, by their title, in order.
     changes: RefCell<Vec<(String, Vec<String>)>>,
-    written: RefCell<Option<Entry>>,
+    written: RefCell<Option<HistoryEntry>>,
 }
 
 impl Journal {
     /// Writes nothing yet.
-    pub(crate) fn new(command: Command, commit: Option<String>) -> Self {
+    pub(crate) fn new(command: RunKind, commit: Option<String>) -> Self {
         Self {
             command,
             commit,
@@ -72,40 +72,40 @@ impl Journal {
 
     /// Whether the entry has been written, and has no other outcome yet.
     pub(super) fn is_unfinished(&self) -> bool {
-        self.outcome() == Some(Outcome::Unfinished)
+        self.outcome() == Some(RunOutcome::Unfinished)
     }
 
     /// Of the entry that was written last.
-    fn outcome(&self) -> Option<Outcome> {
+    fn outcome(&self) -> Option<RunOutcome> {
         self.written.borrow().as_ref().map(|entry| entry.outcome)
     }
 
     /// Writes the entry before the first change, so that even a killed run has one.
     pub(super) async fn begin(&self, live: &Live) {
-        if matches!(self.outcome(), None | Some(Outcome::Done)) {
-            self.write(live, Outcome::Unfinished, None).await;
+        if matches!(self.outcome(), None | Some(RunOutcome::Done)) {
+            self.write(live, RunOutcome::Unfinished, None).await;
         }
     }
 
     /// Writes how the run has ended, if it has ever held the Lease.
-    pub(crate) async fn end(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
+    pub(crate) async fn end(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
         if self.written.borrow().is_some() {
             self.write(live, outcome, reason).await;
         }
     }
 
-    /// Writes the entry, unless it says the same already. After [`Outcome::Done`], a new one
+    /// Writes the entry, unless it says the same already. After [`RunOutcome::Done`], a new one
     /// begins. A failure is only logged: the network matters more than its history.
-    pub(super) async fn write(&self, live: &Live, outcome: Outcome, reason: Option<String>) {
-        if self.outcome() == Some(Outcome::Done) && outcome == Outcome::Done {
+    pub(super) async fn write(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
+        if self.outcome() == Some(RunOutcome::Done) && outcome == RunOutcome::Done {
             return;
         }
 
         let written = self.written.borrow().clone();
         let open = written
             .as_ref()
-            .filter(|entry| entry.outcome != Outcome::Done);
-        let entry = Entry {
+            .filter(|entry| entry.outcome != RunOutcome::Done);
+        let entry = HistoryEntry {
             time: open.map_or_else(OffsetDateTime::now_utc, |entry| entry.time),
             command: self.command,
             who: live.cluster.user.clone(),
@@ -118,8 +118,8 @@ impl Journal {
             return;
         }
         // Even after an error, the cluster may have it. The next write then needs the same time.
-        self.written.replace(Some(Entry {
-            outcome: Outcome::Unfinished,
+        self.written.replace(Some(HistoryEntry {
+            outcome: RunOutcome::Unfinished,
             ..entry.clone()
         }));
         let write = live
@@ -127,7 +127,7 @@ impl Journal {
             .write_history(&live.desired.name, live.desired.home(), &entry);
         match tokio::time::timeout(WRITE_DEADLINE, write).await {
             Ok(Ok(())) => {
-                if outcome == Outcome::Done {
+                if outcome == RunOutcome::Done {
                     self.changes.borrow_mut().clear();
                 }
                 self.written.replace(Some(entry));
@@ -152,7 +152,7 @@ impl Journal {
 }
 
 fn subject(step: &Step) -> String {
-    if step.action.kind() == Kind::Update && !step.details.is_empty() {
+    if step.action.kind() == ActionKind::Update && !step.details.is_empty() {
         format!(
             "{} ({:.300})",
             step.subject,
@@ -164,20 +164,20 @@ fn subject(step: &Step) -> String {
 }
 
 /// What the history says about an ending: its outcome, and the reason.
-pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
+pub fn summary(ending: &Ending) -> (RunOutcome, Option<String>) {
     let (outcome, reason) = match ending {
-        Ending::Done => return (Outcome::Done, None),
+        Ending::Done => return (RunOutcome::Done, None),
         Ending::Refused(plan) => {
             let problems = plan.refusals.iter().chain(&plan.obstacles);
             let messages: Vec<_> = problems.map(|problem| &problem.message).collect();
-            (Outcome::Blocked, first_few(3, messages.iter()))
+            (RunOutcome::Blocked, first_few(3, messages.iter()))
         }
-        Ending::Unconfirmed(_) => (Outcome::Blocked, "a new step needs consent".to_owned()),
+        Ending::Unconfirmed(_) => (RunOutcome::Blocked, "a new step needs consent".to_owned()),
         Ending::Others(plan) => {
             let others: std::collections::BTreeSet<_> =
                 plan.steps.iter().flat_map(|step| &step.others).collect();
             (
-                Outcome::Waiting,
+                RunOutcome::Waiting,
                 format!("needs {}", first_few(5, others.iter())),
             )
         }
@@ -189,11 +189,13 @@ pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
                     finding.message
                 )
             });
-            (Outcome::Failed, first_few(3, lines))
+            (RunOutcome::Failed, first_few(3, lines))
         }
-        Ending::Failed { step, reason } => (Outcome::Failed, format!("{}: {reason}", step.label())),
+        Ending::Failed { step, reason } => {
+            (RunOutcome::Failed, format!("{}: {reason}", step.label()))
+        }
         Ending::Ineffective(step) => (
-            Outcome::Failed,
+            RunOutcome::Failed,
             format!("{}: it succeeds, but has no effect", step.label()),
         ),
         Ending::TimedOut(plan, _) => {
@@ -202,7 +204,7 @@ pub fn summary(ending: &Ending) -> (Outcome, Option<String>) {
                 [] => "timed out".to_owned(),
                 waits => format!("timed out: {}", first_few(3, waits.iter())),
             };
-            (Outcome::Failed, reason)
+            (RunOutcome::Failed, reason)
         }
     };
     (outcome, Some(reason))

@@ -1,14 +1,14 @@
 //! Reads a channel as one user, from whichever node of the user's org answers.
 
 use super::Live;
-use crate::ledger::Failure;
+use crate::ledger::NodeFailure;
 use fabkube_generate::commands::SelectedCaller;
 use fabkube_generate::crypto::Credentials;
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::Role;
 use fabric_client::Error;
-use fabric_client::deliver::{Blocks, Position};
-use fabric_client::peer::Peer;
+use fabric_client::deliver::{BlockPosition, BlockStream};
+use fabric_client::peer::PeerClient;
 use fabric_proto::common::Block;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -26,8 +26,8 @@ const TIME_TO_RETURN: Duration = Duration::from_secs(120);
 pub(super) const POLL_PERIOD: Duration = Duration::from_secs(1);
 
 /// Adds the node to its errors.
-pub(super) fn at(node: &Node) -> impl Fn(Error) -> Failure {
-    |error| Failure {
+pub(super) fn at(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
+    |error| NodeFailure {
         node: node.key.name.clone(),
         error,
     }
@@ -45,11 +45,11 @@ pub struct Caller {
 
 /// A node that has the channel.
 pub(super) struct Source<'a> {
-    pub node: &'a Node,
+    pub node: &'a DesiredNode,
     pub height: u64,
     /// `None` for an orderer.
-    pub peer: Option<Peer>,
-    blocks: Blocks,
+    pub peer: Option<PeerClient>,
+    blocks: BlockStream,
 }
 
 impl Live {
@@ -57,7 +57,7 @@ impl Live {
     pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
         let orderers = self.desired.orderers();
         for orderer in orderers.filter_map(|node| self.own_orderer(node, channel).ok()) {
-            if let Ok(block) = orderer.blocks(channel).get(Position::Number(0)).await {
+            if let Ok(block) = orderer.blocks(channel).get(BlockPosition::Number(0)).await {
                 return Some(block.to_bytes());
             }
         }
@@ -83,19 +83,19 @@ impl Caller {
     }
 
     /// One block.
-    pub async fn block(&self, position: Position) -> Result<Block, Failure> {
+    pub async fn block(&self, position: BlockPosition) -> Result<Block, NodeFailure> {
         let Source { node, blocks, .. } = self.source(Some(position)).await?;
         blocks.get(position).await.map_err(at(node))
     }
 
     /// The number of blocks in the channel.
-    pub async fn height(&self) -> Result<u64, Failure> {
+    pub async fn height(&self) -> Result<u64, NodeFailure> {
         Ok(self.source(None).await?.height)
     }
 
     /// Passes on each block in a range once, in order, and waits for those that do not exist yet.
     /// Continues at another node if one fails, and gives up after two minutes without any.
-    pub async fn follow<E: From<Failure>>(
+    pub async fn follow<E: From<NodeFailure>>(
         &self,
         mut range: std::ops::Range<u64>,
         mut each: impl AsyncFnMut(Block) -> Result<(), E>,
@@ -127,7 +127,7 @@ impl Caller {
                         missing = None;
                     }
                     Err(Error::NotFound(_)) if missing.is_none() => {
-                        missing = Some(Position::Number(range.start));
+                        missing = Some(BlockPosition::Number(range.start));
                     }
                     // The channel is idle, or the node is frozen. The next round finds out.
                     Err(Error::Timeout(_)) if range.start >= source.height => {}
@@ -145,7 +145,10 @@ impl Caller {
 
     /// The org's node with the highest ledger, among those that answer promptly and have the
     /// `needed` block. A peer that has started from a snapshot lacks older blocks.
-    pub(super) async fn source(&self, needed: Option<Position>) -> Result<Source<'_>, Failure> {
+    pub(super) async fn source(
+        &self,
+        needed: Option<BlockPosition>,
+    ) -> Result<Source<'_>, NodeFailure> {
         let mut answers: FuturesUnordered<_> = self
             .live
             .desired
@@ -155,7 +158,7 @@ impl Caller {
             .map(|node| async move { self.ask(node, needed).await.map_err(at(node)) })
             .collect();
 
-        let mut failure = Failure {
+        let mut failure = NodeFailure {
             node: self.org.clone(),
             error: Error::NotFound("it has no nodes".to_owned()),
         };
@@ -181,8 +184,8 @@ impl Caller {
 
     async fn ask<'a>(
         &self,
-        node: &'a Node,
-        needed: Option<Position>,
+        node: &'a DesiredNode,
+        needed: Option<BlockPosition>,
     ) -> fabric_client::Result<Source<'a>> {
         let (height, blocks, peer) = match node.role {
             Role::Peer => {
@@ -192,7 +195,7 @@ impl Caller {
             }
             Role::Orderer => {
                 let blocks = self.live.orderer(node, &self.user)?.blocks(&self.channel);
-                let newest = blocks.get(Position::Newest).await;
+                let newest = blocks.get(BlockPosition::Newest).await;
                 let height = newest.map(|block| block.number().saturating_add(1));
                 (height, blocks, None)
             }
@@ -206,7 +209,7 @@ impl Caller {
         {
             let newest = height.saturating_sub(1);
             return Err(Error::NotFound(match position {
-                Position::Number(number) if number > newest => format!(
+                BlockPosition::Number(number) if number > newest => format!(
                     "block {number} does not exist: the newest block of `{}` is {newest}",
                     self.channel
                 ),

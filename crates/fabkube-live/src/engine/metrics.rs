@@ -15,10 +15,10 @@ use tokio::net::TcpListener;
 
 /// What the operator knows about itself. Clones share it.
 #[derive(Clone, Default)]
-pub(super) struct Metrics(Arc<Mutex<Values>>);
+pub(super) struct Metrics(Arc<Mutex<MetricValues>>);
 
 #[derive(Default)]
-struct Values {
+struct MetricValues {
     /// Whether the network has equalled the files since the operator started.
     is_ready: bool,
     /// As of the last plan.

@@ -19,12 +19,12 @@ mod peers;
 mod running;
 mod transactions;
 
-pub use agent::{Agent, Loaded, load};
+pub use agent::{AgentLoop, Loaded, load};
 pub use bench::Bench;
 pub(crate) use cluster_driver::ClusterDriver;
-pub use converge::Event;
 pub(crate) use converge::Run;
-pub use destroy::{Teardown, Volumes};
+pub use converge::RunEvent;
+pub use destroy::{Teardown, VolumeFate};
 #[cfg(test)]
 pub(crate) use driver::Driver;
 pub(crate) use driver::Objects;
@@ -34,22 +34,22 @@ pub(crate) use journal::Journal;
 pub use journal::summary;
 pub use ledger::Caller;
 pub use peers::Peers;
-pub use transactions::{Outcome, Reply};
+pub use transactions::{Reply, TransactionOutcome};
 
 use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
 use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
-use fabkube_generate::channel::Wanted;
+use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{Desired, Key, Node, Org, Payload, Security};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, Key, Payload, Security};
 use fabkube_model::clock;
 use fabkube_model::network::{Listener, Role, addresses};
 use fabkube_model::words::first_few;
-use fabric_client::deliver::{Blocks, Position};
-use fabric_client::endpoint::{Endpoint, Tls};
-use fabric_client::orderer::Orderer;
-use fabric_client::peer::Peer;
+use fabric_client::deliver::{BlockPosition, BlockStream};
+use fabric_client::endpoint::{ClientTls, Endpoint};
+use fabric_client::orderer::OrdererClient;
+use fabric_client::peer::PeerClient;
 use fabric_client::{Error, Result};
 use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;
@@ -75,7 +75,7 @@ pub trait Nodes {
     fn observe<'a>(
         &'a self,
         live: &'a Live,
-        configs: &'a BTreeMap<String, Wanted>,
+        configs: &'a BTreeMap<String, WantedConfig>,
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()>;
 
@@ -94,7 +94,7 @@ impl Nodes for Fabric {
     fn observe<'a>(
         &'a self,
         live: &'a Live,
-        configs: &'a BTreeMap<String, Wanted>,
+        configs: &'a BTreeMap<String, WantedConfig>,
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(observe::ask_nodes(live, configs, observed))
@@ -123,9 +123,9 @@ struct Session {
     /// The UID of its pod, and the number of its restarts.
     process: (String, u32),
     /// As the administrator.
-    peer: Option<Peer>,
+    peer: Option<PeerClient>,
     /// By the org of the administrator.
-    orderers: BTreeMap<String, Orderer>,
+    orderers: BTreeMap<String, OrdererClient>,
     version: Option<String>,
     has_other_key: Option<bool>,
     /// See [`crate::reconcile::observed::Ledger::genesis`].
@@ -212,13 +212,13 @@ impl Live {
             .await
     }
 
-    fn session<T>(&self, node: &Node, with: impl FnOnce(&mut Session) -> T) -> T {
+    fn session<T>(&self, node: &DesiredNode, with: impl FnOnce(&mut Session) -> T) -> T {
         let mut sessions = self.sessions.borrow_mut();
         with(sessions.entry(node.key.clone()).or_default())
     }
 
     /// A peer as its administrator, on one connection for all calls.
-    fn own_peer(&self, node: &Node) -> Result<Peer> {
+    fn own_peer(&self, node: &DesiredNode) -> Result<PeerClient> {
         let admin = self.admin(&node.org).map_err(Error::Credentials)?;
         self.session(node, |session| match &session.peer {
             Some(peer) => Ok(peer.clone()),
@@ -227,7 +227,7 @@ impl Live {
     }
 
     /// The same for an orderer. An agent calls those of its partners as a member of `channel`.
-    fn own_orderer(&self, node: &Node, channel: &str) -> Result<Orderer> {
+    fn own_orderer(&self, node: &DesiredNode, channel: &str) -> Result<OrdererClient> {
         let is_partner = self.desired.is_partner(&node.key.namespace);
         let caller = self
             .desired
@@ -242,7 +242,7 @@ impl Live {
     }
 
     /// A node's blocks of a channel, as an administrator reads them.
-    fn blocks(&self, node: &Node, channel: &str) -> Result<Blocks> {
+    fn blocks(&self, node: &DesiredNode, channel: &str) -> Result<BlockStream> {
         match node.role {
             Role::Peer => Ok(self.own_peer(node)?.blocks(channel)),
             Role::Orderer => Ok(self.own_orderer(node, channel)?.blocks(channel)),
@@ -250,15 +250,18 @@ impl Live {
     }
 
     /// The newest configuration that a node has of a channel.
-    async fn config(&self, node: &Node, channel: &str) -> Result<Config> {
+    async fn config(&self, node: &DesiredNode, channel: &str) -> Result<Config> {
         if node.role == Role::Peer {
             return self.own_peer(node)?.config(channel).await;
         }
-        let block = self.blocks(node, channel)?.get(Position::Config).await?;
+        let block = self
+            .blocks(node, channel)?
+            .get(BlockPosition::Config)
+            .await?;
         Ok(block.config()?)
     }
 
-    fn org(&self, name: &str) -> std::result::Result<(&Org, &Wallet), String> {
+    fn org(&self, name: &str) -> std::result::Result<(&DesiredOrg, &Wallet), String> {
         let mut all = self.desired.orgs.iter().zip(&self.wallets);
         all.find(|(org, _)| org.name == name)
             .ok_or_else(|| format!("unknown organization `{name}`"))
@@ -277,20 +280,20 @@ impl Live {
         }
     }
 
-    fn peer(&self, node: &Node, user: &Arc<Credentials>) -> Result<Peer> {
+    fn peer(&self, node: &DesiredNode, user: &Arc<Credentials>) -> Result<PeerClient> {
         let endpoint = self.endpoint(node, Listener::Grpc, Some(user))?;
-        Ok(Peer::new(endpoint, user.clone()))
+        Ok(PeerClient::new(endpoint, user.clone()))
     }
 
-    fn orderer(&self, node: &Node, user: &Arc<Credentials>) -> Result<Orderer> {
+    fn orderer(&self, node: &DesiredNode, user: &Arc<Credentials>) -> Result<OrdererClient> {
         let endpoint = self.endpoint(node, Listener::Grpc, Some(user))?;
-        Ok(Orderer::new(endpoint, user.clone()))
+        Ok(OrdererClient::new(endpoint, user.clone()))
     }
 
     /// Fails with [`Error::Unsupported`] if the node does not have this listener.
     fn endpoint(
         &self,
-        node: &Node,
+        node: &DesiredNode,
         listener: Listener,
         user: Option<&Arc<Credentials>>,
     ) -> Result<Endpoint> {
@@ -300,8 +303,8 @@ impl Live {
         let roots = &self.org(&node.org).map_err(Error::Credentials)?.1.tls_roots;
         let tls = match port.security {
             Security::Plain => None,
-            Security::Tls => Some(Tls::new(roots, None)?),
-            Security::MutualTls => Some(Tls::new(roots, user.and_then(|user| user.tls()))?),
+            Security::Tls => Some(ClientTls::new(roots, None)?),
+            Security::MutualTls => Some(ClientTls::new(roots, user.and_then(|user| user.tls()))?),
         };
         let Key { namespace, name } = node.pod();
         let dialer = if self.route == Route::Services {

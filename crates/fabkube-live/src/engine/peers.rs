@@ -1,10 +1,10 @@
 //! The peers of one org, as the source of a ledger's blocks.
 
 use super::ledger::{Caller, at};
-use crate::ledger::{self, Failure, Source};
+use crate::ledger::{self, BlockSource, NodeFailure};
 use fabric_client::Error;
-use fabric_client::deliver::Position;
-use fabric_client::peer::Peer;
+use fabric_client::deliver::BlockPosition;
+use fabric_client::peer::PeerClient;
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use futures_util::StreamExt;
@@ -18,7 +18,7 @@ const TERM: Duration = Duration::from_secs(15);
 /// Asks one peer on one connection, and another one if it fails or lacks a block.
 pub struct Peers {
     caller: Caller,
-    current: RefCell<Option<Peer>>,
+    current: RefCell<Option<PeerClient>>,
     chosen: Cell<Instant>,
 }
 
@@ -36,8 +36,8 @@ impl Peers {
     async fn ask<T>(
         &self,
         needed: Option<u64>,
-        call: impl AsyncFn(&Peer) -> fabric_client::Result<T>,
-    ) -> Result<T, Failure> {
+        call: impl AsyncFn(&PeerClient) -> fabric_client::Result<T>,
+    ) -> Result<T, NodeFailure> {
         let current = self.current.borrow().clone();
         if let Some(peer) = current {
             match call(&peer).await {
@@ -46,7 +46,10 @@ impl Peers {
                 Err(_) => drop(self.current.take()),
             }
         }
-        let source = self.caller.source(needed.map(Position::Number)).await?;
+        let source = self
+            .caller
+            .source(needed.map(BlockPosition::Number))
+            .await?;
         let peer = source.peer.ok_or_else(|| {
             let reason = "only peers know which transactions are valid";
             at(source.node)(Error::Unsupported(reason.to_owned()))
@@ -60,8 +63,8 @@ impl Peers {
     async fn find<T>(
         &self,
         needed: u64,
-        call: impl AsyncFn(&Peer) -> fabric_client::Result<T>,
-    ) -> Result<Option<T>, Failure> {
+        call: impl AsyncFn(&PeerClient) -> fabric_client::Result<T>,
+    ) -> Result<Option<T>, NodeFailure> {
         if self.current.borrow().is_none() {
             self.ask(None, async |_| Ok(())).await?;
         }
@@ -72,8 +75,8 @@ impl Peers {
     }
 }
 
-impl Source for Peers {
-    async fn height(&self) -> Result<u64, Failure> {
+impl BlockSource for Peers {
+    async fn height(&self) -> Result<u64, NodeFailure> {
         if self.chosen.get().elapsed() > TERM {
             self.current.take();
         }
@@ -82,22 +85,22 @@ impl Source for Peers {
             .await
     }
 
-    async fn config(&self) -> Result<Config, Failure> {
+    async fn config(&self) -> Result<Config, NodeFailure> {
         let channel = &self.caller.channel;
         self.ask(None, async |peer| peer.config(channel).await)
             .await
     }
 
-    async fn block(&self, number: u64) -> Result<Option<Block>, Failure> {
+    async fn block(&self, number: u64) -> Result<Option<Block>, NodeFailure> {
         let channel = &self.caller.channel;
-        let position = Position::Number(number);
+        let position = BlockPosition::Number(number);
         self.find(number, async |peer| {
             peer.blocks(channel).get(position).await
         })
         .await
     }
 
-    async fn block_with(&self, id: &str) -> Result<Option<Block>, Failure> {
+    async fn block_with(&self, id: &str) -> Result<Option<Block>, NodeFailure> {
         let channel = &self.caller.channel;
         self.find(0, async |peer| peer.block_with(channel, id).await)
             .await

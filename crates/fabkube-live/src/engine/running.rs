@@ -5,7 +5,7 @@ use super::driver::Driver;
 use super::execute::Error;
 use crate::cluster::CONCURRENCY;
 use crate::reconcile::Observed;
-use crate::reconcile::action::{Kind, Step, StepId};
+use crate::reconcile::action::{ActionKind, Step, StepId};
 use futures_util::StreamExt;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
-/// How long a round waits for steps that [`Kind::may_overlap`]. Most end within one block.
+/// How long a round waits for steps that [`ActionKind::may_overlap`]. Most end within one block.
 const TIME_FOR_SLOW_STEPS: Duration = Duration::from_secs(3);
 
 /// A step with its result.
@@ -128,7 +128,7 @@ impl<'a, O: Driver> Running<'a, O> {
 fn disturbs(step: &Step, slow: &Step) -> bool {
     let kind = step.action.kind();
     let is_exclusive =
-        kind == Kind::Restart || kind == Kind::Snapshot && slow.action.kind() == kind;
+        kind == ActionKind::Restart || kind == ActionKind::Snapshot && slow.action.kind() == kind;
     let needed = slow.action.nodes();
     is_exclusive && step.action.nodes().iter().any(|node| needed.contains(node))
 }

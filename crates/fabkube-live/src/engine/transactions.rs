@@ -1,23 +1,23 @@
 //! Calls chaincodes: through the gateway, or directly at peers and orderers where there is none.
 
 use super::ledger::{Caller, POLL_PERIOD, Source, at};
-use crate::ledger::Failure;
-use fabkube_generate::desired::Node;
+use crate::ledger::NodeFailure;
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::Role;
 use fabric_client::Error;
 use fabric_client::deliver::Commit;
-use fabric_client::peer::Peer;
-use fabric_client::proposal::{Invocation, Transaction};
+use fabric_client::peer::PeerClient;
+use fabric_client::proposal::{EndorsedTransaction, Invocation};
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
 pub(super) const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
 
 /// A transaction that was sent to the orderers.
-pub struct Outcome {
-    pub transaction: Transaction,
+pub struct TransactionOutcome {
+    pub transaction: EndorsedTransaction,
     /// After a failure, it is unknown whether the transaction is or will be committed.
-    pub commit: Result<Commit, Failure>,
+    pub commit: Result<Commit, NodeFailure>,
 }
 
 /// A chaincode's answer to a query.
@@ -29,8 +29,8 @@ pub struct Reply {
 
 /// The peer that a call starts at.
 pub(super) struct Gateway<'a> {
-    pub node: &'a Node,
-    pub peer: Peer,
+    pub node: &'a DesiredNode,
+    pub peer: PeerClient,
     height: u64,
     pub timeout: Duration,
 }
@@ -41,7 +41,7 @@ impl Caller {
         &self,
         invocation: &Invocation,
         timeout: Duration,
-    ) -> Result<Reply, Failure> {
+    ) -> Result<Reply, NodeFailure> {
         let Gateway { node, peer, .. } = self.gateway(timeout).await?;
         let proposal = invocation.sign(&*self.user).map_err(at(node))?;
         let reply = match peer.endorse(&proposal).await {
@@ -68,7 +68,7 @@ impl Caller {
         invocation: &Invocation,
         timeout: Duration,
         note: fn(&str),
-    ) -> Result<Outcome, Failure> {
+    ) -> Result<TransactionOutcome, NodeFailure> {
         let gateway = self.gateway(timeout).await?;
         let proposal = invocation.sign(&*self.user).map_err(at(gateway.node))?;
 
@@ -76,7 +76,7 @@ impl Caller {
         let mut waiting = Some("waiting until the peer has found enough endorsers");
         let transaction = loop {
             match self.prepare(&gateway, invocation, &proposal).await {
-                Err(Failure {
+                Err(NodeFailure {
                     error: Error::NoEndorsers(_),
                     ..
                 }) if Instant::now() < until => {
@@ -105,14 +105,14 @@ impl Caller {
         }
 
         let commit = self.wait(gateway, &transaction, until).await;
-        Ok(Outcome {
+        Ok(TransactionOutcome {
             transaction,
             commit,
         })
     }
 
     /// The org's peer with the highest ledger, on a new connection.
-    pub(super) async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, Failure> {
+    pub(super) async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, NodeFailure> {
         let source = self.source(None).await?;
         let Source { node, height, .. } = source;
         let peer = source
@@ -130,9 +130,9 @@ impl Caller {
     async fn wait<'a>(
         &'a self,
         mut gateway: Gateway<'a>,
-        transaction: &Transaction,
+        transaction: &EndorsedTransaction,
         until: Instant,
-    ) -> Result<Commit, Failure> {
+    ) -> Result<Commit, NodeFailure> {
         let first = gateway.height;
         let timeout = gateway.timeout;
         loop {
@@ -148,7 +148,7 @@ impl Caller {
                 Err(error) if error.is_transient() && Instant::now() < until => {}
                 // The peer may work, while the orderers have lost their quorum.
                 Err(Error::Timeout(_)) => {
-                    return Err(Failure {
+                    return Err(NodeFailure {
                         node: self.channel.clone(),
                         error: Error::Unavailable(format!(
                             "no block has the transaction after {timeout:?}"
@@ -163,7 +163,11 @@ impl Caller {
     }
 
     /// Sends the transaction to the first orderer that works, and to no other.
-    async fn broadcast(&self, transaction: &Transaction, peer: &Node) -> Result<(), Failure> {
+    async fn broadcast(
+        &self,
+        transaction: &EndorsedTransaction,
+        peer: &DesiredNode,
+    ) -> Result<(), NodeFailure> {
         let reason = "the orderers belong to other companies, and fabkube reaches them only \
                       through the gateway of Fabric 2.4 or later";
         let mut failure = at(peer)(Error::Unsupported(reason.to_owned()));
@@ -186,7 +190,7 @@ impl Caller {
     }
 
     /// The project's nodes in the channel.
-    pub(super) fn nodes(&self, role: Role) -> Vec<&Node> {
+    pub(super) fn nodes(&self, role: Role) -> Vec<&DesiredNode> {
         self.live
             .desired
             .nodes

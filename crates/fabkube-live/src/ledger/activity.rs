@@ -63,7 +63,7 @@ pub struct BlockCount {
 /// What has happened in a channel.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Activity {
+pub struct ChannelActivity {
     pub total: Count,
     /// By MSP ID. Config transactions are in neither this nor `chaincodes`.
     pub orgs: BTreeMap<String, Count>,
@@ -71,19 +71,19 @@ pub struct Activity {
     /// The length of a period, such as `10 minutes`.
     pub period: &'static str,
     /// Up to the newest transaction, without gaps.
-    pub periods: Vec<Period>,
+    pub periods: Vec<ActivityPeriod>,
 }
 
 /// One bar of a chart.
 #[derive(Clone, Debug, Serialize)]
-pub struct Period {
+pub struct ActivityPeriod {
     /// In RFC 3339.
     pub start: String,
     #[serde(flatten)]
     pub count: Count,
 }
 
-impl Activity {
+impl ChannelActivity {
     /// Senders choose the time of their transactions, so later times than `now` count as `now`.
     pub(super) fn new(groups: &[Group], now: i64) -> Self {
         let time = |group: &Group| group.time.clamp(0, now.max(0));
@@ -98,7 +98,7 @@ impl Activity {
         let mut activity = Self {
             period,
             periods: (first..=end / length)
-                .map(|number| Period {
+                .map(|number| ActivityPeriod {
                     start: rfc3339(number * length),
                     count: Count::default(),
                 })
@@ -143,7 +143,7 @@ mod tests {
                 invalid: 0,
             },
         };
-        let activity = Activity::new(&[6000, i64::MIN, 6600, i64::MAX].map(group), 7200);
+        let activity = ChannelActivity::new(&[6000, i64::MIN, 6600, i64::MAX].map(group), 7200);
         assert_eq!((activity.period, activity.periods.len()), ("minute", 21));
         assert_eq!(activity.periods[0].count.valid, 2);
     }

@@ -3,9 +3,9 @@
 
 use super::conflict::Search;
 use super::explanation::Explanation;
-use super::index::Index;
-use super::source::{Error, Source};
-use super::transaction::{Summary, Transaction};
+use super::index::LedgerIndex;
+use super::source::{BlockSource, Error};
+use super::transaction::{Summary, TransactionDetails};
 use super::value::Value;
 use super::{aside, policy};
 use fabkube_model::diag::Progress;
@@ -39,7 +39,7 @@ pub fn parse_height(text: &str) -> Option<Height> {
 }
 
 /// The ledger of one channel.
-pub struct Ledger<S> {
+pub struct LedgerBrowser<S> {
     pub channel: String,
     pub source: S,
     /// The folder for the indexes of its network.
@@ -47,12 +47,12 @@ pub struct Ledger<S> {
 }
 
 /// A transaction with the block that contains it.
-pub struct Located {
+pub struct LocatedTransaction {
     block: Block,
     pub transaction: BlockTransaction,
 }
 
-impl Located {
+impl LocatedTransaction {
     fn within(block: Block, is_it: impl Fn(&BlockTransaction) -> bool) -> Option<Self> {
         let transaction = block.transactions().into_iter().find(is_it)?;
         Some(Self { block, transaction })
@@ -61,7 +61,7 @@ impl Located {
     /// The previous value for each write. Empty unless the index in this file has the block and
     /// all before it.
     fn values_before(&self, file: &Path) -> Result<Vec<Option<Value>>, Error> {
-        let index = Index::open(file, self.block.number())?;
+        let index = LedgerIndex::open(file, self.block.number())?;
         if !index.has(&self.block)? || index.first()? > 0 || index.doubt()?.is_some() {
             return Ok(Vec::new());
         }
@@ -73,7 +73,7 @@ impl Located {
     }
 }
 
-impl<S: Source> Ledger<S> {
+impl<S: BlockSource> LedgerBrowser<S> {
     /// One block.
     pub async fn block(&self, number: u64) -> Result<Block, Error> {
         if let Some(block) = self.source.block(number).await? {
@@ -90,7 +90,11 @@ impl<S: Source> Ledger<S> {
 
     /// A transaction by its ID, or by a unique prefix. Only a prefix needs the index. Config
     /// transactions have no ID, so `BLOCK.POSITION` is accepted too.
-    pub async fn find(&self, id: &str, progress: &dyn Progress) -> Result<Transaction, Error> {
+    pub async fn find(
+        &self,
+        id: &str,
+        progress: &dyn Progress,
+    ) -> Result<TransactionDetails, Error> {
         if let Some(height) = parse_height(id) {
             return self.transaction(height, progress).await;
         }
@@ -112,12 +116,12 @@ impl<S: Source> Ledger<S> {
     }
 
     /// Asks the peers for the first transaction with this whole ID.
-    pub async fn locate(&self, id: &str) -> Result<Option<Located>, Error> {
+    pub async fn locate(&self, id: &str) -> Result<Option<LocatedTransaction>, Error> {
         let Some(block) = self.source.block_with(id).await? else {
             return Ok(None);
         };
         let id = id.to_owned();
-        Ok(aside(move || Located::within(block, |one| one.id == id)).await)
+        Ok(aside(move || LocatedTransaction::within(block, |one| one.id == id)).await)
     }
 
     async fn unknown(&self, id: &str) -> Error {
@@ -136,9 +140,9 @@ impl<S: Source> Ledger<S> {
         &self,
         height: Height,
         progress: &dyn Progress,
-    ) -> Result<Transaction, Error> {
+    ) -> Result<TransactionDetails, Error> {
         let block = self.block(height.block).await?;
-        let found = aside(move || Located::within(block, |one| one.height == height));
+        let found = aside(move || LocatedTransaction::within(block, |one| one.height == height));
         let Some(found) = found.await else {
             let message = format!("block {} has no transaction {}", height.block, height.index);
             return Err(Error::Unknown(message));
@@ -148,15 +152,15 @@ impl<S: Source> Ledger<S> {
 
     async fn describe(
         &self,
-        found: Located,
+        found: LocatedTransaction,
         progress: &dyn Progress,
-    ) -> Result<Transaction, Error> {
+    ) -> Result<TransactionDetails, Error> {
         let config = self.config_before(&found.block).await?.unwrap_or_default();
         // The previous values are optional, so the index is not built for them.
         let has_index = self.cache.exists(&self.file()).unwrap_or(false);
         let file = self.cache.real().join(self.file());
         let (mut described, found, config) = aside(move || {
-            let mut described = Transaction::new(&found.transaction, &config);
+            let mut described = TransactionDetails::new(&found.transaction, &config);
             if has_index && let Ok(before) = found.values_before(&file) {
                 for (written, before) in described.writes.iter_mut().zip(before) {
                     written.before = Some(before);
@@ -175,7 +179,7 @@ impl<S: Source> Ledger<S> {
             let changes = fabkube_generate::channel::between(old, &new);
             described.changes = changes
                 .iter()
-                .map(fabkube_generate::channel::Change::as_in_plan)
+                .map(fabkube_generate::channel::ConfigChange::as_in_plan)
                 .collect();
         }
         match transaction.code {
@@ -185,7 +189,7 @@ impl<S: Source> Ledger<S> {
             // Any older transaction can have given a key a policy of its own.
             ValidationCode::ENDORSEMENT_POLICY_FAILURE => {
                 let explain =
-                    |index: &Index| policy::explain(transaction, &described, &config, index);
+                    |index: &LedgerIndex| policy::explain(transaction, &described, &config, index);
                 described.explanation = Some(self.indexed(progress, explain).await?);
             }
             ValidationCode::DUPLICATE_TXID => {
@@ -249,9 +253,9 @@ impl<S: Source> Ledger<S> {
         height.saturating_sub(known.map_or(0, |known| known.end))
     }
 
-    fn open(&self, height: u64) -> Result<Index, Error> {
+    fn open(&self, height: u64) -> Result<LedgerIndex, Error> {
         self.cache.make_private()?;
-        Index::open(&self.cache.real().join(self.file()), height)
+        LedgerIndex::open(&self.cache.real().join(self.file()), height)
     }
 
     /// Brings the index up to date, and reads it. An index that is damaged, or belongs to another
@@ -259,7 +263,7 @@ impl<S: Source> Ledger<S> {
     pub async fn indexed<T>(
         &self,
         progress: &dyn Progress,
-        read: impl Fn(&Index) -> Result<T, Error>,
+        read: impl Fn(&LedgerIndex) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let attempt = async || {
             let index = self.update(progress).await;
@@ -275,7 +279,7 @@ impl<S: Source> Ledger<S> {
         }
     }
 
-    async fn update(&self, progress: &dyn Progress) -> Result<Index, Error> {
+    async fn update(&self, progress: &dyn Progress) -> Result<LedgerIndex, Error> {
         let height = self.source.height().await?;
         let index = self.open(height)?;
         let Range {

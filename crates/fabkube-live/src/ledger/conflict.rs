@@ -5,11 +5,11 @@
 //! endorsement, so the newest change of anything that it has read is such a write.
 
 use super::explanation::Explanation;
-use super::key::{self, Key};
+use super::key::{self, LedgerKey};
 use super::transaction::Summary;
 use fabkube_model::{advice, command};
 use fabric_proto::block::{BlockTransaction, ValidationCode};
-use fabric_proto::effects::{Height, RangeRead, StateKey, Update, Write};
+use fabric_proto::effects::{Height, RangeRead, StateKey, ValueUpdate, Write};
 use std::collections::BTreeMap;
 
 /// Only this many range queries are examined, because each is compared with each write.
@@ -55,7 +55,7 @@ impl<'a> Search<'a> {
                 let found = self.stale_read(earlier.height, write);
                 if let Some(explanation) = found.or_else(|| self.phantom(write)) {
                     return Some(Explanation {
-                        key: Some(Key::new(&write.key)),
+                        key: Some(LedgerKey::new(&write.key)),
                         winner: Some(Summary::new(earlier)),
                         ..explanation
                     });
@@ -68,21 +68,21 @@ impl<'a> Search<'a> {
     fn stale_read(&mut self, height: Height, write: &Write) -> Option<Explanation> {
         let version = *self.reads.get(&write.key)?;
         let verb = match (version, &write.update) {
-            (None, Update::Keep) => return None,
-            (None, Update::Put(_)) => Some("created"),
+            (None, ValueUpdate::Keep) => return None,
+            (None, ValueUpdate::Put(_)) => Some("created"),
             // Within a block, even the deletion of a missing key is a conflict.
-            (None, Update::Delete) => {
+            (None, ValueUpdate::Delete) => {
                 (height.block == self.loser.height.block).then_some("deleted")
             }
             (Some(version), _) if version >= height => None,
-            (Some(_), Update::Delete) => Some("deleted"),
+            (Some(_), ValueUpdate::Delete) => Some("deleted"),
             (Some(_), _) => Some("changed"),
         };
         let Some(verb) = verb else {
             self.reads.remove(&write.key);
             return None;
         };
-        let name = Key::new(&write.key).name_in(&self.loser.chaincode);
+        let name = LedgerKey::new(&write.key).name_in(&self.loser.chaincode);
         Some(Explanation::new(
             format!("it read `{name}`, and another transaction {verb} that key before the commit"),
             "repeat the call; if this is frequent, let concurrent calls write different keys",
@@ -93,14 +93,14 @@ impl<'a> Search<'a> {
         let was_found = |range: &RangeRead| Some(range.found.as_ref()?.contains(&write.key.key));
         let range = self.ranges.iter().take(MOST_RANGES).find(|range| {
             range.contains(&write.key)
-                && (matches!(write.update, Update::Put(_)) || was_found(range) != Some(false))
+                && (matches!(write.update, ValueUpdate::Put(_)) || was_found(range) != Some(false))
         })?;
         let verb = match (&write.update, was_found(range)) {
-            (Update::Delete, _) => "deleted",
+            (ValueUpdate::Delete, _) => "deleted",
             (_, Some(false)) => "added",
             _ => "wrote",
         };
-        let name = Key::new(&write.key).name_in(&self.loser.chaincode);
+        let name = LedgerKey::new(&write.key).name_in(&self.loser.chaincode);
         Some(Explanation::new(
             format!(
                 "it read {}, and another transaction {verb} `{name}` before the commit",

@@ -1,11 +1,11 @@
 //! Why endorsers have computed different results for the same call.
 
-use super::key::Key;
+use super::key::LedgerKey;
 use super::transaction::policy_text;
 use super::value::Value;
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
-use fabric_proto::effects::{Effects, Update};
+use fabric_proto::effects::{Effects, ValueUpdate};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// How many characters of a value are shown.
@@ -13,7 +13,7 @@ const WIDTH: usize = 200;
 
 /// What one peer has computed.
 #[derive(Clone, Debug, Default)]
-pub struct Answer {
+pub struct PeerAnswer {
     pub peer: String,
     pub result: Vec<u8>,
     /// The payload of its event.
@@ -26,28 +26,28 @@ pub struct Answer {
 /// The differences between answers, and their likely cause.
 #[derive(Clone, Debug)]
 pub struct Disagreement {
-    pub differences: Vec<Difference>,
+    pub differences: Vec<AnswerDifference>,
     pub cause: String,
     pub help: Advice,
 }
 
 /// One thing that differs, such as ``the write of `car` ``.
 #[derive(Clone, Debug)]
-pub struct Difference {
+pub struct AnswerDifference {
     pub subject: String,
     /// For each value, cut for display, the peers that have it.
-    pub sides: Vec<Side>,
+    pub sides: Vec<AgreeingPeers>,
 }
 
 /// Peers that agree.
 #[derive(Clone, Debug)]
-pub struct Side {
+pub struct AgreeingPeers {
     pub peers: Vec<String>,
     pub value: String,
 }
 
-impl Answer {
-    /// The parts that can differ between peers, by their [`Difference::subject`].
+impl PeerAnswer {
+    /// The parts that can differ between peers, by their [`AnswerDifference::subject`].
     fn facts(&self, chaincode: &str) -> BTreeMap<String, Value> {
         let mut facts = BTreeMap::from([
             ("the answer".to_owned(), Value::new(&self.result)),
@@ -57,16 +57,16 @@ impl Answer {
             let version = read.version.map_or("missing".to_owned(), |version| {
                 format!("block {}, position {}", version.block, version.index)
             });
-            let name = Key::new(&read.key).name_in(chaincode);
+            let name = LedgerKey::new(&read.key).name_in(chaincode);
             let subject = format!("the version of `{name}`");
             facts.insert(subject, Value::new(version.as_bytes()));
         }
         for write in &self.effects.writes {
-            let name = Key::new(&write.key).name_in(chaincode);
+            let name = LedgerKey::new(&write.key).name_in(chaincode);
             let value = match &write.update {
-                Update::Put(value) => Value::of(&write.key, value),
-                Update::Delete => Value::new(b"(deleted)"),
-                Update::Keep => Value::new(b"(unchanged)"),
+                ValueUpdate::Put(value) => Value::of(&write.key, value),
+                ValueUpdate::Delete => Value::new(b"(deleted)"),
+                ValueUpdate::Keep => Value::new(b"(unchanged)"),
             };
             facts.insert(format!("the write of `{name}`"), value);
             if let Some(policy) = &write.policy {
@@ -80,7 +80,7 @@ impl Answer {
 
 impl Disagreement {
     /// Compares the answers to a call of `chaincode`.
-    pub fn new(chaincode: &str, answers: &[Answer]) -> Self {
+    pub fn new(chaincode: &str, answers: &[PeerAnswer]) -> Self {
         let facts: Vec<_> = answers.iter().map(|one| one.facts(chaincode)).collect();
         let subjects: BTreeSet<_> = facts.iter().flat_map(BTreeMap::keys).cloned().collect();
         let mut differences = Vec::new();
@@ -88,7 +88,7 @@ impl Disagreement {
             let values: Vec<_> = facts.iter().map(|facts| facts.get(&subject)).collect();
             let sides = sides(answers, &values);
             if sides.len() > 1 {
-                differences.push(Difference { subject, sides });
+                differences.push(AnswerDifference { subject, sides });
             }
         }
 
@@ -102,7 +102,7 @@ impl Disagreement {
 }
 
 /// Groups peers by their value. Long values are shown from shortly before their first difference.
-fn sides(answers: &[Answer], values: &[Option<&Value>]) -> Vec<Side> {
+fn sides(answers: &[PeerAnswer], values: &[Option<&Value>]) -> Vec<AgreeingPeers> {
     let texts = || values.iter().flatten().map(|value| value.text.chars());
     let shared = texts()
         .zip(texts().skip(1))
@@ -130,15 +130,15 @@ fn sides(answers: &[Answer], values: &[Option<&Value>]) -> Vec<Side> {
                 format!("…{rest}")
             }
         };
-        sides.push(Side { peers, value });
+        sides.push(AgreeingPeers { peers, value });
     }
     sides
 }
 
 fn cause(
     chaincode: &str,
-    answers: &[Answer],
-    differences: &[Difference],
+    answers: &[PeerAnswer],
+    differences: &[AnswerDifference],
 ) -> (&'static str, Advice) {
     let not_deterministic = (
         "the chaincode is not deterministic",
@@ -191,24 +191,24 @@ fn cause(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabric_proto::effects::{Height, Read, StateKey};
+    use fabric_proto::effects::{Height, StateKey, StateRead};
 
-    fn answer(peer: &str, block: u64, result: &str) -> Answer {
+    fn answer(peer: &str, block: u64, result: &str) -> PeerAnswer {
         let key = StateKey {
             chaincode: "assets".into(),
             collection: String::new(),
             key: "car".into(),
         };
         let version = Some(Height { block, index: 0 });
-        Answer {
+        PeerAnswer {
             peer: peer.into(),
             result: result.into(),
             effects: Effects {
-                reads: vec![Read { key, version }],
+                reads: vec![StateRead { key, version }],
                 ..Effects::default()
             },
             is_stable: true,
-            ..Answer::default()
+            ..PeerAnswer::default()
         }
     }
 

@@ -1,6 +1,6 @@
 //! Why a transaction is invalid.
 
-use super::key::Key;
+use super::key::LedgerKey;
 use super::transaction::Summary;
 use fabkube_model::advice::Advice;
 use fabric_proto::block::ValidationCode;
@@ -13,7 +13,7 @@ pub struct Explanation {
     pub message: String,
     pub help: Advice,
     /// The key that has changed, or whose policy is not met.
-    pub key: Option<Key>,
+    pub key: Option<LedgerKey>,
     /// The earlier transaction that has won.
     pub winner: Option<Summary>,
     /// The endorsement policy that is not met.

@@ -10,7 +10,7 @@ const SEPARATOR: &str = " / ";
 
 /// A key in the state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Key {
+pub struct LedgerKey {
     pub chaincode: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collection: Option<String>,
@@ -21,7 +21,7 @@ pub struct Key {
     pub parts: Option<Vec<String>>,
 }
 
-impl Key {
+impl LedgerKey {
     pub fn new(key: &StateKey) -> Self {
         let collection = Some(key.collection.clone()).filter(|name| !name.is_empty());
         let text = match collection {
@@ -61,7 +61,7 @@ impl Key {
     }
 }
 
-impl fmt::Display for Key {
+impl fmt::Display for LedgerKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.collection, &self.parts) {
             (Some(collection), _) => write!(f, "{collection} sha256:{:.12}", self.key),
@@ -80,14 +80,14 @@ pub(super) fn bound(key: &[u8]) -> String {
 
 /// A key or the start of keys, as a user has typed it.
 #[derive(Clone, Debug, Default)]
-pub struct Selection {
+pub struct KeySelection {
     pub chaincode: String,
     pub collection: Option<String>,
     /// In a collection: a whole key, or the start of its hash.
     pub text: String,
 }
 
-impl Selection {
+impl KeySelection {
     /// The prefixes that the text can mean, in order. None is the prefix of another.
     pub(super) fn prefixes(&self) -> Vec<Vec<u8>> {
         let mut all = match self.collection {

@@ -2,7 +2,7 @@
 //! history of each key. The types here are also the JSON of `fabkube ledger`.
 //!
 //! Everything comes from the blocks of peers. State and history are the writes of valid
-//! transactions, which an [`Index`] keeps on disk.
+//! transactions, which an [`LedgerIndex`] keeps on disk.
 
 mod activity;
 mod browser;
@@ -16,15 +16,15 @@ mod source;
 mod transaction;
 mod value;
 
-pub use activity::{Activity, BlockCount, Count};
-pub use browser::{ID_LENGTH, Ledger, parse_height};
-pub use disagreement::{Answer, Disagreement};
+pub use activity::{BlockCount, ChannelActivity, Count};
+pub use browser::{ID_LENGTH, LedgerBrowser, parse_height};
+pub use disagreement::{Disagreement, PeerAnswer};
 pub use explanation::Explanation;
-pub use index::{Change, Entry, Index};
-pub use key::{Key, Selection};
-pub use source::{Error, Failure, Source};
-pub use transaction::{BlockSummary, Identity, Summary, Transaction};
-pub use value::{Format, Value};
+pub use index::{KeyChange, LedgerIndex, StateEntry};
+pub use key::{KeySelection, LedgerKey};
+pub use source::{BlockSource, Error, NodeFailure};
+pub use transaction::{BlockSummary, LedgerIdentity, Summary, TransactionDetails};
+pub use value::{Value, ValueFormat};
 
 /// Runs work whose size a partner chooses on another thread, so that `ui` keeps answering.
 pub(crate) async fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {

@@ -2,10 +2,10 @@
 //! `core/common/validation/statebased`).
 
 use super::explanation::Explanation;
-use super::index::Index;
-use super::key::Key;
+use super::index::LedgerIndex;
+use super::key::LedgerKey;
 use super::source::Error;
-use super::transaction::Transaction;
+use super::transaction::TransactionDetails;
 use fabkube_generate::channel::{
     Verdict, commit_policy, endorsement_rule, implicit_collection_policies, signature_rule,
 };
@@ -22,9 +22,9 @@ const MOST_KEYS: usize = 1000;
 /// Explains `ENDORSEMENT_POLICY_FAILURE`, with the policies and the `config` of that time.
 pub(super) fn explain(
     transaction: &BlockTransaction,
-    described: &Transaction,
+    described: &TransactionDetails,
     config: &Config,
-    index: &Index,
+    index: &LedgerIndex,
 ) -> Result<Explanation, Error> {
     let mut claimed = described.claimed_signers.iter();
     if claimed.any(|signer| signer.signature == Verdict::Unverified) {
@@ -81,12 +81,12 @@ fn explain_key(
     transaction: &BlockTransaction,
     orgs: &[&str],
     config: &Config,
-    index: &Index,
+    index: &LedgerIndex,
 ) -> Result<Option<Explanation>, Error> {
     let Some(own) = index.policy_before(key, transaction.height)? else {
         return inherited(key, transaction, orgs, config, index);
     };
-    let name = Key::new(key).name_in(&transaction.chaincode);
+    let name = LedgerKey::new(key).name_in(&transaction.chaincode);
     let found = if own.height.block == transaction.height.block {
         let message = format!("the endorsement policy of `{name}` changed in the same block");
         Some(Explanation {
@@ -98,7 +98,7 @@ fn explain_key(
     } else {
         return inherited(key, transaction, orgs, config, index);
     };
-    let key = Some(Key::new(key));
+    let key = Some(LedgerKey::new(key));
     Ok(found.map(|found| Explanation { key, ..found }))
 }
 
@@ -108,7 +108,7 @@ fn inherited(
     transaction: &BlockTransaction,
     orgs: &[&str],
     config: &Config,
-    index: &Index,
+    index: &LedgerIndex,
 ) -> Result<Option<Explanation>, Error> {
     let collection = format!("the collection `{}`", key.collection);
     let chaincode = format!("the chaincode `{}`", key.chaincode);

@@ -7,7 +7,7 @@ use std::ops::Range;
 /// A failed call, with the node that was called.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{node}: {error}")]
-pub struct Failure {
+pub struct NodeFailure {
     pub node: String,
     pub error: fabric_client::Error,
 }
@@ -16,7 +16,7 @@ pub struct Failure {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
-    Peer(#[from] Failure),
+    Peer(#[from] NodeFailure),
     /// The user has named a transaction or a block that does not exist.
     #[error("{0}")]
     Unknown(String),
@@ -32,18 +32,18 @@ pub enum Error {
 
 /// The peers of a channel, or recorded blocks.
 #[expect(async_fn_in_trait, reason = "everything runs on one thread")]
-pub trait Source {
+pub trait BlockSource {
     /// The number of blocks.
-    async fn height(&self) -> Result<u64, Failure>;
+    async fn height(&self) -> Result<u64, NodeFailure>;
 
     /// The current configuration.
-    async fn config(&self) -> Result<Config, Failure>;
+    async fn config(&self) -> Result<Config, NodeFailure>;
 
     /// `None` if it does not exist yet, or is older than the snapshot that the peers began from.
-    async fn block(&self, number: u64) -> Result<Option<Block>, Failure>;
+    async fn block(&self, number: u64) -> Result<Option<Block>, NodeFailure>;
 
     /// The block with the first transaction that has this ID.
-    async fn block_with(&self, id: &str) -> Result<Option<Block>, Failure>;
+    async fn block_with(&self, id: &str) -> Result<Option<Block>, NodeFailure>;
 
     /// Passes on each block of a range, in order.
     async fn stream(

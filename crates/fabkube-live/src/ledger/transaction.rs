@@ -2,14 +2,14 @@
 
 use super::conflict;
 use super::explanation::Explanation;
-use super::key::Key;
+use super::key::LedgerKey;
 use super::value::Value;
 use fabkube_generate::channel::{Verdict, certificate_of, signature_rule, verdicts};
 use fabkube_model::guard::cut;
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
-use fabric_proto::effects::{Height, Update, Write, key_policy};
+use fabric_proto::effects::{Height, ValueUpdate, Write, key_policy};
 use fabric_proto::msp::SerializedIdentity;
 use serde::Serialize;
 use std::fmt;
@@ -22,14 +22,14 @@ const LONGEST_NAME: usize = 200;
 /// A sender or a signer. Any CA can issue any name, so a valid signature proves only the MSP ID.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Identity {
+pub struct LedgerIdentity {
     pub msp_id: String,
     /// The common name; empty without a certificate.
     pub name: String,
     pub signature: Verdict,
 }
 
-impl Identity {
+impl LedgerIdentity {
     fn new(identity: &SerializedIdentity, signature: Verdict) -> Self {
         let certificate = certificate_of(identity);
         Self {
@@ -40,7 +40,7 @@ impl Identity {
     }
 }
 
-impl fmt::Display for Identity {
+impl fmt::Display for LedgerIdentity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // The mark comes first, where no name can push it out of sight.
         f.write_str(match self.signature {
@@ -81,7 +81,7 @@ pub struct Summary {
     pub height: Height,
     /// As the sender claims, in RFC 3339; empty if it is out of range.
     pub time: String,
-    pub sender: Identity,
+    pub sender: LedgerIdentity,
     /// `VALID`, `MVCC_READ_CONFLICT` and so on.
     pub validity: String,
     pub is_config: bool,
@@ -98,7 +98,7 @@ impl Summary {
             id: cut(&transaction.id, LONGEST_NAME),
             height: transaction.height,
             time: rfc3339(transaction.time),
-            sender: Identity::new(
+            sender: LedgerIdentity::new(
                 &transaction.creator,
                 verdict_on_sender(transaction.code, transaction.height),
             ),
@@ -152,7 +152,7 @@ impl BlockSummary {
 /// Everything about one transaction.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Transaction {
+pub struct TransactionDetails {
     #[serde(flatten)]
     pub summary: Summary,
     /// `None` if it is valid.
@@ -162,24 +162,24 @@ pub struct Transaction {
     /// What the chaincode returned.
     pub result: Option<Value>,
     /// Its endorsers, or those who have signed the update of the configuration.
-    pub signers: Vec<Identity>,
+    pub signers: Vec<LedgerIdentity>,
     /// Those whom it names as signers, but whose signature is invalid or cannot be verified.
-    pub claimed_signers: Vec<Identity>,
-    pub reads: Vec<Read>,
+    pub claimed_signers: Vec<LedgerIdentity>,
+    pub reads: Vec<KeyRead>,
     /// Its range queries, for people.
     pub ranges: Vec<String>,
     /// Those of an invalid transaction had no effect.
-    pub writes: Vec<Written>,
-    pub event: Option<Event>,
+    pub writes: Vec<KeyWrite>,
+    pub event: Option<EmittedEvent>,
     /// What a config transaction has changed, in the form of a plan.
     pub changes: Vec<String>,
 }
 
 /// A key that a transaction has read.
 #[derive(Clone, Debug, Serialize)]
-pub struct Read {
+pub struct KeyRead {
     #[serde(flatten)]
-    pub key: Key,
+    pub key: LedgerKey,
     /// The transaction that had written it; `None` if it did not exist.
     pub version: Option<Height>,
 }
@@ -187,9 +187,9 @@ pub struct Read {
 /// A key that a transaction has written.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Written {
+pub struct KeyWrite {
     #[serde(flatten)]
-    pub key: Key,
+    pub key: LedgerKey,
     pub is_delete: bool,
     /// `None` if it is deleted, or if only its policy changes.
     pub value: Option<Value>,
@@ -203,19 +203,19 @@ pub struct Written {
 
 /// The event of a chaincode.
 #[derive(Clone, Debug, Serialize)]
-pub struct Event {
+pub struct EmittedEvent {
     pub name: String,
     pub payload: Value,
 }
 
-impl Transaction {
+impl TransactionDetails {
     /// Describes a transaction with only the configuration before its block.
     pub(super) fn new(transaction: &BlockTransaction, config: &Config) -> Self {
         let (signers, claimed_signers) = transaction
             .signatures
             .iter()
             .zip(verdicts(transaction, config))
-            .map(|(signature, verdict)| Identity::new(&signature.signer, verdict))
+            .map(|(signature, verdict)| LedgerIdentity::new(&signature.signer, verdict))
             .partition(|signer| signer.signature == Verdict::Valid);
         let effects = &transaction.effects;
         // Peers add a read of the chaincode's definition to each call.
@@ -233,14 +233,14 @@ impl Transaction {
             signers,
             claimed_signers,
             reads: reads
-                .map(|read| Read {
-                    key: Key::new(&read.key),
+                .map(|read| KeyRead {
+                    key: LedgerKey::new(&read.key),
                     version: read.version,
                 })
                 .collect(),
             ranges: effects.ranges.iter().map(conflict::describe).collect(),
-            writes: effects.writes.iter().map(Written::new).collect(),
-            event: transaction.event.as_ref().map(|event| Event {
+            writes: effects.writes.iter().map(KeyWrite::new).collect(),
+            event: transaction.event.as_ref().map(|event| EmittedEvent {
                 name: event.event_name.clone(),
                 payload: Value::new(&event.payload),
             }),
@@ -249,14 +249,14 @@ impl Transaction {
     }
 }
 
-impl Written {
+impl KeyWrite {
     fn new(write: &Write) -> Self {
         Self {
-            key: Key::new(&write.key),
-            is_delete: write.update == Update::Delete,
+            key: LedgerKey::new(&write.key),
+            is_delete: write.update == ValueUpdate::Delete,
             value: match &write.update {
-                Update::Put(value) => Some(Value::of(&write.key, value)),
-                Update::Delete | Update::Keep => None,
+                ValueUpdate::Put(value) => Some(Value::of(&write.key, value)),
+                ValueUpdate::Delete | ValueUpdate::Keep => None,
             },
             before: None,
             policy: write.policy.as_deref().map(policy_text),
@@ -264,7 +264,7 @@ impl Written {
     }
 }
 
-/// See [`Written::policy`].
+/// See [`KeyWrite::policy`].
 pub(super) fn policy_text(bytes: &[u8]) -> String {
     match key_policy(bytes).as_ref().and_then(signature_rule) {
         Some(rule) => rule.to_string(),

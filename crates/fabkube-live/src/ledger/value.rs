@@ -8,7 +8,7 @@ use serde::de::IgnoredAny;
 /// A value, an argument or a result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Value {
-    pub format: Format,
+    pub format: ValueFormat,
     /// Exactly the bytes, unless they are written as hex.
     pub text: String,
 }
@@ -16,7 +16,7 @@ pub struct Value {
 /// What [`Value::text`] is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Format {
+pub enum ValueFormat {
     /// An object or an array.
     Json,
     Text,
@@ -30,14 +30,18 @@ impl Value {
         let text = str::from_utf8(bytes).ok();
         let Some(text) = text.filter(|text| !text.contains(is_binary)) else {
             return Self {
-                format: Format::Hex,
+                format: ValueFormat::Hex,
                 text: hex::encode(bytes),
             };
         };
         let is_json = text.trim_start().starts_with(['{', '['])
             && serde_json::from_str::<IgnoredAny>(text).is_ok();
         Self {
-            format: if is_json { Format::Json } else { Format::Text },
+            format: if is_json {
+                ValueFormat::Json
+            } else {
+                ValueFormat::Text
+            },
             text: text.to_owned(),
         }
     }
@@ -48,7 +52,7 @@ impl Value {
             return Self::new(bytes);
         }
         Self {
-            format: Format::Hash,
+            format: ValueFormat::Hash,
             text: hex::encode(bytes),
         }
     }
@@ -56,9 +60,9 @@ impl Value {
     /// With a prefix that marks hex and hashes, and cut after `most` characters.
     pub fn short(&self, most: usize) -> String {
         let prefix = match self.format {
-            Format::Json | Format::Text => "",
-            Format::Hex => "0x",
-            Format::Hash => "sha256:",
+            ValueFormat::Json | ValueFormat::Text => "",
+            ValueFormat::Hex => "0x",
+            ValueFormat::Hash => "sha256:",
         };
         format!("{prefix}{}", guard::cut(&self.text, most))
     }
@@ -75,8 +79,8 @@ mod tests {
     #[test]
     fn the_format_follows_from_the_bytes() {
         let format = |bytes: &[u8]| Value::new(bytes).format;
-        assert_eq!(format(br#" {"a": 1}"#), Format::Json);
-        assert_eq!(format("{zürich\n".as_bytes()), Format::Text);
+        assert_eq!(format(br#" {"a": 1}"#), ValueFormat::Json);
+        assert_eq!(format("{zürich\n".as_bytes()), ValueFormat::Text);
         assert_eq!(Value::new(&[0]).short(9), "0x00");
         assert_eq!(Value::new(&[0xff, 0x41]).short(3), "0xff4…");
     }

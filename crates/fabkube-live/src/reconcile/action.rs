@@ -34,7 +34,7 @@ pub enum Action {
     Join {
         node: Key,
         channel: String,
-        from: Source,
+        from: JoinSource,
     },
     /// Deletes an orderer's ledger.
     Leave {
@@ -52,7 +52,7 @@ pub enum Action {
         edit: Edit,
         /// The node with the newest configuration.
         source: Key,
-        delivery: Delivery,
+        delivery: UpdateDelivery,
     },
     Install {
         node: Key,
@@ -60,7 +60,7 @@ pub enum Action {
     },
     Chaincode {
         channel: String,
-        call: Call,
+        call: LifecycleCall,
         /// With its sequence, and with the package of an approval.
         definition: Definition,
         /// The administrator of the first one signs.
@@ -86,7 +86,7 @@ pub enum Action {
 /// What an action touches. Every rule that applies to a group of actions goes by this, so a new
 /// action has to say where it belongs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ActionKind {
     Object,
     Volume,
     Start,
@@ -105,27 +105,29 @@ pub enum Kind {
 }
 
 impl Action {
-    pub fn kind(&self) -> Kind {
+    pub fn kind(&self) -> ActionKind {
         match self {
-            Self::Apply(_) | Self::Recreate(_) => Kind::Object,
-            Self::Grow { .. } => Kind::Volume,
-            Self::Start { .. } => Kind::Start,
-            Self::Restart { .. } => Kind::Restart,
-            Self::Create { .. } => Kind::Creation,
+            Self::Apply(_) | Self::Recreate(_) => ActionKind::Object,
+            Self::Grow { .. } => ActionKind::Volume,
+            Self::Start { .. } => ActionKind::Start,
+            Self::Restart { .. } => ActionKind::Restart,
+            Self::Create { .. } => ActionKind::Creation,
             Self::Join { from, .. } => match from {
-                Source::Snapshot(_) => Kind::Snapshot,
-                Source::Genesis | Source::FirstBlock(_) | Source::ConfigBlock(_) => Kind::Join,
+                JoinSource::Snapshot(_) => ActionKind::Snapshot,
+                JoinSource::Genesis | JoinSource::FirstBlock(_) | JoinSource::ConfigBlock(_) => {
+                    ActionKind::Join
+                }
             },
-            Self::Update { .. } => Kind::Update,
-            Self::Install { .. } => Kind::Package,
-            Self::Chaincode { .. } => Kind::Definition,
-            Self::Leave { .. } => Kind::Departure,
-            Self::Delete(_) => Kind::Deletion,
+            Self::Update { .. } => ActionKind::Update,
+            Self::Install { .. } => ActionKind::Package,
+            Self::Chaincode { .. } => ActionKind::Definition,
+            Self::Leave { .. } => ActionKind::Departure,
+            Self::Delete(_) => ActionKind::Deletion,
             Self::Record(_)
             | Self::Digests { .. }
             | Self::Mark { .. }
             | Self::Prepare
-            | Self::Wait => Kind::Note,
+            | Self::Wait => ActionKind::Note,
         }
     }
 
@@ -133,10 +135,10 @@ impl Action {
     pub fn nodes(&self) -> Vec<&Key> {
         match self {
             Self::Join { node, from, .. } => match from {
-                Source::Genesis => vec![node],
-                Source::FirstBlock(source)
-                | Source::ConfigBlock(source)
-                | Source::Snapshot(source) => vec![node, source],
+                JoinSource::Genesis => vec![node],
+                JoinSource::FirstBlock(source)
+                | JoinSource::ConfigBlock(source)
+                | JoinSource::Snapshot(source) => vec![node, source],
             },
             Self::Restart { node, .. } | Self::Leave { node, .. } | Self::Install { node, .. } => {
                 vec![node]
@@ -160,20 +162,24 @@ impl Action {
     /// Whether it only brings back what a node has lost, and so needs no record.
     pub fn is_repair(&self) -> bool {
         match self.kind() {
-            Kind::Start | Kind::Restart | Kind::Join | Kind::Snapshot | Kind::Package => true,
-            Kind::Object
-            | Kind::Volume
-            | Kind::Creation
-            | Kind::Update
-            | Kind::Definition
-            | Kind::Departure
-            | Kind::Deletion
-            | Kind::Note => false,
+            ActionKind::Start
+            | ActionKind::Restart
+            | ActionKind::Join
+            | ActionKind::Snapshot
+            | ActionKind::Package => true,
+            ActionKind::Object
+            | ActionKind::Volume
+            | ActionKind::Creation
+            | ActionKind::Update
+            | ActionKind::Definition
+            | ActionKind::Departure
+            | ActionKind::Deletion
+            | ActionKind::Note => false,
         }
     }
 }
 
-impl Kind {
+impl ActionKind {
     /// Its place in a plan: the order in which steps usually run.
     pub(super) fn rank(self) -> u8 {
         match self {
@@ -300,7 +306,7 @@ pub enum StepId {
     Update {
         channel: String,
         edit: Edit,
-        delivery: Delivery,
+        delivery: UpdateDelivery,
     },
     Install {
         node: Key,
@@ -309,7 +315,7 @@ pub enum StepId {
     Chaincode {
         channel: String,
         name: String,
-        call: Call,
+        call: LifecycleCall,
         signers: Vec<String>,
     },
     Record {
@@ -321,7 +327,7 @@ pub enum StepId {
 
 /// What happens to a signed update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Delivery {
+pub enum UpdateDelivery {
     /// Orderers get it, with the signatures that other agents have published.
     Submit,
     /// Only its signatures are published, for other agents.
@@ -330,7 +336,7 @@ pub enum Delivery {
 
 /// Where a node gets a channel from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Source {
+pub enum JoinSource {
     /// The genesis block in the project.
     Genesis,
     /// Block 0 of this node.
@@ -343,7 +349,7 @@ pub enum Source {
 
 /// A transaction in the lifecycle of a chaincode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Call {
+pub enum LifecycleCall {
     Approve,
     Commit,
     /// A commit for which a gateway collects the endorsements of other companies.
@@ -485,7 +491,7 @@ impl Step {
         matches!(
             self.action,
             Action::Update {
-                delivery: Delivery::Publish,
+                delivery: UpdateDelivery::Publish,
                 ..
             }
         )

@@ -5,18 +5,18 @@ use serde::{Deserialize, Serialize};
 /// One run. It is also the JSON of `fabkube history`, and contains no secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Entry {
+pub struct HistoryEntry {
     /// When it began, by its own clock.
     #[serde(with = "time::serde::rfc3339")]
     pub time: time::OffsetDateTime,
-    pub command: Command,
+    pub command: RunKind,
     /// The name of a user, or of a pod.
     pub who: String,
     /// The git commit that was checked out.
     pub commit: Option<String>,
     /// The steps that have succeeded.
     pub changes: Vec<String>,
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// Why it is not done.
     pub reason: Option<String>,
 }
@@ -24,7 +24,7 @@ pub struct Entry {
 /// What has run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Command {
+pub enum RunKind {
     Apply,
     Operator,
     Job,
@@ -36,7 +36,7 @@ pub enum Command {
 /// How a run has ended, or where an operator is now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Outcome {
+pub enum RunOutcome {
     /// It still runs, or it was killed.
     Unfinished,
     Done,

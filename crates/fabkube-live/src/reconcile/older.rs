@@ -5,7 +5,7 @@ use super::Observed;
 use super::observed::Inventory;
 use super::record::Retirement;
 use fabkube_generate::crypto::Revocations;
-use fabkube_generate::desired::{Desired, Key, Node, Org};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{CaRotation, RotationStage};
@@ -49,7 +49,7 @@ impl Inventory {
     }
 
     /// Whether the files lack a CA or a revocation of an org.
-    pub(super) fn is_newer_than(&self, desired: &Desired, org: &Org) -> bool {
+    pub(super) fn is_newer_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         self.has_newer_ca(org) || self.revokes_more(desired, org, &org.revoked)
     }
 
@@ -61,18 +61,18 @@ impl Inventory {
             .copied()
     }
 
-    fn has_newer_ca(&self, org: &Org) -> bool {
+    fn has_newer_ca(&self, org: &DesiredOrg) -> bool {
         let mut all = org.authorities.iter();
         all.any(|ca| !org.former.contains_key(ca) && self.retirement(ca).is_some())
     }
 
-    fn is_in_later_stage(&self, org: &Org) -> bool {
+    fn is_in_later_stage(&self, org: &DesiredOrg) -> bool {
         let mut all = org.authorities.iter();
         all.any(|ca| self.retirement(ca) > Retirement::of(ca, org))
     }
 
     /// Whether an org's present CAs have revoked other certificates than the `known` ones.
-    fn revokes_more(&self, desired: &Desired, org: &Org, known: &BTreeSet<String>) -> bool {
+    fn revokes_more(&self, desired: &Desired, org: &DesiredOrg, known: &BTreeSet<String>) -> bool {
         // Orgs in different channels can share an MSP ID, which records cannot tell apart.
         let mut orgs = desired.orgs.iter();
         if orgs.any(|other| other.msp_id == org.msp_id && other.name != org.name) {
@@ -89,7 +89,7 @@ impl Inventory {
 
 impl Observed {
     /// Whether an org's Secrets are from before a revocation or a new CA.
-    pub(super) fn has_older_secret(&self, desired: &Desired, org: &Org) -> bool {
+    pub(super) fn has_older_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         // kubectl keeps the lists of revocations that `fabkube apply` has added to a Secret.
         let mut nodes = desired.nodes.iter().filter(|node| node.org == org.name);
         if nodes.any(|node| self.has_revoked_secret(node)) {
@@ -113,7 +113,7 @@ impl Observed {
 
     /// Whether a node's Secrets have a revoked key that it has already given up. A consenter keeps
     /// such a key until its turn.
-    fn has_revoked_secret(&self, node: &Node) -> bool {
+    fn has_revoked_secret(&self, node: &DesiredNode) -> bool {
         let holder = Key::new(&node.key.namespace, &node.common_name);
         let Some(found) = self.activity.certificates.get(&holder) else {
             return false;
@@ -129,7 +129,7 @@ impl Observed {
     }
 
     /// Whether a node has run with the key in the files, and has started with another one since.
-    pub(super) fn has_gone_back(&self, node: &Node) -> bool {
+    pub(super) fn has_gone_back(&self, node: &DesiredNode) -> bool {
         let mut records = self.inventory.records.values();
         self.has_other_key(node) && records.any(|record| record.has_tls_key_of(node))
     }

@@ -2,7 +2,7 @@
 //! overwrites them with those of any project.
 
 use super::Observed;
-use fabkube_generate::desired::{Desired, Key, Node};
+use fabkube_generate::desired::{Desired, DesiredNode, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
 use fabric_client::Error;
@@ -127,7 +127,7 @@ impl Observed {
 
     /// Whether a node of this network has started with the Secrets of another one. If its org has
     /// replaced a CA, only the records tell that from a node that has not had its turn yet.
-    pub(super) fn has_foreign_key(&self, desired: &Desired, node: &Node) -> bool {
+    pub(super) fn has_foreign_key(&self, desired: &Desired, node: &DesiredNode) -> bool {
         let found = self.nodes.get(&node.key);
         let error =
             found.and_then(|found| found.ledgers.as_ref().err().or(found.admin_error.as_ref()));

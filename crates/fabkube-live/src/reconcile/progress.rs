@@ -3,7 +3,7 @@
 //!
 //! Each `now` is the time since the run began.
 
-use super::action::{Kind, Step, StepId};
+use super::action::{ActionKind, Step, StepId};
 use super::hazard::HazardId;
 use super::retry::RETRY_LIMIT;
 use super::status::{Cause, Finding};
@@ -81,7 +81,7 @@ pub(crate) enum Attempt {
 
 /// What a run remembers.
 #[derive(Default)]
-pub(crate) struct Progress {
+pub(crate) struct RunState {
     /// The newest plan.
     pub plan: Plan,
     /// What the status says about the same observation.
@@ -114,7 +114,7 @@ struct Refusal {
     reason: String,
 }
 
-impl Progress {
+impl RunState {
     /// For a run that begins with this plan.
     pub(crate) fn new(plan: Plan) -> Self {
         Self {
@@ -140,7 +140,7 @@ impl Progress {
         let counted: BTreeMap<_, _> = plan
             .steps
             .iter()
-            .filter(|step| step.action.kind() != Kind::Note && !step.only_signs())
+            .filter(|step| step.action.kind() != ActionKind::Note && !step.only_signs())
             .map(|step| (step.id(), step))
             .collect();
         self.repeats.retain(|id, _| counted.contains_key(id));
@@ -168,15 +168,16 @@ impl Progress {
         for step in &self.plan.steps {
             let kind = step.action.kind();
             // A deletion waits until the pods work.
-            if kind.changes_object() && kind != Kind::Deletion || kind == Kind::Restart {
+            if kind.changes_object() && kind != ActionKind::Deletion || kind == ActionKind::Restart
+            {
                 replaced.insert(&step.subject);
             }
         }
 
         // An agent makes the edits that it can, and then says which node is missing.
         let mut changes = self.plan.changes();
-        let waits_for_machines =
-            desired.agent().is_none() || changes.any(|step| step.action.kind() != Kind::Restart);
+        let waits_for_machines = desired.agent().is_none()
+            || changes.any(|step| step.action.kind() != ActionKind::Restart);
 
         self.faults
             .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_LIMIT);
@@ -251,7 +252,7 @@ impl Progress {
         let id = step.id();
         let known = self.refusals.remove(&id);
         // A restart may have happened, even if its answer was lost.
-        if step.action.kind() == Kind::Restart {
+        if step.action.kind() == ActionKind::Restart {
             self.last_restart = Some(now);
         }
         match attempt {

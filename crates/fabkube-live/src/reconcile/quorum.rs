@@ -1,9 +1,9 @@
 //! Counts the consenters of a channel, for plans and for the status.
 
 use super::Observed;
-use super::observed::{Ledger, PodState};
+use super::observed::{ObservedLedger, PodState};
 use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{Channel, Desired, Node};
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode};
 use fabkube_model::network::Role;
 use fabric_client::Error;
 
@@ -25,7 +25,7 @@ pub(super) enum Vote {
 /// The orderers that decide on a channel's blocks.
 pub(super) struct Quorum<'a> {
     /// Those of the project. With Solo and Kafka, all its orderers in the channel.
-    pub own: Vec<&'a Node>,
+    pub own: Vec<&'a DesiredNode>,
     /// The number of consenters, including those of other companies.
     pub size: usize,
     /// How many must agree on a block.
@@ -40,8 +40,8 @@ pub(super) struct Quorum<'a> {
 
 /// Whether a node is a consenter in a configuration. If that is unknown, the files say so.
 pub(super) fn is_consenter(
-    node: &Node,
-    channel: &Channel,
+    node: &DesiredNode,
+    channel: &DesiredChannel,
     membership: Option<&Membership>,
 ) -> bool {
     match (membership, &node.tls_key) {
@@ -55,7 +55,7 @@ impl<'a> Quorum<'a> {
     pub(super) fn new(
         desired: &'a Desired,
         observed: &Observed,
-        channel: &'a Channel,
+        channel: &'a DesiredChannel,
         membership: Option<&Membership>,
     ) -> Self {
         let has_consenters = membership.is_none_or(|membership| membership.quorum().is_some());
@@ -80,7 +80,7 @@ impl<'a> Quorum<'a> {
             .iter()
             .map(|node| vote(desired, observed, node, &channel.name, least))
             .collect();
-        let reliable: Vec<&Ledger> = own
+        let reliable: Vec<&ObservedLedger> = own
             .iter()
             .zip(&votes)
             .filter(|(_, vote)| **vote == Vote::Reliable)
@@ -111,14 +111,14 @@ impl<'a> Quorum<'a> {
     }
 
     /// The project's consenters with this vote.
-    pub(super) fn with(&self, wanted: Vote) -> impl Iterator<Item = &'a Node> {
+    pub(super) fn with(&self, wanted: Vote) -> impl Iterator<Item = &'a DesiredNode> {
         let all = self.own.iter().zip(&self.votes);
         all.filter(move |(_, vote)| **vote == wanted)
             .map(|(node, _)| *node)
     }
 
     /// Whether a node is one of the consenters.
-    pub(super) fn has(&self, node: &Node) -> bool {
+    pub(super) fn has(&self, node: &DesiredNode) -> bool {
         self.own.iter().any(|own| own.key == node.key)
     }
 
@@ -134,7 +134,13 @@ impl<'a> Quorum<'a> {
 }
 
 /// `least` is the height of a ledger that does not lag.
-fn vote(desired: &Desired, observed: &Observed, node: &Node, channel: &str, least: u64) -> Vote {
+fn vote(
+    desired: &Desired,
+    observed: &Observed,
+    node: &DesiredNode,
+    channel: &str,
+    least: u64,
+) -> Vote {
     if desired.is_partner(&node.key.namespace) {
         return observed
             .ledger(node, channel)

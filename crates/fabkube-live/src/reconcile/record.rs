@@ -1,8 +1,8 @@
 //! What was last applied to a channel. With it, a plan tells changes of the files from changes that
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
-use fabkube_generate::channel::{Current, Edit, Wanted};
-use fabkube_generate::desired::{Desired, Node, Org, digest};
+use fabkube_generate::channel::{Edit, RunningConfig, WantedConfig};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, digest};
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -74,7 +74,7 @@ pub enum Retirement {
 
 impl Retirement {
     /// That of a CA in the files. `None` if the org uses it, or has never had it.
-    pub fn of(ca: &str, org: &Org) -> Option<Self> {
+    pub fn of(ca: &str, org: &DesiredOrg) -> Option<Self> {
         if !org.has_left(ca) {
             None
         } else if org.authorities.contains(ca) {
@@ -98,7 +98,7 @@ pub enum Migration {
 /// request for them. Each agent computes the update itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Signature {
+pub struct PublishedSignature {
     pub channel: String,
     /// Of the configuration that the update changes.
     pub sequence: u64,
@@ -111,7 +111,7 @@ pub struct Signature {
     pub signature: String,
 }
 
-impl Signature {
+impl PublishedSignature {
     /// As orderers take it. Fields that are not hex are empty, which makes it invalid.
     pub fn decoded(&self) -> ConfigSignature {
         ConfigSignature {
@@ -122,14 +122,14 @@ impl Signature {
 
     /// Whether an administrator of its org has signed its edit of this configuration. Anyone who
     /// can edit ConfigMaps can publish a signature, and so ask other agents to sign.
-    pub fn is_genuine(&self, current: &Current, wanted: &Wanted) -> bool {
+    pub fn is_genuine(&self, current: &RunningConfig, wanted: &WantedConfig) -> bool {
         current.signer(wanted, &self.edit, &self.decoded()).as_ref() == Some(&self.msp_id)
     }
 }
 
 /// Why a value in a channel differs from the files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
+pub enum DifferenceOrigin {
     /// The files have changed, or they add a value that has no record.
     Files,
     /// Only the channel has changed.
@@ -140,12 +140,12 @@ pub enum Origin {
     Unknown,
 }
 
-fn tls_digest(node: &Node) -> String {
+fn tls_digest(node: &DesiredNode) -> String {
     digest(node.tls_key.as_deref().unwrap_or_default().as_bytes())
 }
 
 /// A value of [`Record::keys`]. It has both keys, because one in an HSM changes without the TLS key.
-pub(super) fn key_digest(node: &Node) -> String {
+pub(super) fn key_digest(node: &DesiredNode) -> String {
     let signing = digest(node.signing_key.as_bytes());
     format!("{} {signing}", tls_digest(node))
 }
@@ -173,12 +173,12 @@ impl Record {
     }
 
     /// Whether a node was last seen to run with the TLS key in the files.
-    pub fn has_tls_key_of(&self, node: &Node) -> bool {
+    pub fn has_tls_key_of(&self, node: &DesiredNode) -> bool {
         self.has_key(node, node.tls_key.as_deref().unwrap_or_default())
     }
 
     /// Whether a node was last seen to run with the key that has this fingerprint.
-    pub fn has_key(&self, node: &Node, fingerprint: &str) -> bool {
+    pub fn has_key(&self, node: &DesiredNode, fingerprint: &str) -> bool {
         let known = self.keys.get(&node.key.name);
         known.is_some_and(|known| known.contains(&digest(fingerprint.as_bytes())))
     }
@@ -196,7 +196,7 @@ impl Record {
         key: String,
         running: Option<&str>,
         wanted: Option<&str>,
-    ) -> Option<Origin> {
+    ) -> Option<DifferenceOrigin> {
         if running == wanted {
             self.values
                 .extend(running.map(|digest| (key, vec![digest.to_owned()])));
@@ -215,13 +215,13 @@ impl Record {
         };
         let has = |digest| known.iter().any(|other| other == digest);
         let origin = match (has(running), has(wanted)) {
-            (true, _) => Origin::Files,
-            _ if known.is_empty() && running == ABSENT => Origin::Files,
-            _ if known.is_empty() => Origin::Unknown,
-            (false, true) => Origin::Channel,
-            (false, false) => Origin::Both,
+            (true, _) => DifferenceOrigin::Files,
+            _ if known.is_empty() && running == ABSENT => DifferenceOrigin::Files,
+            _ if known.is_empty() => DifferenceOrigin::Unknown,
+            (false, true) => DifferenceOrigin::Channel,
+            (false, false) => DifferenceOrigin::Both,
         };
-        if origin == Origin::Channel {
+        if origin == DifferenceOrigin::Channel {
             self.values.insert(key, known);
         } else {
             self.announce(key, Some(running), Some(wanted));
@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     /// The origin of the last of several comparisons, each of a running and a wanted value.
-    fn origin(history: &[(&str, &str)]) -> Option<Origin> {
+    fn origin(history: &[(&str, &str)]) -> Option<DifferenceOrigin> {
         let mut before = None;
         let mut origin = None;
         for (running, wanted) in history {
@@ -273,22 +273,34 @@ mod tests {
 
     #[test]
     fn the_record_shows_who_has_changed_a_value() {
-        assert_eq!(origin(&[("a", "a"), ("a", "b")]), Some(Origin::Files));
-        assert_eq!(origin(&[("a", "a"), ("b", "a")]), Some(Origin::Channel));
-        assert_eq!(origin(&[("", ""), ("b", "")]), Some(Origin::Channel));
-        assert_eq!(origin(&[("a", "a"), ("b", "c")]), Some(Origin::Both));
+        assert_eq!(
+            origin(&[("a", "a"), ("a", "b")]),
+            Some(DifferenceOrigin::Files)
+        );
+        assert_eq!(
+            origin(&[("a", "a"), ("b", "a")]),
+            Some(DifferenceOrigin::Channel)
+        );
+        assert_eq!(
+            origin(&[("", ""), ("b", "")]),
+            Some(DifferenceOrigin::Channel)
+        );
+        assert_eq!(
+            origin(&[("a", "a"), ("b", "c")]),
+            Some(DifferenceOrigin::Both)
+        );
         assert_eq!(origin(&[("a", "a"), ("b", "b")]), None);
     }
 
     #[test]
     fn without_a_record_only_additions_are_safe() {
-        assert_eq!(origin(&[("", "a")]), Some(Origin::Files));
-        assert_eq!(origin(&[("a", "b")]), Some(Origin::Unknown));
+        assert_eq!(origin(&[("", "a")]), Some(DifferenceOrigin::Files));
+        assert_eq!(origin(&[("a", "b")]), Some(DifferenceOrigin::Unknown));
     }
 
     #[test]
     fn the_change_of_a_killed_run_can_be_reverted() {
         let history = [("a", "a"), ("a", "b"), ("b", "a")];
-        assert_eq!(origin(&history), Some(Origin::Files));
+        assert_eq!(origin(&history), Some(DifferenceOrigin::Files));
     }
 }

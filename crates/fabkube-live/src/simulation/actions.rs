@@ -3,8 +3,8 @@
 
 use super::files::{PARTNER, org};
 use super::world::{Channel, World};
-use crate::reconcile::action::{Action, Call, Source};
-use fabkube_generate::channel::{Edit, Part, SettingKey};
+use crate::reconcile::action::{Action, JoinSource, LifecycleCall};
+use fabkube_generate::channel::{Edit, SettingKey, SettingPart};
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -161,7 +161,7 @@ impl World {
             edit: Edit::Settings(keys),
             ..
         } = action
-            && let Part::Consenter(key) = &keys[0].part
+            && let SettingPart::Consenter(key) = &keys[0].part
             && key.contains('#')
             && self
                 .channels
@@ -244,7 +244,7 @@ impl World {
                 .is_some_and(|volume| !volume.heights.is_empty() && !volume.packages.is_empty())
     }
 
-    fn join(&mut self, node: &str, name: &str, from: &Source) {
+    fn join(&mut self, node: &str, name: &str, from: &JoinSource) {
         if self
             .workloads
             .keys()
@@ -275,7 +275,7 @@ impl World {
             );
         }
         let height = match from {
-            Source::ConfigBlock(source) => self.height(&source.name, name).unwrap_or(1),
+            JoinSource::ConfigBlock(source) => self.height(&source.name, name).unwrap_or(1),
             _ => 1,
         };
         self.volume(node).heights.insert(name.into(), height);
@@ -309,7 +309,10 @@ impl World {
         let (keys, is_removal) = match edit {
             Edit::Settings(keys) => (keys.clone(), false),
             Edit::RemoveConsenter(key) => (
-                vec![SettingKey::new(&["Orderer"], Part::Consenter(key.clone()))],
+                vec![SettingKey::new(
+                    &["Orderer"],
+                    SettingPart::Consenter(key.clone()),
+                )],
                 true,
             ),
             Edit::State(_) => panic!("unexpected {edit:?}"),
@@ -318,14 +321,16 @@ impl World {
         assert!(consenters.count() <= 1, "changes several consenters");
         for key in keys {
             let orderer = match &key.part {
-                Part::Consenter(key) => key.split('#').next().unwrap(),
+                SettingPart::Consenter(key) => key.split('#').next().unwrap(),
                 _ => "",
             };
             let is_empty = self.height(orderer, name).is_none();
             let channel = self.channels.get_mut(name).unwrap();
             let config = &mut channel.config;
             match (&key.part, key.group.last().unwrap()) {
-                (Part::Consenter(_), _) if is_removal && config.consenters.remove(orderer) => {
+                (SettingPart::Consenter(_), _)
+                    if is_removal && config.consenters.remove(orderer) =>
+                {
                     config.keys.remove(orderer);
                     channel.voters.remove(orderer);
                     channel.followers.remove(orderer);
@@ -333,14 +338,14 @@ impl World {
                         consent.require("removes a consenter");
                     }
                 }
-                (Part::Consenter(key), _) => {
+                (SettingPart::Consenter(key), _) => {
                     config.consenters.insert(orderer.into());
                     config.keys.insert(orderer.into(), key.clone());
                 }
-                (Part::Group, member) if config.members.remove(member) => {
+                (SettingPart::Group, member) if config.members.remove(member) => {
                     consent.require("removes a member");
                 }
-                (Part::Group, member) => drop(config.members.insert(member.clone())),
+                (SettingPart::Group, member) => drop(config.members.insert(member.clone())),
                 _ if key.lists_orderers() => config.endpoints.clone_from(&wanted.endpoints),
                 _ => {
                     if std::mem::take(&mut channel.has_foreign_change) {
@@ -357,7 +362,7 @@ impl World {
     fn define(
         &mut self,
         name: &str,
-        call: Call,
+        call: LifecycleCall,
         definition: &Definition,
         org: &str,
         consent: Consent,
@@ -369,7 +374,10 @@ impl World {
             "{org} is not a member"
         );
         assert!((committed.sequence..=committed.sequence + 1).contains(&definition.sequence));
-        let is_commit = matches!(call, Call::Commit | Call::CommitWithOthers);
+        let is_commit = matches!(
+            call,
+            LifecycleCall::Commit | LifecycleCall::CommitWithOthers
+        );
         if is_commit {
             let is_shared = channel.config.members.contains(PARTNER);
             assert!(

@@ -7,13 +7,13 @@ use super::files::{Files, key, org};
 use super::world::World;
 use crate::cluster::{Cluster, REQUEST_DEADLINE};
 use crate::engine::{Deployment, Executor, Live, Nodes, StepError};
-use crate::ledger::Failure;
+use crate::ledger::NodeFailure;
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
 use crate::reconcile::observed::PodState;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use fabkube_generate::channel::Wanted;
-use fabkube_generate::desired::{Key, Mode, ObjectKey, Payload};
+use fabkube_generate::channel::WantedConfig;
+use fabkube_generate::desired::{Key, ObjectKey, Payload, RunMode};
 use fabkube_model::network::names;
 use fabric_client::Error;
 use futures_util::future::{LocalBoxFuture, join_all};
@@ -173,7 +173,7 @@ impl Fake {
     }
 
     /// What a new process has. Without a `mode`, it applies the manifests.
-    pub(super) fn process(&self, mode: Option<Mode>) -> (Live, Deployment) {
+    pub(super) fn process(&self, mode: Option<RunMode>) -> (Live, Deployment) {
         let mut desired = self.api().controller.desired();
         desired.limits.mode = mode.unwrap_or(desired.limits.mode);
         let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));
@@ -211,7 +211,7 @@ impl Nodes for Fake {
     fn observe<'a>(
         &'a self,
         live: &'a Live,
-        _: &'a BTreeMap<String, Wanted>,
+        _: &'a BTreeMap<String, WantedConfig>,
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()> {
         Box::pin(async move {
@@ -243,7 +243,7 @@ impl Nodes for Fake {
                     .controller
                     .execute(&step.action, Consent::Withheld);
             }
-            Ok(answer.map_err(|error| Failure {
+            Ok(answer.map_err(|error| NodeFailure {
                 node: node.to_string(),
                 error,
             })?)

@@ -5,13 +5,13 @@ use super::block_on;
 use super::cluster::{Fake, manifests, path};
 use super::files::key;
 use super::world::World;
-use crate::engine::backup::{self, Store};
-use crate::engine::{Agent, ClusterDriver, Journal, Loaded, Run, Volumes, summary};
-use crate::reconcile::backup::Volume;
-use crate::reconcile::history::{Command, Entry, Outcome};
-use crate::reconcile::progress::{Consent, Ending, Progress};
+use crate::engine::backup::{self, BackupStore};
+use crate::engine::{AgentLoop, ClusterDriver, Journal, Loaded, Run, VolumeFate, summary};
+use crate::reconcile::backup::VolumeArchive;
+use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
+use crate::reconcile::progress::{Consent, Ending, RunState};
 use crate::reconcile::status::{Cause, Health, Status};
-use fabkube_generate::desired::Mode;
+use fabkube_generate::desired::RunMode;
 use fabkube_model::network::names;
 use rayon::prelude::*;
 use serde_json::json;
@@ -111,7 +111,7 @@ fn stray_pod() -> serde_json::Value {
     json!({"metadata": {"name": "stray", "labels": names::labels("fabric", "fabric", "peer", None)}})
 }
 
-fn history(fake: &Fake) -> Vec<Entry> {
+fn history(fake: &Fake) -> Vec<HistoryEntry> {
     let api = fake.api();
     let data = api
         .objects
@@ -129,7 +129,7 @@ fn history(fake: &Fake) -> Vec<Entry> {
 async fn apply(fake: &Fake) -> Exit {
     let (live, deployment) = fake.process(None);
     let live = &Rc::new(live);
-    let journal = &Journal::new(Command::Apply, None);
+    let journal = &Journal::new(RunKind::Apply, None);
     let run = Run {
         driver: &ClusterDriver {
             live,
@@ -143,7 +143,7 @@ async fn apply(fake: &Fake) -> Exit {
         report: &|_| {},
     };
     let ending = run
-        .converge(&mut Progress::default())
+        .converge(&mut RunState::default())
         .await
         .map_err(|error| error.to_string())?;
     let (outcome, reason) = summary(&ending);
@@ -156,7 +156,7 @@ async fn apply(fake: &Fake) -> Exit {
 }
 
 async fn status(fake: &Fake) -> Result<Status, String> {
-    let (live, _) = fake.process(Some(Mode::WithoutManifests));
+    let (live, _) = fake.process(Some(RunMode::WithoutManifests));
     let observed = live.examine().await.map_err(|error| error.to_string())?;
     Ok(Status::new(
         &live.desired,
@@ -166,8 +166,8 @@ async fn status(fake: &Fake) -> Result<Status, String> {
 }
 
 async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
-    let (live, _) = fake.process(Some(Mode::WithoutManifests));
-    let mut store = Store::empty();
+    let (live, _) = fake.process(Some(RunMode::WithoutManifests));
+    let mut store = BackupStore::empty();
     store.key = Some(fabkube_generate::crypto::BackupKey::random());
     let run = backup::Run::new(&live, &store, TIMEOUT, &());
     let saved = Box::pin(run.create("one", stop)).await;
@@ -179,7 +179,7 @@ async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
 
     let index = store.index("one").await.unwrap();
     store.verify(&index, &()).await.unwrap();
-    let sizes: Vec<_> = index.volumes.iter().map(Volume::size).collect();
+    let sizes: Vec<_> = index.volumes.iter().map(VolumeArchive::size).collect();
     assert_eq!(sizes, [512; 2]);
     Ok(())
 }
@@ -219,17 +219,18 @@ fn with_operator(mut api: Api<World>) -> Api<World> {
 
 /// Runs the operator until its history says that the network equals the files.
 async fn operate(fake: &Fake) -> Exit {
-    let (live, deployment) = fake.process(Some(Mode::Agent {
+    let (live, deployment) = fake.process(Some(RunMode::Agent {
         bundle: key("operator"),
     }));
-    let is_done =
-        |entry: &Entry| entry.command == Command::Operator && entry.outcome == Outcome::Done;
+    let is_done = |entry: &HistoryEntry| {
+        entry.command == RunKind::Operator && entry.outcome == RunOutcome::Done
+    };
     let done = async {
         while !history(fake).iter().any(is_done) {
             sleep(Duration::from_secs(1)).await;
         }
     };
-    let agent = Agent::new(Loaded { live, deployment }, Command::Operator);
+    let agent = AgentLoop::new(Loaded { live, deployment }, RunKind::Operator);
     timeout(TIMEOUT, Box::pin(agent.operate(done)))
         .await
         .map_err(|_| format!("{:?}", history(fake)))?;
@@ -265,11 +266,11 @@ fn destroy_survives_each_fault() {
     let mut api = deployed();
     api.put(&path("Pod", "stray"), stray_pod());
     survives_each_fault("destroy", &api, async |fake| {
-        let (live, _) = fake.process(Some(Mode::WithoutManifests));
+        let (live, _) = fake.process(Some(RunMode::WithoutManifests));
         let destroy = async {
-            let teardown = live.teardown(Volumes::Delete).await?.unwrap();
-            assert!(!teardown.is_empty(Volumes::Delete));
-            live.destroy(&teardown, Volumes::Delete, TIMEOUT, |_| {})
+            let teardown = live.teardown(VolumeFate::Delete).await?.unwrap();
+            assert!(!teardown.is_empty(VolumeFate::Delete));
+            live.destroy(&teardown, VolumeFate::Delete, TIMEOUT, |_| {})
                 .await
         };
         destroy.await.map_err(|error| error.to_string())?;
@@ -395,14 +396,15 @@ fn the_history_keeps_the_last_runs() {
         panic!()
     };
     assert!(
-        first.outcome == Outcome::Done && first.changes.contains(&"join `one`: o0, a0".to_owned()),
+        first.outcome == RunOutcome::Done
+            && first.changes.contains(&"join `one`: o0, a0".to_owned()),
         "{first:?}"
     );
 
     block_on(async {
         let (live, _) = fake.process(None);
         for number in 1..=40 {
-            let entry = Entry {
+            let entry = HistoryEntry {
                 time: first.time + Duration::from_secs(number),
                 ..first.clone()
             };

@@ -1,9 +1,11 @@
 //! The files of a simulated network.
 
 use fabkube_generate::channel::{
-    Comparison, ConsensusState, Membership, Part, Setting, SettingKey, Settings,
+    ChannelSettings, Comparison, ConsensusState, Membership, Setting, SettingKey, SettingPart,
 };
-use fabkube_generate::desired::{self, Desired, Genesis, Key, Mode, ObjectKey, RunLimits, digest};
+use fabkube_generate::desired::{
+    self, Desired, GenesisFacts, Key, ObjectKey, RunLimits, RunMode, digest,
+};
 use fabkube_model::diag::Place;
 use fabkube_model::network::{
     CreatedBy, FabricVersion, JoinBy, Lifecycle, Principal, PrincipalRole, Role, Rule, Storage,
@@ -199,8 +201,8 @@ impl Files {
         }
     }
 
-    pub(crate) fn node(&self, name: &str) -> desired::Node {
-        let mut node = desired::Node {
+    pub(crate) fn node(&self, name: &str) -> desired::DesiredNode {
+        let mut node = desired::DesiredNode {
             key: key(name),
             role: Role::Peer,
             org: org(name).into(),
@@ -226,9 +228,9 @@ impl Files {
         node
     }
 
-    fn chaincode(&self, channel: &str) -> desired::Chaincode {
+    fn chaincode(&self, channel: &str) -> desired::DesiredChaincode {
         let orgs = self.peers.keys().copied();
-        desired::Chaincode {
+        desired::DesiredChaincode {
             name: "cc".into(),
             definition: Definition {
                 sequence: self.sequences.get(channel).copied().unwrap_or(0),
@@ -245,9 +247,9 @@ impl Files {
         }
     }
 
-    fn channel(&self, name: &str, genesis: &Config) -> desired::Channel {
+    fn channel(&self, name: &str, genesis: &Config) -> desired::DesiredChannel {
         let consenters = self.config().consenters;
-        desired::Channel {
+        desired::DesiredChannel {
             digests: desired::Digests::default(),
             name: name.to_string(),
             consenters: consenters.iter().map(|name| key(name)).collect(),
@@ -255,7 +257,7 @@ impl Files {
             created_by: CreatedBy::Block,
             is_bft: self.consensus == "BFT",
             has_other_consenters: false,
-            genesis: Some(Genesis {
+            genesis: Some(GenesisFacts {
                 hash: Vec::new(),
                 comparison: Some(genesis.compare(self)),
             }),
@@ -269,8 +271,8 @@ impl Files {
         }
     }
 
-    fn workload(name: &str) -> desired::Workload {
-        desired::Workload {
+    fn workload(name: &str) -> desired::DesiredWorkload {
+        desired::DesiredWorkload {
             key: key(name),
             org: org(name).into(),
             component: Self::component(name).into(),
@@ -280,11 +282,11 @@ impl Files {
     }
 
     /// Only those that have a class.
-    fn volumes(&self) -> Vec<desired::Volume> {
+    fn volumes(&self) -> Vec<desired::DesiredVolume> {
         let Some(class) = self.class else {
             return Vec::new();
         };
-        let volume = |node: &String| desired::Volume {
+        let volume = |node: &String| desired::DesiredVolume {
             workload: key(node),
             name: "data",
             storage: Storage {
@@ -301,7 +303,7 @@ impl Files {
         Desired {
             name: "fabric".into(),
             version: FabricVersion::new(2, 5, 16),
-            orgs: vec![desired::Org {
+            orgs: vec![desired::DesiredOrg {
                 secret: key("msp"),
                 authorities: ["ca".into()].into(),
                 revoked: self.revoked(),
@@ -325,7 +327,7 @@ impl Files {
                 ..desired::Local::default()
             },
             limits: RunLimits {
-                mode: Mode::WithManifests(self.objects()),
+                mode: RunMode::WithManifests(self.objects()),
                 signers: self
                     .peers
                     .keys()
@@ -389,8 +391,8 @@ impl Config {
         }
     }
 
-    fn settings(&self, listed_key: impl Fn(&String) -> String) -> Settings {
-        let mut all = Settings::new();
+    fn settings(&self, listed_key: impl Fn(&String) -> String) -> ChannelSettings {
+        let mut all = ChannelSettings::new();
         let mut add = |group: &[&str], part, (name, fact): (&str, &str)| {
             let guard = match group.first() {
                 Some(&"Application") => self.majority(PrincipalRole::Admin),
@@ -405,8 +407,8 @@ impl Config {
             };
             all.insert(SettingKey::new(group, part), setting);
         };
-        let value = |name: &str| Part::Value(name.into());
-        add(&["Orderer"], Part::Group, ("", ""));
+        let value = |name: &str| SettingPart::Value(name.into());
+        add(&["Orderer"], SettingPart::Group, ("", ""));
         add(
             &["Orderer"],
             value("BatchSize"),
@@ -424,18 +426,18 @@ impl Config {
             .map(String::as_str)
             .collect::<Vec<_>>()
             .join(" ");
-        add(&["Orderer", "o"], Part::Group, ("", ""));
+        add(&["Orderer", "o"], SettingPart::Group, ("", ""));
         add(&["Orderer", "o"], value("Endpoints"), ("", &addresses));
         for consenter in &self.consenters {
             add(
                 &["Orderer"],
-                Part::Consenter(listed_key(consenter)),
+                SettingPart::Consenter(listed_key(consenter)),
                 ("address", &self.keys[consenter]),
             );
         }
-        add(&["Application"], Part::Group, ("", ""));
+        add(&["Application"], SettingPart::Group, ("", ""));
         for member in &self.members {
-            add(&["Application", member], Part::Group, ("", ""));
+            add(&["Application", member], SettingPart::Group, ("", ""));
             add(&["Application", member], value("MSP"), ("ID", member));
         }
         let (_, endpoints) = all

@@ -5,11 +5,11 @@ use super::block_on;
 use super::files::key;
 use super::world::World;
 use crate::cluster;
-use crate::engine::{Driver, Event, Objects, Run, StepError};
-use crate::reconcile::action::{Effect, Kind, Step};
-use crate::reconcile::progress::{self, Ending, Progress};
+use crate::engine::{Driver, Objects, Run, RunEvent, StepError};
+use crate::reconcile::action::{ActionKind, Effect, Step};
+use crate::reconcile::progress::{self, Ending, RunState};
 use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::desired::{Desired, Mode};
+use fabkube_generate::desired::{Desired, RunMode};
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -74,14 +74,14 @@ impl Driver for Simulation<'_> {
 
     async fn execute(&self, step: &Step, _: &Observed) -> Result<(), StepError> {
         assert!(self.has_lease.get(), "{} without the Lease", step.label());
-        let is_lost_consenter = step.action.kind() == Kind::Update && step.hazards.is_empty();
+        let is_lost_consenter = step.action.kind() == ActionKind::Update && step.hazards.is_empty();
         let removes = step.effect == Effect::Remove && !is_lost_consenter;
         assert!(
             !removes || self.desired.agent().is_none(),
             "an agent removes: {}",
             step.label()
         );
-        if step.action.kind() == Kind::Package {
+        if step.action.kind() == ActionKind::Package {
             let build_time = self.world.borrow().build_time;
             sleep(build_time).await;
         }
@@ -119,7 +119,7 @@ impl World {
         let mut desired = self.desired();
         if runner == Runner::Operator {
             self.apply_all();
-            desired.limits.mode = Mode::Agent {
+            desired.limits.mode = RunMode::Agent {
                 bundle: key("operator"),
             };
             if consent == Consent::Given {
@@ -134,8 +134,8 @@ impl World {
             consent,
             has_lease: Cell::new(false),
         };
-        let report = |event: Event<'_>| {
-            if let (Event::Planned(_, plan), Consent::Given) = (event, consent) {
+        let report = |event: RunEvent<'_>| {
+            if let (RunEvent::Planned(_, plan), Consent::Given) = (event, consent) {
                 simulation.world.borrow_mut().accept(plan);
             }
         };
@@ -151,7 +151,7 @@ impl World {
                 begun: Instant::now(),
                 report: &report,
             };
-            run.converge(&mut Progress::default()).await.ok()
+            run.converge(&mut RunState::default()).await.ok()
         })
     }
 

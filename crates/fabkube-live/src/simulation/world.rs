@@ -2,11 +2,11 @@
 
 use super::files::{Config, Files, key, object, org};
 use crate::reconcile::observed::{
-    self, Approved, Changed, Compared, Fact, Object, PackageUse, PodState, Runnable,
+    self, Approved, Changed, Compared, Fact, ObjectState, PackageUse, PodState, Runnable,
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::channel::Current;
+use fabkube_generate::channel::RunningConfig;
 use fabkube_generate::desired::{Desired, Key};
 use fabric_client::Error;
 use fabric_proto::configtx;
@@ -257,12 +257,12 @@ impl World {
         observed
     }
 
-    fn object(&self, name: &str, desired: &Desired) -> Object {
+    fn object(&self, name: &str, desired: &Desired) -> ObjectState {
         let is_same = match name.split_once('-') {
             _ if !desired.objects().contains(&object(name)) => {
                 let org = org(name).into();
                 let component = Files::component(name).into();
-                return Object::Extra { org, component };
+                return ObjectState::Extra { org, component };
             }
             Some((orderer, "tls")) => self.secrets[orderer] == self.files.key(orderer),
             Some(_) => true,
@@ -273,9 +273,9 @@ impl World {
             }
         };
         if is_same {
-            Object::Same
+            ObjectState::Same
         } else {
-            Object::Changed(Changed {
+            ObjectState::Changed(Changed {
                 fields: vec!["spec.template.x".into()],
                 ..Changed::default()
             })
@@ -318,17 +318,17 @@ impl World {
         }
     }
 
-    fn workload(&self, name: &str, workload: &Workload) -> observed::Workload {
+    fn workload(&self, name: &str, workload: &Workload) -> observed::ObservedWorkload {
         let is_node = !name.contains('-');
         let is_outdated =
             workload.setting != workload.template || workload.pod_key != workload.template_key;
-        let pod = observed::Pod {
+        let pod = observed::ObservedPod {
             uid: workload.uid.to_string(),
             state: self.pod_state(name),
             is_outdated: is_node && is_outdated,
             ..Default::default()
         };
-        observed::Workload {
+        observed::ObservedWorkload {
             package: (!is_node).then(|| name.into()),
             replicas: 1,
             pods: vec![pod],
@@ -336,7 +336,7 @@ impl World {
         }
     }
 
-    fn node(&self, name: &str, answer: Fact<()>) -> observed::Node {
+    fn node(&self, name: &str, answer: Fact<()>) -> observed::ObservedNode {
         let volume = &self.volumes[name];
         let mut packages: observed::Packages = volume
             .packages
@@ -348,7 +348,7 @@ impl World {
                 return (of.clone(), Err(Error::Tls(String::new())));
             }
             let channel = &self.channels[of];
-            let mut ledger = observed::Ledger {
+            let mut ledger = observed::ObservedLedger {
                 height,
                 ..Default::default()
             };
@@ -385,18 +385,18 @@ impl World {
             (of.clone(), Ok(ledger))
         });
         let ledgers = ledgers.collect();
-        observed::Node {
+        observed::ObservedNode {
             version: Some("2.5.16".into()),
             has_other_key: answer.is_ok() && self.workloads[name].key != self.files.key(name),
             packages: answer.is_ok().then_some(Ok(packages)),
-            ..observed::Node::new(answer.map(|()| ledgers))
+            ..observed::ObservedNode::new(answer.map(|()| ledgers))
         }
     }
 
     /// `orgs` have a peer with the highest ledger. If that lags, its configuration is an old one.
-    fn channel(&self, name: &str, height: u64, orgs: &BTreeSet<&str>) -> observed::Channel {
+    fn channel(&self, name: &str, height: u64, orgs: &BTreeSet<&str>) -> observed::ObservedChannel {
         let channel = &self.channels[name];
-        let mut found = observed::Channel {
+        let mut found = observed::ObservedChannel {
             height,
             ..Default::default()
         };
@@ -406,7 +406,7 @@ impl World {
         found.config = Some(Ok(channel.config.membership()));
         found.comparison = Some(Ok(Compared {
             sequence: channel.sequence,
-            current: Current::new("", configtx::Config::default()),
+            current: RunningConfig::new("", configtx::Config::default()),
             comparison: channel.config.compare(&self.files),
         }));
 
@@ -428,7 +428,7 @@ impl World {
             sequence: sequence + 1,
             ..self.files.definition()
         };
-        let chaincode = observed::Chaincode {
+        let chaincode = observed::ObservedChaincode {
             committed: channel
                 .committed
                 .as_ref()

@@ -13,8 +13,8 @@ mod watch;
 
 pub use server::Server;
 
-use crate::ledger::Ledger;
-use crate::reconcile::history::Entry;
+use crate::ledger::LedgerBrowser;
+use crate::reconcile::history::HistoryEntry;
 use crate::reconcile::status::Status;
 use fabkube_generate::crypto::Usage;
 use fabkube_generate::graph::Graph;
@@ -28,19 +28,19 @@ pub struct Site<S> {
     pub context: String,
     pub graph: Graph,
     /// Those that a user of the project can read.
-    pub ledgers: Vec<Ledger<S>>,
+    pub ledgers: Vec<LedgerBrowser<S>>,
     pub certificates: Vec<CertificateRow>,
 }
 
 /// The running network. Errors are sentences for people.
 #[expect(async_fn_in_trait, reason = "everything runs on one thread")]
-pub trait Monitor {
+pub trait NetworkMonitor {
     async fn status(&self) -> Result<Status, String>;
 
     async fn plan(&self) -> Result<PlanText, String>;
 
     /// The oldest first.
-    async fn runs(&self) -> Result<Vec<Entry>, String>;
+    async fn runs(&self) -> Result<Vec<HistoryEntry>, String>;
 }
 
 /// A plan, as `fabkube plan` prints it.
@@ -69,7 +69,7 @@ pub struct CertificateRow {
 
 impl CertificateRow {
     /// `None` if the certificate does not exist.
-    pub fn new(entry: &fabkube_generate::crypto::Entry) -> Option<Self> {
+    pub fn new(entry: &fabkube_generate::crypto::CertificateEntry) -> Option<Self> {
         Some(Self {
             holder: entry.name.clone(),
             org: entry.org.clone(),

@@ -4,8 +4,8 @@ use super::Site;
 use super::html::View;
 use super::watch::Watcher;
 use crate::ledger::{
-    BlockSummary, Error, Index, Key, Ledger, Selection, Source, Summary, Transaction, aside,
-    parse_height,
+    BlockSource, BlockSummary, Error, KeySelection, LedgerBrowser, LedgerIndex, LedgerKey, Summary,
+    TransactionDetails, aside, parse_height,
 };
 use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
 use fabkube_model::clock;
@@ -61,8 +61,8 @@ impl Query {
         parse_height(self.get("before")?)
     }
 
-    fn selection(&self, text: &str) -> Selection {
-        Selection {
+    fn selection(&self, text: &str) -> KeySelection {
+        KeySelection {
             chaincode: self.get("chaincode").unwrap_or_default().to_owned(),
             collection: self.get("collection").map(str::to_owned),
             text: self.get(text).unwrap_or_default().to_owned(),
@@ -90,7 +90,7 @@ fn paged<T: Serialize>(mut rows: Vec<T>) -> Value {
 }
 
 /// A transaction with the start of each list, and the number of further entries.
-fn shortened(mut transaction: Transaction) -> Value {
+fn shortened(mut transaction: TransactionDetails) -> Value {
     fn shorten<T>(list: &mut Vec<T>) -> usize {
         list.drain(ENTRIES.min(list.len())..).len()
     }
@@ -105,7 +105,7 @@ fn shortened(mut transaction: Transaction) -> Value {
     json!({"transaction": transaction, "more": more})
 }
 
-impl<S: Source> Pages<'_, S> {
+impl<S: BlockSource> Pages<'_, S> {
     /// The values for the parts that all pages share.
     pub(super) fn frame(&self, uri: &Uri) -> Value {
         let channels: Vec<_> = self
@@ -168,7 +168,8 @@ impl<S: Source> Pages<'_, S> {
         Ok(match path {
             [] => view("channel", self.channel(ledger, query).await?),
             ["invalid"] => {
-                let read = |index: &Index| Ok(paged(index.invalid(query.before(), ROWS + 1)?));
+                let read =
+                    |index: &LedgerIndex| Ok(paged(index.invalid(query.before(), ROWS + 1)?));
                 let index = self.indexed(ledger, read).await?;
                 view("invalid", json!({"index": index}))
             }
@@ -195,10 +196,10 @@ impl<S: Source> Pages<'_, S> {
     /// `{value, first, doubt}` with the first block that it covers, or why the index is not ready.
     async fn indexed(
         &self,
-        ledger: &Ledger<S>,
-        read: impl Fn(&Index) -> Result<Value, Error>,
+        ledger: &LedgerBrowser<S>,
+        read: impl Fn(&LedgerIndex) -> Result<Value, Error>,
     ) -> Result<Value, Error> {
-        let read = |index: &Index| {
+        let read = |index: &LedgerIndex| {
             Ok(json!({"value": read(index)?, "first": index.first()?, "doubt": index.doubt()?}))
         };
         let found = self.watcher.indexed(ledger, read).await?;
@@ -261,9 +262,9 @@ impl<S: Source> Pages<'_, S> {
         view("certificates", json!({"rows": rows.collect::<Vec<_>>()}))
     }
 
-    async fn channel(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
+    async fn channel(&self, ledger: &LedgerBrowser<S>, query: &Query) -> Result<Value, Error> {
         let before = query.before().map_or(u64::MAX, |height| height.block);
-        let read = |index: &Index| {
+        let read = |index: &LedgerIndex| {
             Ok(json!({
                 "activity": index.activity(OffsetDateTime::now_utc().unix_timestamp())?,
                 "blocks": paged(index.newest_blocks(before, (ROWS + 1).into())?),
@@ -276,16 +277,16 @@ impl<S: Source> Pages<'_, S> {
         }))
     }
 
-    async fn chaincode(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
+    async fn chaincode(&self, ledger: &LedgerBrowser<S>, query: &Query) -> Result<Value, Error> {
         let selection = query.selection("prefix");
-        let after = query.get("after").map(|key| Key {
+        let after = query.get("after").map(|key| LedgerKey {
             chaincode: selection.chaincode.clone(),
             collection: query.get("in").map(str::to_owned),
             key: key.to_owned(),
             parts: None,
         });
         let config = ledger.source.config().await?;
-        let read = |index: &Index| {
+        let read = |index: &LedgerIndex| {
             let definition = index.current_definition(&selection.chaincode)?;
             let policy = definition
                 .policy
@@ -315,9 +316,9 @@ impl<S: Source> Pages<'_, S> {
         }))
     }
 
-    async fn history(&self, ledger: &Ledger<S>, query: &Query) -> Result<Value, Error> {
+    async fn history(&self, ledger: &LedgerBrowser<S>, query: &Query) -> Result<Value, Error> {
         let selection = query.selection("key");
-        let read = |index: &Index| {
+        let read = |index: &LedgerIndex| {
             let key = index.key(&selection)?.ok_or_else(|| {
                 Error::Unknown("no valid transaction has written this key".to_owned())
             })?;
@@ -332,7 +333,7 @@ impl<S: Source> Pages<'_, S> {
 }
 
 /// The last transactions of a ledger, the newest first. This needs no index.
-async fn newest_of<S: Source>(ledger: &Ledger<S>) -> Result<Vec<Summary>, Error> {
+async fn newest_of<S: BlockSource>(ledger: &LedgerBrowser<S>) -> Result<Vec<Summary>, Error> {
     let mut newest = Vec::new();
     let mut numbers = (0..ledger.source.height().await?).rev();
     while newest.len() < NEWEST

@@ -2,7 +2,9 @@
 
 use super::html::url;
 use super::pages::{Page, Pages, view};
-use crate::ledger::{Error, Index, Key, Ledger, Selection, Source, Summary};
+use crate::ledger::{
+    BlockSource, Error, KeySelection, LedgerBrowser, LedgerIndex, LedgerKey, Summary,
+};
 use serde::Serialize;
 use serde_json::json;
 
@@ -22,7 +24,7 @@ struct Match {
     url: String,
 }
 
-impl<S: Source> Pages<'_, S> {
+impl<S: BlockSource> Pages<'_, S> {
     /// The only match, or a list.
     pub(super) async fn search(&self, text: &str) -> Page {
         if text.is_empty() {
@@ -38,7 +40,7 @@ impl<S: Source> Pages<'_, S> {
             }
         }
         for ledger in &self.site.ledgers {
-            let read = |index: &Index| in_index(index, &ledger.channel, text);
+            let read = |index: &LedgerIndex| in_index(index, &ledger.channel, text);
             match self.watcher.indexed(ledger, read).await {
                 Ok(Ok(matches)) => found.extend(matches),
                 Ok(Err(progress)) => unfinished.push(progress),
@@ -94,7 +96,10 @@ fn field(row: &serde_json::Value, name: &str) -> String {
 }
 
 /// A block by its number, or a transaction by its whole ID.
-async fn without_index<S: Source>(ledger: &Ledger<S>, text: &str) -> Result<Option<Match>, Error> {
+async fn without_index<S: BlockSource>(
+    ledger: &LedgerBrowser<S>,
+    text: &str,
+) -> Result<Option<Match>, Error> {
     let channel = &ledger.channel;
     if let Ok(number) = text.parse::<u64>() {
         return Ok((number < ledger.source.height().await?).then(|| Match {
@@ -125,7 +130,7 @@ fn transaction(channel: &str, summary: Summary) -> Match {
 }
 
 /// Transactions and keys that begin with the text. Deleted and private keys match only as a whole.
-fn in_index(index: &Index, channel: &str, text: &str) -> Result<Vec<Match>, Error> {
+fn in_index(index: &LedgerIndex, channel: &str, text: &str) -> Result<Vec<Match>, Error> {
     let mut found = Vec::new();
     if text.len() >= SHORTEST_ID {
         let all = index.with_id(text)?.into_iter();
@@ -135,13 +140,13 @@ fn in_index(index: &Index, channel: &str, text: &str) -> Result<Vec<Match>, Erro
         if ["_lifecycle", "lscc"].contains(&&*chaincode) {
             continue;
         }
-        let selection = |collection| Selection {
+        let selection = |collection| KeySelection {
             chaincode: chaincode.clone(),
             collection,
             text: text.to_owned(),
         };
         let current = index.state(&selection(None), None, MOST_KEYS)?.into_iter();
-        let mut keys: Vec<Key> = current.map(|entry| entry.key).collect();
+        let mut keys: Vec<LedgerKey> = current.map(|entry| entry.key).collect();
         if keys.len() == MOST_KEYS {
             found.push(Match {
                 kind: "keys",

@@ -4,8 +4,8 @@ use super::access::{Access, Guard};
 use super::html::Html;
 use super::pages::{Page, Pages};
 use super::watch::Watcher;
-use super::{Monitor, Site};
-use crate::ledger::{Source, aside};
+use super::{NetworkMonitor, Site};
+use crate::ledger::{BlockSource, aside};
 use futures_util::StreamExt;
 use futures_util::stream::{self, FuturesUnordered};
 use http::header::{CONTENT_TYPE, LOCATION, SET_COOKIE};
@@ -90,7 +90,7 @@ impl Server {
     }
 
     /// Serves a site, and never returns. If this is dropped and called again, open pages reconnect.
-    pub async fn serve<S: Source>(&self, site: &Site<S>, monitor: &impl Monitor) {
+    pub async fn serve<S: BlockSource>(&self, site: &Site<S>, monitor: &impl NetworkMonitor) {
         let watcher = Watcher::new(site);
         let pages = Pages {
             site,
@@ -111,7 +111,7 @@ impl Server {
         tokio::join!(accept, watcher.run(monitor));
     }
 
-    async fn connection<S: Source>(&self, stream: TcpStream, pages: &Pages<'_, S>) {
+    async fn connection<S: BlockSource>(&self, stream: TcpStream, pages: &Pages<'_, S>) {
         let service = service_fn(async |request| {
             let mut response = self.answer(&request, pages).await;
             for (name, value) in HEADERS {
@@ -127,7 +127,7 @@ impl Server {
             .await;
     }
 
-    async fn answer<S: Source>(
+    async fn answer<S: BlockSource>(
         &self,
         request: &Request<Incoming>,
         pages: &Pages<'_, S>,

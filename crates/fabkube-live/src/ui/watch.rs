@@ -1,7 +1,7 @@
 //! Keeps the status, the plan and the indexes current, and tells open pages about changes.
 
-use super::{Monitor, Site};
-use crate::ledger::{Error, Index, Ledger, Source};
+use super::{NetworkMonitor, Site};
+use crate::ledger::{BlockSource, Error, LedgerBrowser, LedgerIndex};
 use fabkube_model::diag::{Progress, Silent};
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -26,7 +26,7 @@ const FEW_BLOCKS: u64 = 10;
 /// A page waits this long for an index, and then shows the progress.
 const TIME_TO_INDEX: Duration = Duration::from_secs(1);
 
-/// The latest answers of a [`Monitor`], as pages show them.
+/// The latest answers of a [`NetworkMonitor`], as pages show them.
 pub(super) struct Watcher<'a, S> {
     site: &'a Site<S>,
     /// By name: `{value}` or `{error}`. A name is missing until the first answer.
@@ -34,28 +34,28 @@ pub(super) struct Watcher<'a, S> {
     /// Changes whenever a page may look different.
     version: watch::Sender<u64>,
     /// By channel.
-    builds: BTreeMap<&'a str, Build>,
+    builds: BTreeMap<&'a str, IndexBuild>,
 }
 
 /// The building of one index, which outlasts the page that has asked for it.
 #[derive(Default)]
-struct Build {
+struct IndexBuild {
     is_running: Cell<bool>,
     wanted: Notify,
     ended: Notify,
     /// Why the last one has failed.
     failure: RefCell<Option<String>>,
-    blocks: Blocks,
+    blocks: IndexProgress,
 }
 
 /// How far an index is.
 #[derive(Default)]
-struct Blocks {
+struct IndexProgress {
     done: AtomicUsize,
     total: AtomicUsize,
 }
 
-impl Progress for Blocks {
+impl Progress for IndexProgress {
     fn begin(&self, _: &str, total: usize) {
         self.done.store(0, Relaxed);
         self.total.store(total, Relaxed);
@@ -70,7 +70,7 @@ impl Progress for Blocks {
     fn note(&self, _: &str) {}
 }
 
-impl<'a, S: Source> Watcher<'a, S> {
+impl<'a, S: BlockSource> Watcher<'a, S> {
     pub(super) fn new(site: &'a Site<S>) -> Self {
         // Pages of an earlier watcher must see another version.
         let now = OffsetDateTime::now_utc().unix_timestamp_nanos() / 1000;
@@ -79,7 +79,7 @@ impl<'a, S: Source> Watcher<'a, S> {
             site,
             answers: RefCell::default(),
             version: watch::Sender::new(now.try_into().unwrap_or(0)),
-            builds: channels.map(|name| (name, Build::default())).collect(),
+            builds: channels.map(|name| (name, IndexBuild::default())).collect(),
         }
     }
 
@@ -98,7 +98,7 @@ impl<'a, S: Source> Watcher<'a, S> {
     }
 
     /// Never returns.
-    pub(super) async fn run(&self, monitor: &impl Monitor) {
+    pub(super) async fn run(&self, monitor: &impl NetworkMonitor) {
         let ledgers = &self.site.ledgers;
         tokio::join!(
             self.repeat("status", STATUS_PAUSE, async || monitor.status().await),
@@ -140,7 +140,7 @@ impl<'a, S: Source> Watcher<'a, S> {
     }
 
     /// While a page is open, notices new blocks, peers that go and return, and progress.
-    async fn follow(&self, ledger: &Ledger<S>) {
+    async fn follow(&self, ledger: &LedgerBrowser<S>) {
         let mut known = None;
         loop {
             if !self.version.is_closed() {
@@ -155,7 +155,7 @@ impl<'a, S: Source> Watcher<'a, S> {
         }
     }
 
-    async fn build(&self, ledger: &Ledger<S>) {
+    async fn build(&self, ledger: &LedgerBrowser<S>) {
         let build = &self.builds[&*ledger.channel];
         loop {
             build.wanted.notified().await;
@@ -175,8 +175,8 @@ impl<'a, S: Source> Watcher<'a, S> {
     /// blocks, or `{error}`.
     pub(super) async fn indexed<T>(
         &self,
-        ledger: &Ledger<S>,
-        read: impl Fn(&Index) -> Result<T, Error>,
+        ledger: &LedgerBrowser<S>,
+        read: impl Fn(&LedgerIndex) -> Result<T, Error>,
     ) -> Result<Result<T, Value>, Error> {
         let build = &self.builds[&*ledger.channel];
         let ended = build.ended.notified();

@@ -9,9 +9,9 @@ const SUSPICIOUS_LENGTH: usize = 48;
 
 /// The text of a file whose lines problems may show.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Source(String);
+pub struct SourceText(String);
 
-impl Source {
+impl SourceText {
     /// `None` if the file could reveal a key. The caller must know that it is not a values file,
     /// and not behind a link.
     pub fn new(text: &str) -> Option<Self> {
@@ -39,7 +39,7 @@ impl Source {
 
 impl Problem {
     /// Adds the line of its first place, from the text of that file.
-    pub fn with_excerpt(mut self, source: &Source) -> Self {
+    pub fn with_excerpt(mut self, source: &SourceText) -> Self {
         let number = self.places.first().and_then(Place::line);
         self.excerpt = number.and_then(|number| source.line(number));
         self
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     fn safe_line(text: &str, number: u32) -> Option<String> {
-        Source::new(text)?.line(number)
+        SourceText::new(text)?.line(number)
     }
 
     #[test]

@@ -10,7 +10,7 @@ mod refusal;
 
 pub use alike::alike_msp_ids;
 pub use codes::Code;
-pub use excerpt::Source;
+pub use excerpt::SourceText;
 pub(crate) use near::distance;
 pub use near::{is_almost, near};
 pub use place::Place;
@@ -145,7 +145,7 @@ pub struct Problems {
     list: Vec<Problem>,
     policy: WarningPolicy,
     /// The texts of the files whose lines may be shown, by name.
-    sources: BTreeMap<String, Source>,
+    sources: BTreeMap<String, SourceText>,
 }
 
 impl Problems {
@@ -162,9 +162,9 @@ impl Problems {
     }
 
     /// Lets the problems that are added from now on show their line of this file. See
-    /// [`Source::new`] for the files that are allowed.
+    /// [`SourceText::new`] for the files that are allowed.
     pub(crate) fn show_lines_of(&mut self, file: &Path, text: &str) {
-        if let Some(source) = Source::new(text) {
+        if let Some(source) = SourceText::new(text) {
             let name = Place::file(file).name().to_owned();
             self.sources.insert(name, source);
         }

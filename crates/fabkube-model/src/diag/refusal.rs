@@ -2,7 +2,7 @@
 
 use super::{Code, Place, Problem, Stop};
 use crate::command::quoted_path;
-use crate::fs::{self, Reason, Refusal};
+use crate::fs::{self, PathRefusal, RefusalReason};
 
 impl From<fs::Error> for Stop {
     fn from(error: fs::Error) -> Self {
@@ -19,44 +19,44 @@ impl From<Problem> for Stop {
     }
 }
 
-impl From<Refusal> for Problem {
-    fn from(refusal: Refusal) -> Self {
+impl From<PathRefusal> for Problem {
+    fn from(refusal: PathRefusal) -> Self {
         let place = Place::file(&refusal.path);
         let help = match &refusal.reason {
-            Reason::PrivateKey => {
+            RefusalReason::PrivateKey => {
                 return Problem::private_key(&format!("`{}`", refusal.path.display())).at(&place);
             }
-            Reason::Leaves(_) | Reason::Hidden(_) | Reason::OtherType => {
+            RefusalReason::Leaves(_) | RefusalReason::Hidden(_) | RefusalReason::OtherType => {
                 "if you expect this, replace the link with a copy of its target, or remove it and \
                  name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; \
                  otherwise, find out who added it"
             }
-            Reason::Link => {
+            RefusalReason::Link => {
                 "remove the link; if you need its target, move that here, or name it with an \
                  option such as `--output-dir` or `--crypto-dir`"
             }
-            Reason::KeyFile => {
+            RefusalReason::KeyFile => {
                 "name a public file instead; if you have not written this path or link, find out who has"
             }
-            Reason::Conflict { line } => return Problem::conflict(&refusal.path, *line),
-            Reason::RenderedConflict => {
+            RefusalReason::Conflict { line } => return Problem::conflict(&refusal.path, *line),
+            RefusalReason::RenderedConflict => {
                 let help = "run the command again without `--check`, and commit the folder";
                 return Problem::new(Code::GeneratedFileConflict, refusal.to_string())
                     .at(&place)
                     .help(help);
             }
-            Reason::Pattern { line } => {
+            RefusalReason::Pattern { line } => {
                 let help = "write ranges in ascending order, such as `[a-z]`, and `**` only \
                             between slashes";
                 return Problem::new(Code::UnbuildableSources, refusal.to_string())
                     .at(&Place::new(&refusal.path, *line))
                     .help(help);
             }
-            Reason::LinkAmongKeys => {
+            RefusalReason::LinkAmongKeys => {
                 "remove it, and find out who added it; if it is your own link to a certificate, replace \
                  it with a copy; for keys on another disk, use `--crypto-dir`"
             }
-            Reason::Special => "remove it, or replace it with a regular file",
+            RefusalReason::Special => "remove it, or replace it with a regular file",
         };
         Problem::new(Code::UnsafePath, refusal.to_string())
             .at(&place)

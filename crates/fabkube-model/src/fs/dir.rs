@@ -2,7 +2,7 @@
 //! link. Links within it are followed for reading, but never for writing.
 
 use super::NamedPath;
-use super::error::{Reason, Result, failed, if_there, is_missing};
+use super::error::{RefusalReason, Result, failed, if_there, is_missing};
 use super::keys::{is_in_key_tree, is_key_file};
 use super::links::{self, Follow, Located, check_inside, locate};
 use cap_fs_ext::{FollowSymlinks, OpenOptionsFollowExt, OpenOptionsSyncExt};
@@ -168,9 +168,10 @@ impl Dir {
         let Some(opened) = opened else {
             return Ok(None);
         };
-        let (metadata, file) = opened.ok_or_else(|| Reason::KeyFile.at(&self.path(below)))?;
+        let (metadata, file) =
+            opened.ok_or_else(|| RefusalReason::KeyFile.at(&self.path(below)))?;
         if !metadata.is_file() && !metadata.is_dir() {
-            return Err(Reason::Special.at(&self.path(below)));
+            return Err(RefusalReason::Special.at(&self.path(below)));
         }
 
         // One byte more than the file, so that reading its end does not move a secret in memory.
@@ -184,7 +185,7 @@ impl Dir {
             });
         if read.map_err(failed("read", &self.path(below)))? > length {
             // The files in `/proc` seem to be empty, and some never end.
-            return Err(Reason::Special.at(&self.path(below)));
+            return Err(RefusalReason::Special.at(&self.path(below)));
         }
         unify_line_ends(bytes);
         Ok(Some(()))
@@ -273,7 +274,7 @@ impl Dir {
         self.writable(Path::new(""))?;
         let entries = self.entries(Path::new(""))?;
         match entries.iter().find(|path| self.link_text(path).is_some()) {
-            Some(link) => Err(Reason::Link.at(&self.path(link))),
+            Some(link) => Err(RefusalReason::Link.at(&self.path(link))),
             None => Ok(()),
         }
     }
@@ -325,16 +326,16 @@ impl Dir {
     /// The path at which a file or folder can be written or removed. Fails if a link is on the way.
     pub fn writable(&self, below: &Path) -> Result<PathBuf> {
         if let Some(link) = &self.link {
-            return Err(Reason::Link.at(link));
+            return Err(RefusalReason::Link.at(link));
         }
         let mut path = self.shown.clone();
         for component in below.components() {
             let Component::Normal(name) = component else {
-                return Err(Reason::Leaves(self.real.clone()).at(&self.path(below)));
+                return Err(RefusalReason::Leaves(self.real.clone()).at(&self.path(below)));
             };
             path.push(name);
             if fs::symlink_metadata(&path).is_ok_and(|found| found.is_symlink()) {
-                return Err(Reason::Link.at(&path));
+                return Err(RefusalReason::Link.at(&path));
             }
         }
         Ok(path)

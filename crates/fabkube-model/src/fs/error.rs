@@ -15,20 +15,20 @@ pub enum Error {
         source: io::Error,
     },
     #[error(transparent)]
-    Refused(#[from] Refusal),
+    Refused(#[from] PathRefusal),
 }
 
 /// A path that fabkube does not use, because somebody else may have chosen it.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("`{}` {reason}", path.display())]
-pub struct Refusal {
+pub struct PathRefusal {
     pub path: PathBuf,
-    pub reason: Reason,
+    pub reason: RefusalReason,
 }
 
 /// The rule that a path breaks. It is displayed as the rest of a sentence about that path.
 #[derive(Clone, Debug, thiserror::Error)]
-pub enum Reason {
+pub enum RefusalReason {
     #[error("leads out of `{}`", .0.display())]
     Leaves(PathBuf),
     #[error("leads into the hidden folder `{}`", .0.file_name().unwrap_or_default().display())]
@@ -53,9 +53,9 @@ pub enum Reason {
     Pattern { line: u32 },
 }
 
-impl Reason {
+impl RefusalReason {
     pub(super) fn at(self, path: &Path) -> Error {
-        Error::Refused(Refusal {
+        Error::Refused(PathRefusal {
             path: path.to_owned(),
             reason: self,
         })
@@ -98,7 +98,7 @@ pub(super) fn check_merged(path: &Path, bytes: &[u8]) -> Result<()> {
         _ if super::is_in_key_tree(path) => {}
         _ => return Ok(()),
     }
-    Err(Reason::Conflict { line }.at(path))
+    Err(RefusalReason::Conflict { line }.at(path))
 }
 
 pub(super) fn failed<'a>(

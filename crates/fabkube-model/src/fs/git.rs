@@ -5,7 +5,7 @@
 
 use super::error::Result;
 use super::gitignore::GitRules;
-use super::{Dir, Mode, git_index, slashed};
+use super::{Dir, FileMode, git_index, slashed};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -225,7 +225,7 @@ impl Dir {
             return Ok(());
         }
         text.extend(rules.bytes());
-        repository.write(file, &text, Mode::Public)
+        repository.write(file, &text, FileMode::Public)
     }
 
     /// The folder `.git`. Submodules and further work trees have files that lead to it

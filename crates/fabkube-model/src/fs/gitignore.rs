@@ -2,7 +2,7 @@
 //! would leave a [`Dir`], and use the settings of this machine.
 
 use super::Dir;
-use super::error::{Reason, Result, if_there};
+use super::error::{RefusalReason, Result, if_there};
 use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -87,7 +87,8 @@ fn read(dir: &Dir, file: &Path) -> Result<Gitignore> {
         return Ok(Gitignore::empty());
     }
     let bytes = dir.read_output(file)?.unwrap_or_default();
-    parse(&String::from_utf8_lossy(&bytes)).map_err(|line| Reason::Pattern { line }.at(&path))
+    parse(&String::from_utf8_lossy(&bytes))
+        .map_err(|line| RefusalReason::Pattern { line }.at(&path))
 }
 
 /// A matcher for relative paths. Fails with the number of a line that the library cannot use.

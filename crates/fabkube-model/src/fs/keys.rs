@@ -1,7 +1,7 @@
 //! The files with private keys. A [`Dir`] refuses to open them, whichever path or link leads there.
 //! Only a [`KeyDir`] does, and commands for review never get one.
 
-use super::error::{Reason, Result, dangling};
+use super::error::{RefusalReason, Result, dangling};
 use super::{Dir, SecretBytes, TEMPORARY, links};
 use rayon::prelude::*;
 use std::fs;
@@ -65,7 +65,7 @@ impl Dir {
         let Some(link) = first.map(|link| self.path(link)) else {
             return Ok(());
         };
-        Err(dangling(&link).unwrap_or_else(|| Reason::LinkAmongKeys.at(&link)))
+        Err(dangling(&link).unwrap_or_else(|| RefusalReason::LinkAmongKeys.at(&link)))
     }
 
     /// An unreadable folder is reported by the code that needs it.

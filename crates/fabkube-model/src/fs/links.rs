@@ -1,7 +1,7 @@
 //! Follows the links in a path. A pull request can add links to a repository, so these must stay
 //! inside it. All other links are the user's own, and may lead anywhere.
 
-use super::error::{Reason, Result, dangling, failed};
+use super::error::{RefusalReason, Result, dangling, failed};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -112,14 +112,14 @@ pub(super) fn locate(path: &Path, project: Option<&Path>, follow: Follow) -> Res
     })
 }
 
-fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<(), Reason> {
+fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<(), RefusalReason> {
     check_inside(tree, link, target)?;
     check_type(link, target)
 }
 
 /// Checks that a link does not disguise a file. A `values.yaml` must not be a key or a file with
 /// passwords, because messages quote it. It can be `values.yaml.dev` or `prod.yml`.
-pub(super) fn check_type(link: &Path, target: &Path) -> std::result::Result<(), Reason> {
+pub(super) fn check_type(link: &Path, target: &Path) -> std::result::Result<(), RefusalReason> {
     let name = |path: &Path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         name.to_ascii_lowercase().replace(".yml", ".yaml")
@@ -133,7 +133,7 @@ pub(super) fn check_type(link: &Path, target: &Path) -> std::result::Result<(), 
     if target.is_dir() || is_alike && is_hidden(link) == is_hidden(target) {
         Ok(())
     } else {
-        Err(Reason::OtherType)
+        Err(RefusalReason::OtherType)
     }
 }
 
@@ -143,15 +143,15 @@ pub(super) fn check_inside(
     tree: &Path,
     origin: &Path,
     target: &Path,
-) -> std::result::Result<(), Reason> {
+) -> std::result::Result<(), RefusalReason> {
     if !target.starts_with(tree) {
-        return Err(Reason::Leaves(tree.to_owned()));
+        return Err(RefusalReason::Leaves(tree.to_owned()));
     }
     let mut entered = target
         .ancestors()
         .take_while(|dir| !origin.starts_with(dir));
     match entered.find(|dir| is_hidden(dir) && dir.is_dir()) {
-        Some(dir) => Err(Reason::Hidden(dir.to_owned())),
+        Some(dir) => Err(RefusalReason::Hidden(dir.to_owned())),
         None => Ok(()),
     }
 }

@@ -27,13 +27,13 @@ mod write;
 
 pub use dir::Dir;
 pub use dir_lock::DirLock;
-pub use error::{Error, Reason, Refusal};
+pub use error::{Error, PathRefusal, RefusalReason};
 pub use git::GitError;
 pub use keys::{KeyDir, is_in_key_tree, is_key_file};
 pub use links::project_above;
 pub use named::NamedPath;
 pub use secret_bytes::SecretBytes;
-pub use write::{Existing, Mode, NewFile, Staging};
+pub use write::{Existing, FileMode, NewFile, Staging};
 
 use std::path::Path;
 

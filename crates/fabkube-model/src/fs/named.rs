@@ -1,9 +1,9 @@
 //! Files that the command line names, and those with a fixed name in the project. They can be
 //! anywhere, but not through a link that leaves its repository.
 
-use super::error::{Reason, Result, failed, if_there};
+use super::error::{RefusalReason, Result, failed, if_there};
 use super::links::{Follow, Located, locate};
-use super::{Dir, Mode, parent};
+use super::{Dir, FileMode, parent};
 use std::fs;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
@@ -75,14 +75,14 @@ impl AsRef<Path> for NamedPath {
 pub fn read(path: &NamedPath) -> Result<Option<Vec<u8>>> {
     let located = path.locate()?;
     if located.link.is_some() && super::is_key_file(&located.real) {
-        return Err(Reason::KeyFile.at(path));
+        return Err(RefusalReason::KeyFile.at(path));
     }
     if located.is_shared
         && let Ok(found) = located.real.metadata()
         && !found.is_file()
         && !found.is_dir()
     {
-        return Err(Reason::Special.at(path));
+        return Err(RefusalReason::Special.at(path));
     }
     if_there(path, "read", fs::read(path))
 }
@@ -113,12 +113,12 @@ pub(crate) fn leads_to(path: &NamedPath, real: &Path) -> bool {
 }
 
 /// Writes a new file, atomically. Fails if it exists.
-pub fn write_new(path: &NamedPath, bytes: &[u8], mode: Mode) -> Result<()> {
+pub fn write_new(path: &NamedPath, bytes: &[u8], mode: FileMode) -> Result<()> {
     Dir::named(&path.folder())?.write_new(file_name(path)?, bytes, mode)
 }
 
 /// Like [`Dir::write`].
-pub fn write(path: &NamedPath, bytes: &[u8], mode: Mode) -> Result<()> {
+pub fn write(path: &NamedPath, bytes: &[u8], mode: FileMode) -> Result<()> {
     check_writable(path)?;
     // The user's own link stays a link.
     let real = path.with_path(path.locate()?.real);
@@ -129,7 +129,7 @@ pub fn write(path: &NamedPath, bytes: &[u8], mode: Mode) -> Result<()> {
 /// Fails if a link of a repository or a project is on the way to a file.
 pub fn check_writable(path: &NamedPath) -> Result<()> {
     let link = path.locate()?.link;
-    link.map_or(Ok(()), |link| Err(Reason::Link.at(&link)))
+    link.map_or(Ok(()), |link| Err(RefusalReason::Link.at(&link)))
 }
 
 fn file_name(path: &Path) -> Result<&Path> {

@@ -86,7 +86,10 @@ fn a_folder_cannot_be_left() {
     let absolute = root.path().join("secret").display().to_string();
     for path in ["../secret", &absolute, "file", "absolute", "folder/secret"] {
         assert_eq!(look(&dir, path), "Leaves", "{path}");
-        assert_ne!(outcome(dir.write(path.as_ref(), b"", Mode::Public)), "ok");
+        assert_ne!(
+            outcome(dir.write(path.as_ref(), b"", FileMode::Public)),
+            "ok"
+        );
     }
     assert_eq!(outcome(dir.read("token".as_ref())), "Hidden");
 }
@@ -102,7 +105,7 @@ fn links_within_a_folder_are_read_but_not_written() {
     let dir = Dir::named(&plain_path(root.path())).unwrap();
     for path in ["ca/key", "absolute"].map(Path::new) {
         assert_eq!(dir.read(path).unwrap().unwrap(), b"..2026/ca/key");
-        assert_eq!(outcome(dir.write(path, b"", Mode::Public)), "Link");
+        assert_eq!(outcome(dir.write(path, b"", FileMode::Public)), "Link");
         assert_eq!(outcome(dir.remove(path)), "Link");
     }
 }
@@ -130,7 +133,7 @@ fn links_in_a_repository_stay_inside_it_and_keep_their_type() {
         let path = &root.path().join(path);
         assert_eq!(outcome(named::read(&plain_path(path))), read, "{path:?}");
         assert_eq!(
-            outcome(named::write(&plain_path(path), b"", Mode::Public)),
+            outcome(named::write(&plain_path(path), b"", FileMode::Public)),
             written
         );
     }
@@ -180,7 +183,7 @@ fn a_public_file_cannot_get_a_private_key() {
     let root = tree(&[]);
     let dir = Dir::named(&plain_path(root.path())).unwrap();
     let key = format!("AGE-SECRET-KEY-1{}", "Q".repeat(58));
-    let written = dir.write("notes".as_ref(), key.as_bytes(), Mode::Public);
+    let written = dir.write("notes".as_ref(), key.as_bytes(), FileMode::Public);
     assert_eq!(outcome(written), "PrivateKey");
 }
 

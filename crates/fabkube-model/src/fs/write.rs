@@ -1,6 +1,6 @@
 //! Atomic writes into a confined folder. A public file never gets a private key.
 
-use super::error::{Reason, Result, dangling, failed};
+use super::error::{RefusalReason, Result, dangling, failed};
 use super::{Dir, TEMPORARY, parent};
 use crate::guard;
 use std::fs;
@@ -10,7 +10,7 @@ use tempfile::NamedTempFile;
 
 /// Who may read a new file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
+pub enum FileMode {
     /// 0644: certificates, blocks, manifests.
     Public,
     /// 0644, and not checked again: chaincode packages, which may contain test keys.
@@ -19,19 +19,19 @@ pub enum Mode {
     Secret,
 }
 
-impl Mode {
+impl FileMode {
     #[cfg(unix)]
     pub(super) fn bits(self) -> u32 {
         match self {
-            Mode::Public | Mode::Checked => 0o644,
-            Mode::Secret => 0o600,
+            FileMode::Public | FileMode::Checked => 0o644,
+            FileMode::Secret => 0o600,
         }
     }
 
     /// Fails if a public file would contain a private key.
     pub fn check(self, path: &Path, bytes: &[u8]) -> Result<()> {
-        if self == Mode::Public && guard::holds_key(bytes) {
-            return Err(Reason::PrivateKey.at(path));
+        if self == FileMode::Public && guard::holds_key(bytes) {
+            return Err(RefusalReason::PrivateKey.at(path));
         }
         Ok(())
     }
@@ -59,18 +59,18 @@ pub struct NewFile<'a> {
     /// Relative to its folder.
     pub path: &'a Path,
     pub bytes: &'a [u8],
-    pub mode: Mode,
+    pub mode: FileMode,
 }
 
 impl Dir {
     /// Writes a new file, atomically. Fails if it exists.
-    pub fn write_new(&self, path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
+    pub fn write_new(&self, path: &Path, bytes: &[u8], mode: FileMode) -> Result<()> {
         let file = NewFile { path, bytes, mode };
         self.write_file(file, Existing::Fail, Staging::Beside)
     }
 
     /// Writes a file or replaces it, atomically. A file that has these bytes stays unchanged.
-    pub fn write(&self, path: &Path, bytes: &[u8], mode: Mode) -> Result<()> {
+    pub fn write(&self, path: &Path, bytes: &[u8], mode: FileMode) -> Result<()> {
         let file = NewFile { path, bytes, mode };
         self.write_file(file, Existing::Replace, Staging::Beside)
     }
@@ -164,7 +164,7 @@ impl Dir {
         if self.exists(Path::new(""))? {
             return Ok(());
         }
-        self.write_new(Path::new(".gitignore"), b"*\n", Mode::Public)?;
+        self.write_new(Path::new(".gitignore"), b"*\n", FileMode::Public)?;
         #[cfg(unix)]
         fs::set_permissions(
             self.real(),

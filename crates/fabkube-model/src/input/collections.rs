@@ -6,13 +6,13 @@ use super::load;
 use super::sources::misplaced;
 use crate::diag::{Code, Place, Problems, Stop};
 use crate::fs::{Dir, NamedPath};
-use crate::yaml::{Content, Dialect, Node};
+use crate::yaml::{Dialect, YamlContent, YamlNode};
 use std::path::Path;
 
 /// Replaces the path in the tree of a chaincode with the content of that file. It is relative to
 /// `dir`.
 pub(super) fn bring_in(
-    chaincode: &mut Node,
+    chaincode: &mut YamlNode,
     dir: &NamedPath,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
@@ -23,7 +23,7 @@ pub(super) fn bring_in(
         let place = &collections.place;
         match read(&Dir::named(dir)?, Path::new(path), place, problems)? {
             Some(list) => *collections = list,
-            None => collections.content = Content::Sequence(Vec::new()),
+            None => collections.content = YamlContent::Sequence(Vec::new()),
         }
     }
     Ok(())
@@ -35,7 +35,7 @@ fn read(
     file: &Path,
     place: &Place,
     problems: &mut Problems,
-) -> Result<Option<Node>, Stop> {
+) -> Result<Option<YamlNode>, Stop> {
     let dir = project.nearby(file.parent().unwrap_or(file));
     let dir = dir.map_err(|error| misplaced(error, place))?;
     let name = Path::new(file.file_name().unwrap_or_default());
@@ -45,7 +45,7 @@ fn read(
         .map(|bytes| load::parse(&path, bytes, problems))
     {
         Some(None) => return Ok(None),
-        Some(Some(tree)) if tree.is_null() || matches!(tree.content, Content::Sequence(_)) => {
+        Some(Some(tree)) if tree.is_null() || matches!(tree.content, YamlContent::Sequence(_)) => {
             return Ok(Some(tree.merged(Dialect::V2, problems)));
         }
         // It can be any file of the repository, so the message does not quote it.

@@ -10,12 +10,12 @@ use serde::Deserialize;
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct ConfigTx {
-    pub organizations: Vec<Spanned<Organization>>,
+    pub organizations: Vec<Spanned<OrganizationEntry>>,
     pub capabilities: Ordered<Ordered<bool>>,
     pub application: Option<Application>,
-    pub orderer: Option<Orderer>,
+    pub orderer: Option<OrdererSection>,
     pub channel: Option<Profile>,
-    pub resources: Option<Spanned<Resources>>,
+    pub resources: Option<Spanned<ResourcesSection>>,
     pub profiles: Ordered<Spanned<Profile>>,
 }
 
@@ -25,8 +25,8 @@ pub struct ConfigTx {
 pub struct Profile {
     pub consortium: Option<Spanned<String>>,
     pub application: Option<Spanned<Application>>,
-    pub orderer: Option<Spanned<Orderer>>,
-    pub consortiums: Option<Ordered<Consortium>>,
+    pub orderer: Option<Spanned<OrdererSection>>,
+    pub consortiums: Option<Ordered<ConsortiumEntry>>,
     pub capabilities: Option<Ordered<bool>>,
     pub policies: Option<Ordered<PolicySpec>>,
 }
@@ -42,13 +42,13 @@ pub struct PolicySpec {
 /// A consortium of a system channel.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Consortium {
-    pub organizations: Vec<Spanned<Organization>>,
+pub struct ConsortiumEntry {
+    pub organizations: Vec<Spanned<OrganizationEntry>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Organization {
+pub struct OrganizationEntry {
     pub name: Spanned<String>,
     #[serde(rename = "ID")]
     pub id: Spanned<String>,
@@ -57,7 +57,7 @@ pub struct Organization {
     #[serde(rename = "MSPType")]
     pub msp_type: Option<Spanned<String>>,
     pub policies: Option<Ordered<PolicySpec>>,
-    pub anchor_peers: Vec<Spanned<AnchorPeer>>,
+    pub anchor_peers: Vec<Spanned<AnchorPeerEntry>>,
     pub orderer_endpoints: Vec<Spanned<String>>,
     pub admin_principal: Option<Spanned<String>>,
     pub skip_as_foreign: Option<Spanned<bool>>,
@@ -65,7 +65,7 @@ pub struct Organization {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct AnchorPeer {
+pub struct AnchorPeerEntry {
     pub host: Spanned<String>,
     pub port: Spanned<i64>,
 }
@@ -73,35 +73,35 @@ pub struct AnchorPeer {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct Application {
-    pub organizations: Vec<Spanned<Organization>>,
+    pub organizations: Vec<Spanned<OrganizationEntry>>,
     pub capabilities: Option<Ordered<bool>>,
     pub policies: Option<Ordered<PolicySpec>>,
     #[serde(rename = "ACLs")]
     pub acls: Option<Ordered<Spanned<String>>>,
-    pub resources: Option<Spanned<Resources>>,
+    pub resources: Option<Spanned<ResourcesSection>>,
 }
 
 /// Resources of Fabric 1.4; not encoded.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Resources {
+pub struct ResourcesSection {
     pub default_mod_policy: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Orderer {
+pub struct OrdererSection {
     pub orderer_type: Option<Spanned<String>>,
     pub addresses: Option<Vec<Spanned<String>>>,
     pub batch_timeout: Option<Spanned<String>>,
-    pub batch_size: BatchSize,
-    pub kafka: Option<Spanned<Kafka>>,
+    pub batch_size: BatchSizeSection,
+    pub kafka: Option<Spanned<KafkaSection>>,
     pub etcd_raft: Option<EtcdRaft>,
     #[serde(rename = "ConsenterMapping")]
     pub consenter_mapping: Option<Spanned<Vec<Spanned<ConsenterMapping>>>>,
     #[serde(rename = "SmartBFT")]
     pub smart_bft: Option<Spanned<SmartBft>>,
-    pub organizations: Vec<Spanned<Organization>>,
+    pub organizations: Vec<Spanned<OrganizationEntry>>,
     pub max_channels: Option<Spanned<String>>,
     pub capabilities: Option<Ordered<bool>>,
     pub policies: Option<Ordered<PolicySpec>>,
@@ -109,7 +109,7 @@ pub struct Orderer {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct BatchSize {
+pub struct BatchSizeSection {
     pub max_message_count: Option<Spanned<String>>,
     pub absolute_max_bytes: Option<Spanned<String>>,
     pub preferred_max_bytes: Option<Spanned<String>>,
@@ -117,21 +117,21 @@ pub struct BatchSize {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Kafka {
+pub struct KafkaSection {
     pub brokers: Option<Vec<Spanned<String>>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct EtcdRaft {
-    pub consenters: Vec<Spanned<Consenter>>,
+    pub consenters: Vec<Spanned<ConsenterEntry>>,
     pub options: EtcdRaftOptions,
 }
 
 /// A Raft consenter; the certificates are paths.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Consenter {
+pub struct ConsenterEntry {
     pub host: Spanned<String>,
     pub port: Spanned<i64>,
     #[serde(rename = "ClientTLSCert")]
@@ -192,7 +192,7 @@ pub struct SmartBft {
 
 impl Profile {
     /// All organizations of the profile: ordering, application and consortium members.
-    pub fn organizations(&self) -> Vec<&Spanned<Organization>> {
+    pub fn organizations(&self) -> Vec<&Spanned<OrganizationEntry>> {
         let orderer = self
             .orderer
             .iter()
@@ -219,7 +219,7 @@ impl ConfigTx {
     }
 
     /// All `Orderer` sections of the file, used or not.
-    pub fn orderers(&self) -> impl Iterator<Item = &Orderer> {
+    pub fn orderers(&self) -> impl Iterator<Item = &OrdererSection> {
         let of_profiles = self
             .profiles_and_channel()
             .filter_map(|profile| Some(&profile.orderer.as_ref()?.value));
@@ -235,7 +235,7 @@ impl ConfigTx {
     }
 
     /// All organizations of the file, once for each section that contains them.
-    pub fn organizations(&self) -> impl Iterator<Item = &Spanned<Organization>> {
+    pub fn organizations(&self) -> impl Iterator<Item = &Spanned<OrganizationEntry>> {
         let consortiums = self
             .profiles_and_channel()
             .flat_map(|profile| &profile.consortiums)

@@ -25,7 +25,7 @@ pub struct OrgSpec {
     pub enable_node_ous: bool,
     #[serde(rename = "CA")]
     pub ca: NodeSpec,
-    pub template: Spanned<Template>,
+    pub template: Spanned<NodeTemplate>,
     pub specs: Vec<Spanned<NodeSpec>>,
     pub users: Users,
 }
@@ -66,7 +66,7 @@ impl NodeSpec {
 /// Numbered nodes.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
-pub struct Template {
+pub struct NodeTemplate {
     pub count: Spanned<i64>,
     pub start: i64,
     pub hostname: Spanned<String>,

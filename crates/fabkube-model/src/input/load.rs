@@ -7,10 +7,11 @@ use super::values::{self, Values};
 use super::{ConfigTxFile, Inputs, NetworkInput, collections, find, org_names, pivt, unread};
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs;
-use crate::project::{Assignment, Project};
+use crate::project::{Project, SetOption};
 use crate::words::names_or;
 use crate::yaml::{
-    self, Content, Dialect, Keys, Node, Rules, SetKind, Spanned, Step, Typing, Unknown,
+    self, Dialect, KeyMatching, PathStep, Rules, SetKind, Spanned, Typing, Unknown, YamlContent,
+    YamlNode,
 };
 use std::path::{Path, PathBuf};
 
@@ -23,7 +24,7 @@ const LENIENT: Rules = Rules {
 /// configtxgen rejects unknown keys, ignores the case of keys, and converts between numbers and
 /// text.
 const CONFIGTXGEN: Rules = Rules {
-    keys: Keys::AnyCase,
+    keys: KeyMatching::AnyCase,
     unknown: Unknown::Error,
     typing: Typing::Weak,
     dialect: Dialect::V2,
@@ -83,7 +84,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
 
 /// Fabric 3 uses a newer version of Go's YAML library. Without a Fabric version, the capability
 /// `V3_0` indicates Fabric 3.
-fn dialect(version: &str, configtx: Option<&Node>) -> Dialect {
+fn dialect(version: &str, configtx: Option<&YamlNode>) -> Dialect {
     let major = version
         .trim_start_matches('v')
         .split('.')
@@ -96,13 +97,13 @@ fn dialect(version: &str, configtx: Option<&Node>) -> Dialect {
     }
 }
 
-fn mentions_key(node: &Node, key: &str) -> bool {
+fn mentions_key(node: &YamlNode, key: &str) -> bool {
     match &node.content {
-        Content::Mapping(pairs) => pairs
+        YamlContent::Mapping(pairs) => pairs
             .iter()
             .any(|(name, value)| name.text() == Some(key) || mentions_key(value, key)),
-        Content::Sequence(items) => items.iter().any(|item| mentions_key(item, key)),
-        Content::Scalar(_) => false,
+        YamlContent::Sequence(items) => items.iter().any(|item| mentions_key(item, key)),
+        YamlContent::Scalar(_) => false,
     }
 }
 
@@ -149,7 +150,7 @@ fn load_crypto_config(
 
 /// configtx.yaml, before the YAML dialect is known.
 struct ConfigtxTree {
-    tree: Node,
+    tree: YamlNode,
     file: PathBuf,
 }
 
@@ -178,7 +179,7 @@ fn load_configtx_tree(
 /// Settings of network.yaml in values, as PIVT allows: network.yaml overrides those in files, and
 /// `--set` overrides network.yaml.
 struct OfNetwork {
-    below: Node,
+    below: YamlNode,
     above: Vec<yaml::Assignment>,
 }
 
@@ -227,16 +228,16 @@ fn load_network(
 
 /// Turns `network.chaincodes.assets` into `network.chaincodes[0]`, and the same for channels. An
 /// index would select another entry as soon as someone adds one.
-fn select_by_name(tree: &Node, path: &mut [Step]) -> Result<(), Problem> {
-    let [Step::Key(section), Step::Key(list), step, ..] = path else {
+fn select_by_name(tree: &YamlNode, path: &mut [PathStep]) -> Result<(), Problem> {
+    let [PathStep::Key(section), PathStep::Key(list), step, ..] = path else {
         return Ok(());
     };
-    let Step::Key(wanted) = step else {
+    let PathStep::Key(wanted) = step else {
         return Ok(());
     };
     let entries = match tree.get(section).and_then(|section| section.get(list)) {
-        Some(Node {
-            content: Content::Sequence(entries),
+        Some(YamlNode {
+            content: YamlContent::Sequence(entries),
             ..
         }) => entries.as_slice(),
         _ => &[],
@@ -257,7 +258,7 @@ fn select_by_name(tree: &Node, path: &mut [Step]) -> Result<(), Problem> {
         let help = names_or("choose from", &names, "add it to network.yaml");
         return Err(Problem::new(Code::InvalidSet, message).help(help));
     };
-    *step = Step::Index(index);
+    *step = PathStep::Index(index);
     Ok(())
 }
 
@@ -279,25 +280,25 @@ fn channel_option(project: &Project) -> Option<Spanned<ChannelEntry>> {
 }
 
 /// Turns `channels: [mychannel]` into `channels: [{name: mychannel}]`.
-fn expand_channels(parent: &mut Node) {
+fn expand_channels(parent: &mut YamlNode) {
     for channel in items(parent, "channels").filter(|item| item.text().is_some()) {
-        let key = Node::plain("name", channel.place.clone());
-        channel.content = Content::Mapping(vec![(key, channel.clone())]);
+        let key = YamlNode::plain("name", channel.place.clone());
+        channel.content = YamlContent::Mapping(vec![(key, channel.clone())]);
     }
 }
 
 /// The items of the list at a key; none if it has another type.
-fn items<'a>(parent: &'a mut Node, key: &str) -> std::slice::IterMut<'a, Node> {
+fn items<'a>(parent: &'a mut YamlNode, key: &str) -> std::slice::IterMut<'a, YamlNode> {
     match parent.get_mut(key).map(|list| &mut list.content) {
-        Some(Content::Sequence(items)) => items.iter_mut(),
+        Some(YamlContent::Sequence(items)) => items.iter_mut(),
         _ => [].iter_mut(),
     }
 }
 
-fn has_value(tree: &Node) -> bool {
+fn has_value(tree: &YamlNode) -> bool {
     match &tree.content {
-        Content::Mapping(pairs) => pairs.iter().any(|(_, value)| has_value(value)),
-        Content::Scalar(_) | Content::Sequence(_) => !tree.is_null(),
+        YamlContent::Mapping(pairs) => pairs.iter().any(|(_, value)| has_value(value)),
+        YamlContent::Scalar(_) | YamlContent::Sequence(_) => !tree.is_null(),
     }
 }
 
@@ -315,7 +316,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
     let mut tree = values::defaults(problems).ok_or(Stop::Reported)?;
     let usual = project.values_files();
     // The user's values without the defaults, so that a null resets a setting to its default.
-    let mut own = Node::empty_map(Place::file(&project.env_path("values.yaml")));
+    let mut own = YamlNode::empty_map(Place::file(&project.env_path("values.yaml")));
     for file in usual.iter().chain(&project.values) {
         let Some(bytes) = fs::named::read(&project.named(file))? else {
             if !usual.contains(file) {
@@ -333,8 +334,8 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
             let mut one = one.merged(Dialect::Strict, problems);
             pivt::take_out(&mut one, problems);
             match &one.content {
-                Content::Mapping(_) => own.overlay(one),
-                Content::Scalar(_) | Content::Sequence(_) => values::check(&one, problems),
+                YamlContent::Mapping(_) => own.overlay(one),
+                YamlContent::Scalar(_) | YamlContent::Sequence(_) => values::check(&one, problems),
             }
         }
     }
@@ -360,7 +361,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
 }
 
 /// The problem of one of Fabric's files after `-f`, which is how PIVT's charts get them.
-fn fabric_file_as_values(file: &Path, tree: &Node) -> Option<Problem> {
+fn fabric_file_as_values(file: &Path, tree: &YamlNode) -> Option<Problem> {
     let has = |key| tree.get(key).is_some();
     let option = if has("PeerOrgs") || has("OrdererOrgs") {
         "crypto-config"
@@ -381,7 +382,7 @@ fn fabric_file_as_values(file: &Path, tree: &Node) -> Option<Problem> {
 /// The values that an option sets; none if it is invalid, which is reported.
 fn assigned(
     project: &Project,
-    Assignment { kind, text }: &Assignment,
+    SetOption { kind, text }: &SetOption,
     problems: &mut Problems,
 ) -> Result<Vec<yaml::Assignment>, Stop> {
     let mut assignments = yaml::assignments(text, *kind, problems).unwrap_or_default();
@@ -390,7 +391,7 @@ fn assigned(
             let file = PathBuf::from(value.text().unwrap_or_default());
             match fs::named::read(&project.named(&file))? {
                 Some(bytes) => {
-                    *value = Node::string(String::from_utf8_lossy(&bytes), value.place.clone());
+                    *value = YamlNode::string(String::from_utf8_lossy(&bytes), value.place.clone());
                 }
                 None => report_missing(Some(&file), problems),
             }
@@ -405,7 +406,7 @@ fn parse_shown(
     file: &Path,
     bytes: Vec<u8>,
     problems: &mut Problems,
-) -> Option<Node> {
+) -> Option<YamlNode> {
     if can_be_shown(project, file)
         && let Ok(text) = str::from_utf8(&bytes)
     {
@@ -428,7 +429,7 @@ fn can_be_shown(project: &Project, file: &Path) -> bool {
 }
 
 /// The tree of a file's bytes; `None` if they are invalid, which is reported.
-pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Option<Node> {
+pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Option<YamlNode> {
     let Ok(text) = String::from_utf8(bytes) else {
         let message = "the file is not UTF-8 text";
         let help = "save it as UTF-8, without a BOM";

@@ -27,7 +27,7 @@ use crate::yaml::{Rules, Spanned, Unknown};
 use configtx::ConfigTx;
 use crypto_config::CryptoConfig;
 use network_file::{ChaincodeEntry, NetworkFile};
-use sources::{Folder, Sources};
+use sources::{BuildSources, SourceFolder};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -83,7 +83,7 @@ pub struct NetworkInput {
     /// The `crypto-config` folder.
     keys: NamedPath,
     /// The folders of chaincodes that have no `image`, by their `path`.
-    pub sources: BTreeMap<String, Result<Arc<Sources>, sources::Error>>,
+    pub sources: BTreeMap<String, Result<Arc<BuildSources>, sources::Error>>,
 }
 
 impl NetworkInput {
@@ -97,15 +97,15 @@ impl NetworkInput {
         };
         input.sources = input
             .built_folders()
-            .map(|(path, folder)| (path, Sources::read(&folder).map(Arc::new)))
+            .map(|(path, folder)| (path, BuildSources::read(&folder).map(Arc::new)))
             .collect();
         input
     }
 
     /// The folder of a chaincode, at a path relative to network.yaml.
-    pub fn folder(&self, entry: &ChaincodeEntry, path: &Path) -> Folder {
+    pub fn folder(&self, entry: &ChaincodeEntry, path: &Path) -> SourceFolder {
         let place = given_text(&entry.path).unwrap_or(&entry.name).place.clone();
-        Folder {
+        SourceFolder {
             base: self.dir.clone(),
             path: path.to_owned(),
             place,
@@ -119,7 +119,7 @@ impl NetworkInput {
     }
 
     /// The folders of chaincodes that have no `image`, with their `path`.
-    fn built_folders(&self) -> impl Iterator<Item = (String, Folder)> {
+    fn built_folders(&self) -> impl Iterator<Item = (String, SourceFolder)> {
         let chaincodes = self.content.network.chaincodes.iter();
         chaincodes
             .filter(|entry| given_text(&entry.image).is_none())

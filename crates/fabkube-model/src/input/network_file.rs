@@ -2,7 +2,7 @@
 
 use super::values::{EnvSettings, ResourceSettings};
 use crate::input::choices::{Language, RuntimeKind};
-use crate::yaml::{Choice, Spanned};
+use crate::yaml::{Spanned, VariantName};
 use serde::Deserialize;
 
 /// The whole file.
@@ -41,7 +41,7 @@ pub struct ChannelEntry {
 pub struct ChaincodeEntry {
     pub name: Spanned<String>,
     pub version: Option<Spanned<String>>,
-    pub language: Spanned<Choice<Language>>,
+    pub language: Spanned<VariantName<Language>>,
     /// The local orgs that install it. `None`: the orgs of its channels.
     pub orgs: Option<Vec<Spanned<String>>>,
     /// `None`: the network's channel, if it has only one.
@@ -54,7 +54,7 @@ pub struct ChaincodeEntry {
     /// For a chaincode that runs in Kubernetes.
     pub image: Option<Spanned<String>>,
     /// Overrides the `chaincode.runtime` of its orgs.
-    pub runtime: Spanned<Choice<RuntimeKind>>,
+    pub runtime: Spanned<VariantName<RuntimeKind>>,
     /// The folder with its source code, which fabkube or the peers build. A chaincode with an
     /// image needs only `META-INF`.
     pub path: Option<Spanned<String>>,

@@ -2,7 +2,7 @@
 //! work everywhere. Each other key is removed with a warning that names the replacement.
 
 use crate::diag::{Code, Problems};
-use crate::yaml::{Content, Node, Step};
+use crate::yaml::{PathStep, YamlContent, YamlNode};
 
 const OF_FLOWS: &str = "remove it: it configures PIVT's Argo flows";
 
@@ -200,12 +200,12 @@ const OF_NETWORK: &[&str] = &[
 ];
 
 /// Moves the keys of network.yaml from the values into a separate tree.
-pub(super) fn take_network(values: &mut Node) -> Node {
-    let mut network = Node::empty_map(values.place.clone());
+pub(super) fn take_network(values: &mut YamlNode) -> YamlNode {
+    let mut network = YamlNode::empty_map(values.place.clone());
     for path in OF_NETWORK {
-        let steps: Vec<Step> = path
+        let steps: Vec<PathStep> = path
             .split('.')
-            .map(|key| Step::Key(key.to_owned()))
+            .map(|key| PathStep::Key(key.to_owned()))
             .collect();
         take(values, path, &mut |_, value| network.set(&steps, value));
     }
@@ -213,20 +213,20 @@ pub(super) fn take_network(values: &mut Node) -> Node {
 }
 
 /// Whether a path of `--set` leads into network.yaml.
-pub(super) fn is_of_network(path: &[Step]) -> bool {
+pub(super) fn is_of_network(path: &[PathStep]) -> bool {
     OF_NETWORK.iter().any(|keys| {
         let keys: Vec<_> = keys
             .split('.')
-            .map(|key| Step::Key(key.to_owned()))
+            .map(|key| PathStep::Key(key.to_owned()))
             .collect();
         path.starts_with(&keys)
     })
 }
 
 /// Warns if a key has different values in values.yaml and in network.yaml, which takes precedence.
-pub(super) fn warn_of_difference(values: &Node, network: &Node, problems: &mut Problems) {
+pub(super) fn warn_of_difference(values: &YamlNode, network: &YamlNode, problems: &mut Problems) {
     for path in OF_NETWORK {
-        let at = |tree| path.split('.').try_fold(tree, Node::get);
+        let at = |tree| path.split('.').try_fold(tree, YamlNode::get);
         let (Some(ours), Some(counting)) = (at(values), at(network)) else {
             continue;
         };
@@ -242,7 +242,7 @@ pub(super) fn warn_of_difference(values: &Node, network: &Node, problems: &mut P
 }
 
 /// Removes PIVT's keys from a tree, with a warning for each.
-pub(super) fn take_out(tree: &mut Node, problems: &mut Problems) {
+pub(super) fn take_out(tree: &mut YamlNode, problems: &mut Problems) {
     for &(path, instead) in KEYS {
         take(tree, path, &mut |key, value| {
             let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
@@ -257,7 +257,7 @@ pub(super) fn take_out(tree: &mut Node, problems: &mut Problems) {
 
     // fabkube once had the settings of its Jobs beside those of PIVT's flows.
     take(tree, "flow", &mut |key, rest| {
-        if matches!(&rest.content, Content::Mapping(pairs) if !pairs.is_empty()) {
+        if matches!(&rest.content, YamlContent::Mapping(pairs) if !pairs.is_empty()) {
             let message = "unknown key `flow`";
             let help = "move these settings to `jobs`, whose `image` is `hyperledger/fabric-tools`";
             problems.report_at(Code::UnknownKey, &key.place, message, help);
@@ -267,9 +267,9 @@ pub(super) fn take_out(tree: &mut Node, problems: &mut Problems) {
 
 /// Removes the keys at a path and passes them to `taken` with their values. `[]` means every entry
 /// of a list.
-fn take(node: &mut Node, path: &str, taken: &mut impl FnMut(Node, Node)) {
+fn take(node: &mut YamlNode, path: &str, taken: &mut impl FnMut(YamlNode, YamlNode)) {
     let Some((outer, rest)) = path.split_once('.') else {
-        if let Content::Mapping(pairs) = &mut node.content {
+        if let YamlContent::Mapping(pairs) = &mut node.content {
             for (key, value) in pairs.extract_if(.., |(name, _)| name.text() == Some(path)) {
                 taken(key, value);
             }
@@ -281,7 +281,7 @@ fn take(node: &mut Node, path: &str, taken: &mut impl FnMut(Node, Node)) {
         return;
     };
     match &mut value.content {
-        Content::Sequence(items) if key != outer => {
+        YamlContent::Sequence(items) if key != outer => {
             for item in items {
                 take(item, rest, taken);
             }

@@ -3,7 +3,7 @@
 
 use super::values::{self, DEFAULTS, Settings};
 use crate::diag::Problems;
-use crate::yaml::{self, Content, Dialect, Free, Node, Shape};
+use crate::yaml::{self, Dialect, Free, Shape, YamlContent, YamlNode};
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -32,12 +32,12 @@ pub fn schema() -> Result<Value, String> {
 
 /// A value in the embedded file, and the same setting on other levels.
 struct Levels<'n> {
-    own: Option<&'n Node>,
-    others: Vec<&'n Node>,
+    own: Option<&'n YamlNode>,
+    others: Vec<&'n YamlNode>,
 }
 
 impl<'n> Levels<'n> {
-    fn all(&self) -> impl Iterator<Item = &'n Node> {
+    fn all(&self) -> impl Iterator<Item = &'n YamlNode> {
         self.own.iter().chain(&self.others).copied()
     }
 
@@ -56,7 +56,7 @@ impl<'n> Levels<'n> {
 
 struct Writer {
     comments: Comments,
-    tree: Node,
+    tree: YamlNode,
     /// Problems in the embedded file.
     problems: RefCell<Problems>,
 }
@@ -151,7 +151,7 @@ impl Writer {
     }
 
     /// The value in the embedded file. Structs have no default, but their fields do.
-    fn default(&self, shape: &Shape, node: &Node) -> Option<Value> {
+    fn default(&self, shape: &Shape, node: &YamlNode) -> Option<Value> {
         match shape {
             Shape::Struct(_) => None,
             Shape::Text | Shape::Choice(_) => node.text().map(Value::from),
@@ -224,8 +224,8 @@ impl Comments {
     }
 
     /// The comment above a key.
-    fn of(&self, level: &Node, key: &str) -> Option<&String> {
-        let Content::Mapping(entries) = &level.content else {
+    fn of(&self, level: &YamlNode, key: &str) -> Option<&String> {
+        let YamlContent::Mapping(entries) = &level.content else {
             return None;
         };
         let (name, _) = entries.iter().find(|(name, _)| name.text() == Some(key))?;

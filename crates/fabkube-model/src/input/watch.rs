@@ -1,6 +1,6 @@
 //! Notices changes to a project's files, for commands that run for a while.
 
-use super::sources::{Context, Folder};
+use super::sources::{BuildContext, SourceFolder};
 use super::{find, load};
 use crate::diag::Problems;
 use crate::fs::{Dir, NamedPath};
@@ -16,7 +16,7 @@ type Stamp = Option<(SystemTime, u64)>;
 #[derive(Default)]
 pub struct Watch {
     files: BTreeSet<PathBuf>,
-    folders: Vec<Folder>,
+    folders: Vec<SourceFolder>,
     templates: Option<NamedPath>,
     stamps: BTreeMap<PathBuf, Stamp>,
 }
@@ -66,7 +66,7 @@ impl Watch {
 
     fn stamps(&self) -> BTreeMap<PathBuf, Stamp> {
         let mut files = self.files.clone();
-        for context in self.folders.iter().flat_map(Context::list) {
+        for context in self.folders.iter().flat_map(BuildContext::list) {
             files.extend(context.files.iter().map(|file| context.dir.path(file)));
         }
         if let Some(Ok(dir)) = self.templates.as_ref().map(Dir::named) {

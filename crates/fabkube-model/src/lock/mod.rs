@@ -4,7 +4,7 @@
 mod merge;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
-use crate::fs::{self, Dir, Mode, NamedPath};
+use crate::fs::{self, Dir, FileMode, NamedPath};
 use crate::yaml::{self, Dialect, Rules};
 use crate::{advice, command};
 use merge::Merge;
@@ -438,7 +438,7 @@ impl Lock {
     pub fn save(&self, file: &NamedPath) -> Result<(), Stop> {
         let value = yaml::value_of(self).map_err(Stop::Internal)?;
         let text = format!("{HEADER}{PROMISE}\n{}{END}\n", yaml::to_text(&value));
-        fs::named::write(file, text.as_bytes(), Mode::Public)?;
+        fs::named::write(file, text.as_bytes(), FileMode::Public)?;
         Ok(Dir::named(&file.folder())?.keep()?)
     }
 }

@@ -11,15 +11,15 @@ pub const HMAC_KEY: &str = "hmacKey";
 
 /// The section `backup` of values.yaml.
 #[derive(Clone, Debug)]
-pub struct Backups {
-    pub store: Store,
+pub struct BackupConfig {
+    pub store: BackupLocation,
     pub schedule: Option<Schedule>,
 }
 
 /// Claims and Secrets are in the network's first namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
-pub enum Store {
+pub enum BackupLocation {
     /// Relative to the project, or to its environment.
     Folder { path: PathBuf },
     /// A PersistentVolumeClaim.

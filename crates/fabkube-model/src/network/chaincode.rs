@@ -3,7 +3,7 @@
 use super::{Channel, EnvVar, OrgId, Policy, Workload, workload::embeds};
 use crate::diag::Place;
 use crate::input::choices::Language;
-use crate::input::sources::{Dockerfile, Folder, Sources};
+use crate::input::sources::{BuildSources, Dockerfile, SourceFolder};
 use crate::yaml::{Spanned, Value};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -117,13 +117,13 @@ pub struct Install {
     pub org: OrgId,
     /// The label of its package, with which the package ID begins.
     pub label: String,
-    pub content: Content,
+    pub content: PackageContent,
 }
 
 /// The content of a package: how the org's peers run the chaincode.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum Content {
+pub enum PackageContent {
     /// Kubernetes runs it as a server, and peers connect to it.
     Service {
         /// `host:port`, or a Go template that each peer fills in.
@@ -140,17 +140,20 @@ pub enum Content {
         indexes: Indexes,
     },
     /// Peers build it with Docker.
-    Source { language: Language, path: Folder },
+    Source {
+        language: Language,
+        path: SourceFolder,
+    },
 }
 
-impl Content {
+impl PackageContent {
     /// Whether peers dial a server with TLS.
     pub fn has_tls(&self) -> bool {
         matches!(self, Self::Service { tls, .. } if *tls == ServerTls::On)
     }
 
     /// The folder with its CouchDB indexes, if it runs from an image.
-    pub fn indexes(&self) -> Option<&Folder> {
+    pub fn indexes(&self) -> Option<&SourceFolder> {
         match self {
             Self::Service { indexes, .. } | Self::Job { indexes, .. } => indexes.as_ref(),
             Self::Source { .. } => None,
@@ -167,7 +170,7 @@ pub enum ServerTls {
 }
 
 /// The folder whose `META-INF` has the indexes for CouchDB, if there is one.
-pub(super) type Indexes = Option<Folder>;
+pub(super) type Indexes = Option<SourceFolder>;
 
 /// The server of a chaincode that an org runs for its peers.
 #[derive(Clone, Debug, Serialize)]
@@ -187,7 +190,7 @@ pub struct ChaincodeServer {
     pub replicas: u32,
     /// `None` if the user provides its image.
     #[serde(skip)]
-    pub build: Option<Build>,
+    pub build: Option<ImageBuild>,
 }
 
 impl ChaincodeServer {
@@ -202,8 +205,8 @@ impl ChaincodeServer {
 
 /// How fabkube builds the image of a server.
 #[derive(Clone, Debug)]
-pub struct Build {
-    pub sources: Arc<Sources>,
+pub struct ImageBuild {
+    pub sources: Arc<BuildSources>,
     /// Such as `linux/amd64`; `None` for that of the builder.
     pub platform: Option<String>,
     /// Whether the image goes to a registry. Otherwise, it is loaded into a local cluster.
@@ -214,7 +217,7 @@ pub struct Build {
     pub base_prefix: String,
 }
 
-impl Build {
+impl ImageBuild {
     /// The registry in the names of images that are not pushed. Clusters cannot pull from it by
     /// mistake.
     pub const LOCAL_REGISTRY: &str = "localhost";

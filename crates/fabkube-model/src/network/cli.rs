@@ -6,7 +6,7 @@ use serde::Serialize;
 
 /// A pod that waits for commands.
 #[derive(Clone, Debug, Serialize)]
-pub struct Cli {
+pub struct CliPod {
     /// Called `<org>-cli`.
     #[serde(flatten)]
     pub workload: Workload,
@@ -22,7 +22,7 @@ pub struct Cli {
     pub paths: CliPaths,
 }
 
-embeds!(Cli, workload: Workload);
+embeds!(CliPod, workload: Workload);
 
 /// Where things are mounted in its container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

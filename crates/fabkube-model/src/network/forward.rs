@@ -18,7 +18,7 @@ pub struct Upstream {
 
 /// A port on localhost.
 #[derive(Clone, Debug)]
-pub struct Forward {
+pub struct LocalPort {
     /// The Service or the node that it stands for.
     pub name: String,
     pub org: OrgId,
@@ -32,14 +32,14 @@ pub struct Forward {
 
 impl Network {
     /// The gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …).
-    pub fn forwards(&self) -> Vec<Forward> {
+    pub fn forwards(&self) -> Vec<LocalPort> {
         let mut orgs: Vec<_> = self.orgs.iter().collect();
         orgs.sort_by_key(|org| org.kind != OrgKind::Peer);
 
         let mut forwards = Vec::new();
         for (index, org) in orgs.iter().filter(|org| org.has_peers()).enumerate() {
             let gateway = org.service.as_ref();
-            forwards.push(Forward {
+            forwards.push(LocalPort {
                 name: gateway.map_or(&org.name, |service| &service.name).clone(),
                 org: org.id,
                 role: Some(Role::Peer),
@@ -49,7 +49,7 @@ impl Network {
         }
         let orderers = self.nodes().filter(|node| node.role == Role::Orderer);
         for (index, node) in orderers.enumerate() {
-            forwards.push(Forward {
+            forwards.push(LocalPort {
                 name: node.name.clone(),
                 org: node.id.org(),
                 role: Some(Role::Orderer),
@@ -59,7 +59,7 @@ impl Network {
         }
         for (index, org) in orgs.iter().enumerate() {
             let Some(ca) = &org.fabric_ca else { continue };
-            forwards.push(Forward {
+            forwards.push(LocalPort {
                 name: ca.name.clone(),
                 org: org.id,
                 role: None,

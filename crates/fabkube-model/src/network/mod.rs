@@ -44,8 +44,8 @@ pub(crate) use allotted_port::AllottedPort;
 pub use application::take_definitions;
 pub(crate) use chaincode::ChaincodePlugins;
 pub use chaincode::{
-    Build, Chaincode, ChaincodeChannel, ChaincodeServer, ChaincodeTls, Collection, Content,
-    Defined, Endorsement, Install, Lifecycle, ServerTls, defined,
+    Chaincode, ChaincodeChannel, ChaincodeServer, ChaincodeTls, Collection, Defined, Endorsement,
+    ImageBuild, Install, Lifecycle, PackageContent, ServerTls, defined,
 };
 pub(crate) use chaincode_runtime::{ChaincodeRuntime, K8sBuilder};
 pub use channel::{
@@ -53,8 +53,8 @@ pub use channel::{
     MemberOrg, MspSource, OrdererConfig, SYSTEM_BLOCK, StandaloneOrg, check_channel_name,
 };
 pub(crate) use channel::{AnchorPeer, BatchSize};
-pub use cli::Cli;
 pub(crate) use cli::CliPaths;
+pub use cli::CliPod;
 pub(crate) use consensus::LeaderRotation;
 pub use consensus::{
     BftConsenter, BftOptions, CertificateSource, Consensus, Consenter, RaftOptions,
@@ -73,7 +73,7 @@ pub use fabric::versions::FabricVersion;
 pub(crate) use fabric::versions::{DEFAULT as DEFAULT_VERSION, WITH_BFT as BFT_VERSION};
 pub use fabric_ca::FabricCa;
 pub(crate) use fabric_ca::{FabricCaPaths, FabricCaSecrets};
-pub use forward::{Forward, LOCALHOST, Upstream};
+pub use forward::{LOCALHOST, LocalPort, Upstream};
 pub use host_port::HostPort;
 pub use kafka::Kafka;
 pub(crate) use kafka::{BrokerService, DataPaths, PodSet, ZooKeeper, ZooKeeperPorts};
@@ -81,19 +81,19 @@ pub(crate) use kubernetes::pod_security;
 pub use kubernetes::quantity::quantity;
 pub use kubernetes::{addresses, names};
 pub(crate) use monitoring::{Monitoring, OrgMonitoring};
-pub(crate) use network_policy::{Ingress, NetworkPolicy, PodSource, Sources};
+pub(crate) use network_policy::{AllowedClients, Ingress, NetworkPolicy, PodSource};
 pub use node::{EnvVar, Listener, Node, NodeId, Paths, Port, Role, ServicePort, Storage};
 pub(crate) use node::{Image, NodeSecrets, Probe, Probes, Resources, Toleration, VolumeClaim};
-pub(crate) use operations::{Metrics, Operations, OperationsTls};
+pub(crate) use operations::{MetricsConfig, OperationsPort, OperationsTls};
 pub(crate) use org::{
-    AdminSecrets, Budget, CertificateAuthority, OrgSecrets, Service, SessionAffinity, Subject,
+    AdminSecrets, Budget, CertificateAuthority, OrgSecrets, SessionAffinity, SharedService, Subject,
 };
 pub use org::{KeyAlgorithm, NamedUser, Org, OrgId, OrgKind, User};
 pub(crate) use overrides::Overrides;
 pub use patch::Patch;
 pub use period::Period;
 pub use pod::PodSecurity;
-pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, Pod};
+pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, PodOptions};
 pub use resolve::{cluster_domain, named_version, organization, resolve};
 pub use roots::OrgRoot;
 pub use stage::Stage;
@@ -152,7 +152,7 @@ pub struct Network {
     /// Settings for the Jobs, flows and backups, for each namespace with orgs. Their image has curl.
     pub job_pods: BTreeMap<String, PodTemplate>,
     #[serde(skip)]
-    pub agents: agent::Settings,
+    pub agents: agent::AgentConfig,
     /// How many brokers should store a channel's topic; `None` if no channel uses Kafka.
     pub topic_replicas: Option<usize>,
     pub monitoring: Monitoring,
@@ -247,7 +247,7 @@ impl Network {
     }
 
     /// How fabkube builds the image of each of these servers.
-    pub fn builds(&self) -> impl Iterator<Item = &Build> {
+    pub fn builds(&self) -> impl Iterator<Item = &ImageBuild> {
         self.built_servers().flat_map(|server| &server.build)
     }
 

@@ -22,12 +22,12 @@ pub struct NetworkRule {
     pub labels: Labels,
     pub certificate_days: i64,
     /// The volumes of Kafka and ZooKeeper, which belong to no org.
-    pub volumes: Vec<Volumes>,
+    pub volumes: Vec<MonitoredClaims>,
 }
 
 /// The volume claims of identical pods.
 #[derive(Clone, Debug, Serialize)]
-pub struct Volumes {
+pub struct MonitoredClaims {
     pub namespace: String,
     /// A regular expression for their names.
     pub claims: String,

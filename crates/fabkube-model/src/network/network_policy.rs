@@ -20,13 +20,13 @@ pub struct NetworkPolicy {
 pub struct Ingress {
     /// Ports of containers, not of Services.
     pub ports: Vec<u16>,
-    pub from: Sources,
+    pub from: AllowedClients,
 }
 
 /// Where connections come from.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum Sources {
+pub enum AllowedClients {
     /// From within the cluster and from outside.
     Everywhere,
     /// Only from these.

@@ -2,7 +2,7 @@
 //! need.
 
 use super::{
-    ChaincodeRuntime, Exposure, KeyAlgorithm, Operations, OrgId, Overrides, StateDatabase,
+    ChaincodeRuntime, Exposure, KeyAlgorithm, OperationsPort, OrgId, Overrides, StateDatabase,
     Workload, workload::embeds,
 };
 use crate::diag::Place;
@@ -110,7 +110,7 @@ pub struct Node {
     /// Folders in a peer's data that are filled once it has joined a channel and has a chaincode.
     /// Until then, it gets no clients.
     pub awaited: Vec<&'static str>,
-    pub operations: Operations,
+    pub operations: OperationsPort,
     /// Only peers have one.
     pub state_database: Option<StateDatabase>,
     /// CouchDB's settings over those of its image. Peers with other databases have them too: if

@@ -4,16 +4,16 @@ use serde::Serialize;
 
 /// The settings of a node's operations port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Operations {
-    pub metrics: Metrics,
+pub struct OperationsPort {
+    pub metrics: MetricsConfig,
     /// `None`: it speaks plain HTTP.
     pub tls: Option<OperationsTls>,
 }
 
-impl Operations {
+impl OperationsPort {
     /// Whether everybody who reaches the port can read the node's metrics.
     pub fn is_public(&self) -> bool {
-        self.tls.is_none() && self.metrics == Metrics::Prometheus
+        self.tls.is_none() && self.metrics == MetricsConfig::Prometheus
     }
 
     /// The Secret with the CA of clients, if that is not the node's own TLS CA.
@@ -25,7 +25,7 @@ impl Operations {
 /// Where a node's metrics go (`metrics.provider` of core.yaml, `Metrics.Provider` of orderer.yaml).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "provider", rename_all = "kebab-case")]
-pub enum Metrics {
+pub enum MetricsConfig {
     /// Prometheus reads them at `/metrics`.
     Prometheus,
     /// The node sends them.
@@ -36,13 +36,13 @@ pub enum Metrics {
     Disabled,
 }
 
-impl Metrics {
+impl MetricsConfig {
     /// Fabric's word for it.
     pub fn as_str(&self) -> &'static str {
         match self {
-            Metrics::Prometheus => "prometheus",
-            Metrics::Statsd { .. } => "statsd",
-            Metrics::Disabled => "disabled",
+            MetricsConfig::Prometheus => "prometheus",
+            MetricsConfig::Statsd { .. } => "statsd",
+            MetricsConfig::Disabled => "disabled",
         }
     }
 }

@@ -1,8 +1,8 @@
 //! An organization: its names, its CA, its users and its nodes.
 
 use super::{
-    ChaincodeRuntime, ChaincodeServer, Cli, DockerServer, Exposure, FabricCa, K8sBuilder, Labels,
-    Node, NodeId, NodeOus, OrgMonitoring, ServicePort, Workload,
+    ChaincodeRuntime, ChaincodeServer, CliPod, DockerServer, Exposure, FabricCa, K8sBuilder,
+    Labels, Node, NodeId, NodeOus, OrgMonitoring, ServicePort, Workload,
 };
 use crate::diag::Place;
 use crate::input::choices::UserRole;
@@ -70,7 +70,7 @@ pub struct Org {
     pub admin_secrets: AdminSecrets,
     pub labels: Labels,
     /// The Service for all nodes of the org: the gateway of its peers, or its orderers.
-    pub service: Option<Service>,
+    pub service: Option<SharedService>,
     /// How that Service is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
     /// The servers of chaincodes that it runs for its peers.
@@ -80,7 +80,7 @@ pub struct Org {
     /// The server that runs its CAs, if the user wants one.
     pub fabric_ca: Option<FabricCa>,
     /// A pod that acts as its administrator, if the user wants one.
-    pub cli: Option<Cli>,
+    pub cli: Option<CliPod>,
     /// The ConfigMap with its connection profile, if there is one.
     pub connection_profile: Option<String>,
     /// For its peers; `None` if it has only one, and for orderers, which have a budget per
@@ -287,7 +287,7 @@ pub struct Budget {
 
 /// A Service for several pods.
 #[derive(Clone, Debug, Serialize)]
-pub struct Service {
+pub struct SharedService {
     pub name: String,
     pub labels: Labels,
     pub selector: Labels,

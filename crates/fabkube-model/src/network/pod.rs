@@ -34,7 +34,7 @@ pub(crate) const ANNOTATIONS: &[&str] = &[
 
 /// The user's part of a pod. Values are Kubernetes' own structures, passed on unchanged.
 #[derive(Clone, Debug, Serialize)]
-pub struct Pod {
+pub struct PodOptions {
     /// The node's labels, and the user's.
     pub labels: Labels,
     /// Only the user's.

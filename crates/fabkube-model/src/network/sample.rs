@@ -13,7 +13,7 @@ use crate::diag::{Problems, Severity};
 use crate::fs::testing::repository;
 use crate::input::{self, Inputs};
 use crate::lock::Lock;
-use crate::project::{AddressForm, Assignment, ChannelChoice, Project};
+use crate::project::{AddressForm, ChannelChoice, Project, SetOption};
 use crate::yaml::SetKind;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,7 +53,7 @@ pub fn raft_two_orgs() -> Network {
 /// The same, with `addressing: domain`.
 pub fn raft_two_orgs_by_domain() -> Network {
     let mut project = in_package("tests/fixtures/raft-two-orgs");
-    project.assignments = vec![Assignment {
+    project.assignments = vec![SetOption {
         kind: SetKind::Typed,
         text: "addressing=domain".to_owned(),
     }];

@@ -1,7 +1,7 @@
 //! The common fields of all kinds of pods. Each kind embeds them, so templates see them as its own
 //! fields.
 
-use super::{Image, Labels, Pod, Resources, Toleration};
+use super::{Image, Labels, PodOptions, Resources, Toleration};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ pub struct PodTemplate {
     pub node_selector: BTreeMap<String, String>,
     pub tolerations: Vec<Toleration>,
     /// The user's additions.
-    pub pod: Pod,
+    pub pod: PodOptions,
 }
 
 /// Lets a kind of pod dereference to the value that it embeds: `node.name` is `node.workload.name`.

@@ -1,6 +1,6 @@
 //! crypto-config.yaml and configtx.yaml of a new project.
 
-use super::{Channel, Choices, Consensus};
+use super::{Choices, ConsensusChoice, NewChannel};
 use crate::fs;
 use crate::network::{Org, OrgKind};
 use std::fmt::Write;
@@ -197,11 +197,11 @@ Profiles:
 ",
         consenters(choices.consensus, &orderers),
         match choices.consensus {
-            Consensus::Raft => "V2_0",
-            Consensus::Bft => "V3_0",
+            ConsensusChoice::Raft => "V2_0",
+            ConsensusChoice::Bft => "V3_0",
         }
     );
-    for Channel { name, orgs } in &choices.channels {
+    for NewChannel { name, orgs } in &choices.channels {
         let members: Vec<_> = match &orgs[..] {
             [] => peers.clone(),
             names => names
@@ -299,10 +299,10 @@ fn organization(org: &Member, hosts: &[String]) -> String {
 }
 
 /// The orderers that agree on the order of transactions.
-fn consenters(consensus: Consensus, orgs: &[&Member]) -> String {
+fn consenters(consensus: ConsensusChoice, orgs: &[&Member]) -> String {
     let mut text = match consensus {
-        Consensus::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",
-        Consensus::Bft => "  OrdererType: BFT\n  ConsenterMapping:\n",
+        ConsensusChoice::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",
+        ConsensusChoice::Bft => "  OrdererType: BFT\n  ConsenterMapping:\n",
     }
     .to_owned();
     let orderers = orgs
@@ -312,7 +312,7 @@ fn consenters(consensus: Consensus, orgs: &[&Member]) -> String {
         let dir = format!("crypto-config/{}/orderers/{host}", org.dir);
         let tls = format!("{dir}/tls/server.crt");
         let _ = match consensus {
-            Consensus::Raft => write!(
+            ConsensusChoice::Raft => write!(
                 text,
                 "      - Host: {host}
         Port: 7050
@@ -320,7 +320,7 @@ fn consenters(consensus: Consensus, orgs: &[&Member]) -> String {
         ServerTLSCert: {tls}
 "
             ),
-            Consensus::Bft => write!(
+            ConsensusChoice::Bft => write!(
                 text,
                 "    - ID: {id}
       Host: {host}

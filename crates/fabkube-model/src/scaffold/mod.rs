@@ -19,16 +19,16 @@ use std::fmt::Write;
 pub struct Choices {
     /// See [`name_of`].
     pub name: String,
-    pub consensus: Consensus,
+    pub consensus: ConsensusChoice,
     /// The organizations with peers, by name.
     pub orgs: Vec<String>,
     /// Peers of each organization.
     pub peers: u32,
     pub orderers: u32,
     /// Empty for a company that only joins the channels of others. It has no orderers.
-    pub channels: Vec<Channel>,
+    pub channels: Vec<NewChannel>,
     pub database: DatabaseKind,
-    pub chaincode: Option<Chaincode>,
+    pub chaincode: Option<ChaincodeChoice>,
     /// The sources of that chaincode, and a client.
     pub sample: Option<Sample>,
     /// The domain of the orderers; each organization has one below it.
@@ -45,28 +45,28 @@ pub struct Choices {
 
 /// How orderers agree; only the types that make sense for new networks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Consensus {
+pub enum ConsensusChoice {
     Raft,
     Bft,
 }
 
 /// A channel and its organizations; no names mean all organizations.
 #[derive(Clone, Debug)]
-pub struct Channel {
+pub struct NewChannel {
     pub name: String,
     pub orgs: Vec<String>,
 }
 
 /// A chaincode that runs as a service in the cluster.
 #[derive(Clone, Debug)]
-pub struct Chaincode {
+pub struct ChaincodeChoice {
     pub name: String,
-    pub origin: Origin,
+    pub origin: CodeOrigin,
 }
 
 /// Where the code of a chaincode comes from.
 #[derive(Clone, Debug)]
-pub enum Origin {
+pub enum CodeOrigin {
     Image(String),
     /// Relative to network.yaml.
     Folder(String),
@@ -74,15 +74,15 @@ pub enum Origin {
 
 /// A file of the project folder.
 #[derive(Clone, Debug)]
-pub struct NewFile {
+pub struct ProjectFile {
     pub name: &'static str,
     pub text: String,
 }
 
 /// The files for these choices. Invalid names and unknown organizations are reported.
-pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<NewFile>, Stop> {
+pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<ProjectFile>, Stop> {
     check_names(choices, problems);
-    let mut files = vec![NewFile {
+    let mut files = vec![ProjectFile {
         name: "crypto-config.yaml",
         text: fabric::crypto_config(choices),
     }];
@@ -96,7 +96,7 @@ pub fn missing_files(
     choices: &Choices,
     existing: &Network,
     problems: &mut Problems,
-) -> Result<Vec<NewFile>, Stop> {
+) -> Result<Vec<ProjectFile>, Stop> {
     let mut members: Vec<_> = existing.orgs.iter().map(Member::from).collect();
     members.retain(|org| org.kind == OrgKind::Peer || !org.hosts.is_empty());
     fabric::separate_ids(&mut members);
@@ -113,11 +113,11 @@ fn other_files(
     choices: &Choices,
     members: &[Member],
     problems: &mut Problems,
-) -> Result<Vec<NewFile>, Stop> {
+) -> Result<Vec<ProjectFile>, Stop> {
     check(choices, members, problems);
     let version = version(choices, problems);
     problems.stop_on_errors()?;
-    let file = |name, text| NewFile { name, text };
+    let file = |name, text| ProjectFile { name, text };
     let mut files = vec![
         file("configtx.yaml", fabric::configtx(choices, members)),
         file("values.yaml", values(choices, version)),
@@ -151,12 +151,12 @@ const GIT_ATTRIBUTES: &str = "\
 ";
 
 /// The files for git. They may exist already, because the folder can be a repository.
-pub fn git_files() -> [NewFile; 2] {
+pub fn git_files() -> [ProjectFile; 2] {
     [
         (".gitignore", "# Private keys\n*_sk\n*.key\n*-key.pem\n"),
         (".gitattributes", GIT_ATTRIBUTES),
     ]
-    .map(|(name, text)| NewFile {
+    .map(|(name, text)| ProjectFile {
         name,
         text: text.to_owned(),
     })
@@ -243,7 +243,7 @@ fn check(choices: &Choices, members: &[Member], problems: &mut Problems) {
         let help = "use lower-case letters, digits and `-`";
         refuse(format!("invalid namespace `{name}`: {reason}"), help);
     }
-    for Channel { name, orgs } in &choices.channels {
+    for NewChannel { name, orgs } in &choices.channels {
         if is_taken(name, choices.channels.iter().map(|channel| &channel.name)) {
             let message = format!("the channel name `{name}` is already used or reserved");
             refuse(message, "choose another name");
@@ -260,18 +260,18 @@ fn check(choices: &Choices, members: &[Member], problems: &mut Problems) {
             );
         }
     }
-    if let Some(Chaincode { name, origin }) = &choices.chaincode {
+    if let Some(ChaincodeChoice { name, origin }) = &choices.chaincode {
         if !is_word(name) {
             let help = "use letters, digits and `-`";
             refuse(format!("invalid chaincode name `{name}`"), help);
         }
-        if matches!(origin, Origin::Folder(path) if path == ".") {
+        if matches!(origin, CodeOrigin::Folder(path) if path == ".") {
             refuse(
                 "the network's files cannot be in the chaincode's own folder".to_owned(),
                 &format!("name a folder for them: `fabkube init network --chaincode {name}=.`"),
             );
         }
-        if let Origin::Image(text) = origin
+        if let CodeOrigin::Image(text) = origin
             && (!text.contains(':') || text.contains(char::is_whitespace))
         {
             refuse(
@@ -286,8 +286,8 @@ fn check(choices: &Choices, members: &[Member], problems: &mut Problems) {
 /// The release to pin. It must have the capabilities of the channels in the new configtx.yaml.
 fn version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     let default = match choices.consensus {
-        Consensus::Raft => DEFAULT_VERSION,
-        Consensus::Bft => BFT_VERSION,
+        ConsensusChoice::Raft => DEFAULT_VERSION,
+        ConsensusChoice::Bft => BFT_VERSION,
     };
     let Some(text) = &choices.fabric_version else {
         return default;
@@ -295,8 +295,8 @@ fn version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
     let place = Place::option(&format!("--fabric-version {text}"));
     let wanted = Spanned::new(text.clone(), place);
     let (protocol, major, minor) = match choices.consensus {
-        Consensus::Raft => ("Raft", 2, 5),
-        Consensus::Bft => ("BFT", 3, 0),
+        ConsensusChoice::Raft => ("Raft", 2, 5),
+        ConsensusChoice::Bft => ("BFT", 3, 0),
     };
     let version = named_version(&wanted, problems).unwrap_or(default);
     if (version.major, version.minor) < (major, minor) && !choices.channels.is_empty() {
@@ -359,10 +359,12 @@ network:
             "    - name: {name} # its profile in configtx.yaml has the same name"
         );
     }
-    if let Some(Chaincode { name, origin }) = &choices.chaincode {
+    if let Some(ChaincodeChoice { name, origin }) = &choices.chaincode {
         let origin = match origin {
-            Origin::Image(image) => format!("image: {image}"),
-            Origin::Folder(path) => format!("path: {} # fabkube builds this folder", json!(path)),
+            CodeOrigin::Image(image) => format!("image: {image}"),
+            CodeOrigin::Folder(path) => {
+                format!("path: {} # fabkube builds this folder", json!(path))
+            }
         };
         let _ = write!(
             text,

@@ -1,6 +1,6 @@
 //! A small chaincode and its client, in each language that Fabric supports.
 
-use super::NewFile;
+use super::ProjectFile;
 
 /// The name of the sample's chaincode, which is also that in its client.
 pub const CHAINCODE: &str = "assets";
@@ -28,7 +28,7 @@ macro_rules! files {
 
 impl Sample {
     /// The folders `chaincode` and `client`, whose client calls this channel.
-    pub(super) fn files(self, channel: &str) -> impl Iterator<Item = NewFile> {
+    pub(super) fn files(self, channel: &str) -> impl Iterator<Item = ProjectFile> {
         let files: &[(&str, &str)] = match self {
             Self::Go => files!("app":
                 "chaincode/.gitignore", "chaincode/go.mod", "chaincode/go.sum", "chaincode/main.go",
@@ -42,7 +42,7 @@ impl Sample {
                 "client/.gitignore", "client/pom.xml",
                 "client/src/main/java/com/example/assets/Client.java"),
         };
-        files.iter().map(move |&(name, text)| NewFile {
+        files.iter().map(move |&(name, text)| ProjectFile {
             name,
             text: text.replace(CHANNEL, channel),
         })

@@ -9,7 +9,8 @@ mod tests;
 use crate::clock;
 use crate::diag::{Code, Place, Problem, Progress, Stop};
 use crate::fs::{
-    self, Dir, DirLock, Existing, KeyDir, Mode, NamedPath, NewFile, Reason, SecretBytes, Staging,
+    self, Dir, DirLock, Existing, FileMode, KeyDir, NamedPath, NewFile, RefusalReason, SecretBytes,
+    Staging,
 };
 use staged::Staged;
 use std::path::{Path, PathBuf};
@@ -132,7 +133,11 @@ impl Store {
             return keys.read(below);
         }
         let file = match self.dir.read(below) {
-            Err(fs::Error::Refused(refusal)) if matches!(refusal.reason, Reason::KeyFile) => None,
+            Err(fs::Error::Refused(refusal))
+                if matches!(refusal.reason, RefusalReason::KeyFile) =>
+            {
+                None
+            }
             read => read?.map(SecretBytes::new),
         };
         // The key of a company's CA can have any name. One in a certificate's file is reported.
@@ -165,13 +170,13 @@ impl Store {
     }
 
     /// Adds a new file, atomically. Fails if it exists.
-    pub fn add(&self, path: &Path, bytes: &[u8], mode: Mode) -> Result<(), fs::Error> {
+    pub fn add(&self, path: &Path, bytes: &[u8], mode: FileMode) -> Result<(), fs::Error> {
         self.write(NewFile { path, bytes, mode }, Existing::Fail)
     }
 
     /// Replaces a public file, atomically. The caller must keep a copy of the old one first.
     pub fn replace(&self, path: &Path, bytes: &[u8]) -> Result<(), fs::Error> {
-        let mode = Mode::Public;
+        let mode = FileMode::Public;
         self.write(NewFile { path, bytes, mode }, Existing::Replace)
     }
 

@@ -1,7 +1,7 @@
 //! Changes of a store that stay in memory until they are committed. Reads see them at once.
 
 use super::Store;
-use crate::fs::{self, Existing, Mode, NewFile, SecretBytes};
+use crate::fs::{self, Existing, FileMode, NewFile, SecretBytes};
 use rayon::prelude::*;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -24,7 +24,7 @@ pub(super) struct File {
     /// Relative to its new folder, or else to the store.
     path: PathBuf,
     pub bytes: SecretBytes,
-    mode: Mode,
+    mode: FileMode,
 }
 
 #[derive(Debug)]

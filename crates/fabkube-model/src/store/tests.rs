@@ -8,8 +8,8 @@ fn an_existing_file_is_never_overwritten() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(&plain_path(dir.path())).unwrap();
     let key = Path::new("ca/key");
-    store.add(key, b"one", Mode::Secret).unwrap();
-    assert!(store.add(key, b"two", Mode::Secret).is_err());
+    store.add(key, b"one", FileMode::Secret).unwrap();
+    assert!(store.add(key, b"two", FileMode::Secret).is_err());
     assert_eq!(store.read(key).unwrap().unwrap(), b"one");
 }
 
@@ -30,7 +30,7 @@ fn staged_files_are_readable_and_only_written_by_a_commit() {
     let dir = tempfile::tempdir().unwrap();
     let mut store = Store::open(&plain_path(dir.path())).unwrap().begin();
     let key = Path::new("ca/key");
-    store.add(key, b"one", Mode::Secret).unwrap();
+    store.add(key, b"one", FileMode::Secret).unwrap();
     assert_eq!(store.read(key).unwrap().unwrap(), b"one");
     assert_eq!(store.list(Path::new("ca")).unwrap(), ["key"]);
     assert!(fs::testing::walk(dir.path()).unwrap().is_empty());
@@ -46,8 +46,8 @@ fn a_file_that_another_run_has_written_is_a_conflict() {
     let path = Path::new("file");
 
     let adding = open().begin();
-    adding.add(path, b"ours", Mode::Public).unwrap();
-    open().add(path, b"theirs", Mode::Public).unwrap();
+    adding.add(path, b"ours", FileMode::Public).unwrap();
+    open().add(path, b"theirs", FileMode::Public).unwrap();
     assert_eq!(adding.find_conflict().unwrap(), Some(adding.path(path)));
 
     let removing = open().begin();
@@ -65,7 +65,7 @@ fn add_all_creates_or_extends_a_folder() {
     let file = |path: &'static str, bytes| NewFile {
         path: Path::new(path),
         bytes,
-        mode: Mode::Public,
+        mode: FileMode::Public,
     };
     let add_all = |files: &[NewFile<'_>]| store.add_all(Path::new("a/b"), files);
     add_all(&[file("c/d", b"1"), file("e", b"2")]).unwrap();
@@ -86,7 +86,7 @@ fn replacement_is_staged_in_the_scratch_folder() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(&plain_path(dir.path())).unwrap();
     let path = Path::new("signcerts/cert.pem");
-    store.add(path, b"old", Mode::Public).unwrap();
+    store.add(path, b"old", FileMode::Public).unwrap();
     store.replace(path, b"new").unwrap();
     assert_eq!(store.read(path).unwrap().unwrap(), b"new");
     // Without the scratch folder, nothing is written beside the file instead.
@@ -106,7 +106,7 @@ fn non_utf8_file_name_is_not_skipped() {
         .add(
             Path::new(std::ffi::OsStr::from_bytes(b"Schl\xfcssel.pem")),
             b"",
-            Mode::Public,
+            FileMode::Public,
         )
         .unwrap();
     assert!(store.list(Path::new("")).is_err());
@@ -119,7 +119,7 @@ fn secret_is_readable_only_by_its_owner() {
     let dir = tempfile::tempdir().unwrap();
     Store::open(&plain_path(dir.path()))
         .unwrap()
-        .add(Path::new("key"), b"k", Mode::Secret)
+        .add(Path::new("key"), b"k", FileMode::Secret)
         .unwrap();
     assert_eq!(
         dir.path()

@@ -2,7 +2,7 @@
 //! reads the values.
 
 use super::de::De;
-use super::node::Node;
+use super::node::YamlNode;
 use super::read::{Failure, Path};
 use serde::de::value::{StrDeserializer, U32Deserializer, UnitDeserializer, UsizeDeserializer};
 use serde::de::{DeserializeSeed, MapAccess, SeqAccess};
@@ -16,7 +16,7 @@ pub(super) struct Items<'i, I> {
     pub of: &'i De<'i>,
 }
 
-impl<'de, 'i, I: Iterator<Item = (usize, &'i Node)>> SeqAccess<'de> for Items<'_, I> {
+impl<'de, 'i, I: Iterator<Item = (usize, &'i YamlNode)>> SeqAccess<'de> for Items<'_, I> {
     type Error = Failure;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
@@ -36,9 +36,9 @@ impl<'de, 'i, I: Iterator<Item = (usize, &'i Node)>> SeqAccess<'de> for Items<'_
 
 /// An entry of a mapping, with the name of its field if it is read into a struct.
 pub(super) struct Field<'f> {
-    pub key: &'f Node,
+    pub key: &'f YamlNode,
     pub name: Option<&'static str>,
-    pub value: &'f Node,
+    pub value: &'f YamlNode,
 }
 
 /// The entries of a mapping. `value` is the entry whose key was read last.
@@ -63,7 +63,7 @@ impl<'de> MapAccess<'de> for Fields<'_> {
         } else {
             // A key of a map is always read as text.
             let text = field.key.text().unwrap_or_default();
-            let node = &Node::string(text, field.key.place.clone());
+            let node = &YamlNode::string(text, field.key.place.clone());
             let De { path, context, .. } = *self.of;
             seed.deserialize(De {
                 node,

@@ -1,7 +1,7 @@
 //! Parses `--set`, `--set-string` and `--set-file` in Helm's syntax (helm/pkg/strvals/parser.go).
 
-use super::edit::Step;
-use super::node::{Content, Node};
+use super::edit::PathStep;
+use super::node::{YamlContent, YamlNode};
 use crate::diag::{Code, Place, Problems};
 use std::iter::Peekable;
 use std::str::Chars;
@@ -27,12 +27,12 @@ pub enum SetKind {
 /// One `path=value`.
 #[derive(Clone, Debug)]
 pub struct Assignment {
-    pub path: Vec<Step>,
-    pub value: Node,
+    pub path: Vec<PathStep>,
+    pub value: YamlNode,
 }
 
 /// Parses the value of an option such as `--set` into assignments, to be applied in this order with
-/// [`Node::set`]. Reports FK0110 and returns `None` if it is invalid.
+/// [`YamlNode::set`]. Reports FK0110 and returns `None` if it is invalid.
 pub fn assignments(text: &str, kind: SetKind, problems: &mut Problems) -> Option<Vec<Assignment>> {
     let option = match kind {
         SetKind::Typed => "--set",
@@ -94,16 +94,16 @@ impl Reader<'_> {
         (text, None)
     }
 
-    fn path(&mut self) -> Result<Vec<Step>, String> {
+    fn path(&mut self) -> Result<Vec<PathStep>, String> {
         let mut path = Vec::new();
         loop {
             let (key, mut stop) = self.until(&['.', '[', '=', ',']);
             if key.is_empty() {
                 return Err("empty key".into());
             }
-            path.push(Step::Key(key.clone()));
+            path.push(PathStep::Key(key.clone()));
             while stop == Some('[') {
-                path.push(Step::Index(self.index()?));
+                path.push(PathStep::Index(self.index()?));
                 stop = self.rest.next();
             }
             if path.len() > MOST_STEPS {
@@ -133,7 +133,7 @@ impl Reader<'_> {
         }
     }
 
-    fn value(&mut self) -> Result<Node, String> {
+    fn value(&mut self) -> Result<YamlNode, String> {
         if self.kind == SetKind::File || self.rest.peek() != Some(&'{') {
             let (text, _) = self.until(&[',']);
             return Ok(self.scalar(text));
@@ -154,8 +154,8 @@ impl Reader<'_> {
             }
         }
         match self.rest.next() {
-            None | Some(',') => Ok(Node {
-                content: Content::Sequence(items),
+            None | Some(',') => Ok(YamlNode {
+                content: YamlContent::Sequence(items),
                 place: self.place.clone(),
             }),
             Some(c) => Err(format!(
@@ -164,27 +164,27 @@ impl Reader<'_> {
         }
     }
 
-    fn scalar(&self, text: String) -> Node {
+    fn scalar(&self, text: String) -> YamlNode {
         let place = self.place.clone();
         let lower = text.to_ascii_lowercase();
         let whole = text == "0" || (!text.starts_with('0') && text.parse::<i64>().is_ok());
         match lower.as_str() {
-            _ if self.kind != SetKind::Typed => Node::string(text, place),
-            "true" | "false" | "null" => Node::plain(lower, place),
-            _ if whole => Node::plain(text, place),
-            _ => Node::string(text, place),
+            _ if self.kind != SetKind::Typed => YamlNode::string(text, place),
+            "true" | "false" | "null" => YamlNode::plain(lower, place),
+            _ if whole => YamlNode::plain(text, place),
+            _ => YamlNode::string(text, place),
         }
     }
 }
 
 /// A path in Helm's syntax.
-fn shown(path: &[Step]) -> String {
+fn shown(path: &[PathStep]) -> String {
     path.iter()
         .enumerate()
         .fold(String::new(), |text, (i, step)| match step {
-            Step::Index(at) => format!("{text}[{at}]"),
-            Step::Key(key) if i == 0 => key.replace('.', "\\."),
-            Step::Key(key) => format!("{text}.{}", key.replace('.', "\\.")),
+            PathStep::Index(at) => format!("{text}[{at}]"),
+            PathStep::Key(key) if i == 0 => key.replace('.', "\\."),
+            PathStep::Key(key) => format!("{text}.{}", key.replace('.', "\\.")),
         })
 }
 
@@ -206,15 +206,15 @@ mod tests {
             .collect())
     }
 
-    fn value(node: &Node) -> String {
+    fn value(node: &YamlNode) -> String {
         match &node.content {
-            Content::Scalar(s) if s.style == super::super::Style::Plain => s.text.clone(),
-            Content::Scalar(s) => format!("'{}'", s.text),
-            Content::Sequence(items) => format!(
+            YamlContent::Scalar(s) if s.style == super::super::Style::Plain => s.text.clone(),
+            YamlContent::Scalar(s) => format!("'{}'", s.text),
+            YamlContent::Sequence(items) => format!(
                 "[{}]",
                 items.iter().map(value).collect::<Vec<_>>().join(" ")
             ),
-            Content::Mapping(_) => "{}".into(),
+            YamlContent::Mapping(_) => "{}".into(),
         }
     }
 

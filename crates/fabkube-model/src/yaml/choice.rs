@@ -17,12 +17,12 @@ pub trait Variants: Copy + PartialEq + 'static {
 /// The name of a variant of `T`, as the user wrote it. Reading accepts any text, so that a later
 /// stage can report an unknown name together with its other problems.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Choice<T> {
+pub struct VariantName<T> {
     text: String,
     variant: Option<T>,
 }
 
-impl<T: Variants> Choice<T> {
+impl<T: Variants> VariantName<T> {
     /// The variant; `None` if the name is empty or unknown.
     pub fn get(&self) -> Option<T> {
         self.variant
@@ -39,7 +39,7 @@ impl<T: Variants> Choice<T> {
     }
 }
 
-impl<T> Default for Choice<T> {
+impl<T> Default for VariantName<T> {
     fn default() -> Self {
         Self {
             text: String::new(),
@@ -48,13 +48,13 @@ impl<T> Default for Choice<T> {
     }
 }
 
-impl<T> fmt::Display for Choice<T> {
+impl<T> fmt::Display for VariantName<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.text.fmt(f)
     }
 }
 
-impl<'de, T: Variants> Deserialize<'de> for Choice<T> {
+impl<'de, T: Variants> Deserialize<'de> for VariantName<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Name;
 

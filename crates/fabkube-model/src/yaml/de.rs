@@ -5,8 +5,8 @@ use super::access::{Field, Fields, Items, Placed};
 use super::choice::CHOICE;
 use super::convert::{Width, boolean, integer, listed, string};
 use super::merge::Dialect;
-use super::node::{Content, Node};
-use super::read::{Failure, Keys, Path, Typing, Unknown};
+use super::node::{YamlContent, YamlNode};
+use super::read::{Failure, KeyMatching, Path, Typing, Unknown};
 use super::report::{BOOLEAN, Context};
 use super::scalar::Resolved;
 use super::spanned::SPANNED;
@@ -18,7 +18,7 @@ type Result<T> = std::result::Result<T, Failure>;
 /// A value to be read.
 #[derive(Clone, Copy)]
 pub(super) struct De<'n> {
-    pub node: &'n Node,
+    pub node: &'n YamlNode,
     pub path: Path<'n>,
     pub context: &'n Context,
 }
@@ -40,12 +40,12 @@ impl De<'_> {
         convert: impl Fn(&super::Scalar) -> Option<T>,
     ) -> T {
         match &self.node.content {
-            Content::Scalar(_) if self.node.is_null() => T::default(),
-            Content::Scalar(scalar) => convert(scalar).unwrap_or_else(|| {
+            YamlContent::Scalar(_) if self.node.is_null() => T::default(),
+            YamlContent::Scalar(scalar) => convert(scalar).unwrap_or_else(|| {
                 self.wrong(expected);
                 T::default()
             }),
-            Content::Sequence(_) | Content::Mapping(_) => {
+            YamlContent::Sequence(_) | YamlContent::Mapping(_) => {
                 self.wrong(expected);
                 T::default()
             }
@@ -62,7 +62,7 @@ impl De<'_> {
         self.scalar("a string", |scalar| string(scalar, self.context.rules))
     }
 
-    fn items<'de, V: Visitor<'de>>(&self, items: &[Node], visitor: V) -> Result<V::Value> {
+    fn items<'de, V: Visitor<'de>>(&self, items: &[YamlNode], visitor: V) -> Result<V::Value> {
         // v4 leaves nulls out of lists of strings, numbers and structs (`sequence` and `null` in
         // its constructor.go).
         let drop =
@@ -79,7 +79,7 @@ impl De<'_> {
     /// A map with any keys.
     fn entries<'de, 'm, V: Visitor<'de>>(
         &self,
-        entries: impl Iterator<Item = &'m (Node, Node)>,
+        entries: impl Iterator<Item = &'m (YamlNode, YamlNode)>,
         visitor: V,
     ) -> Result<V::Value> {
         let fields = entries.map(|(key, value)| Field {
@@ -113,11 +113,11 @@ impl De<'_> {
     fn field_name(
         &self,
         key: &str,
-        entries: &[(Node, Node)],
+        entries: &[(YamlNode, YamlNode)],
         names: &[&'static str],
     ) -> Option<&'static str> {
         let exact = names.iter().find(|name| **name == key).copied();
-        if exact.is_some() || self.context.rules.keys == Keys::Exact {
+        if exact.is_some() || self.context.rules.keys == KeyMatching::Exact {
             return exact;
         }
         // An entry with the exact name wins over one in other letter case.
@@ -130,7 +130,7 @@ impl De<'_> {
     /// reported.
     fn known<'m>(
         &self,
-        entries: &'m [(Node, Node)],
+        entries: &'m [(YamlNode, YamlNode)],
         names: &'static [&'static str],
     ) -> Vec<Field<'m>> {
         let mut fields: Vec<Field<'m>> = Vec::new();
@@ -161,8 +161,8 @@ impl De<'_> {
 
     /// configtxgen panics if its YAML library does not read a key as a string
     /// (`toMapStringInterface` in viperutil).
-    fn check_key(&self, key: &Node) {
-        let Content::Scalar(scalar) = &key.content else {
+    fn check_key(&self, key: &YamlNode) {
+        let YamlContent::Scalar(scalar) = &key.content else {
             return self
                 .context
                 .wrong(key, Path::Key(&self.path, "?"), "a word");
@@ -192,12 +192,12 @@ impl<'de> Deserializer<'de> for De<'_> {
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         match &self.node.content {
-            Content::Sequence(items) => visitor.visit_seq(Items {
+            YamlContent::Sequence(items) => visitor.visit_seq(Items {
                 items: items.iter().enumerate(),
                 of: &self,
             }),
-            Content::Mapping(entries) => self.entries(entries.iter(), visitor),
-            Content::Scalar(scalar) => match scalar.resolved(self.context.rules.dialect) {
+            YamlContent::Mapping(entries) => self.entries(entries.iter(), visitor),
+            YamlContent::Scalar(scalar) => match scalar.resolved(self.context.rules.dialect) {
                 Ok(Resolved::Null) => visitor.visit_unit(),
                 Ok(Resolved::Bool(b)) => visitor.visit_bool(b),
                 Ok(Resolved::Int(i)) => match i64::try_from(i) {
@@ -258,18 +258,18 @@ impl<'de> Deserializer<'de> for De<'_> {
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         match &self.node.content {
-            Content::Sequence(items) => self.items(items, visitor),
-            Content::Scalar(_) if self.node.is_null() => self.items(&[], visitor),
+            YamlContent::Sequence(items) => self.items(items, visitor),
+            YamlContent::Scalar(_) if self.node.is_null() => self.items(&[], visitor),
             // mapstructure turns a single value into a list of one item, and an empty map into an
             // empty list.
-            Content::Mapping(entries) if self.weak() && entries.is_empty() => {
+            YamlContent::Mapping(entries) if self.weak() && entries.is_empty() => {
                 self.items(&[], visitor)
             }
-            Content::Scalar(scalar) if self.weak() && listed(&scalar.text).is_some() => {
+            YamlContent::Scalar(scalar) if self.weak() && listed(&scalar.text).is_some() => {
                 let texts = listed(&scalar.text).unwrap_or_default();
-                let items: Vec<Node> = texts
+                let items: Vec<YamlNode> = texts
                     .into_iter()
-                    .map(|t| Node::string(t, self.node.place.clone()))
+                    .map(|t| YamlNode::string(t, self.node.place.clone()))
                     .collect();
                 self.items(&items, visitor)
             }
@@ -283,7 +283,7 @@ impl<'de> Deserializer<'de> for De<'_> {
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         match &self.node.content {
-            Content::Mapping(entries) => {
+            YamlContent::Mapping(entries) => {
                 for (key, _) in entries {
                     self.check_key(key);
                 }
@@ -292,8 +292,10 @@ impl<'de> Deserializer<'de> for De<'_> {
                 });
                 self.entries(entries, visitor)
             }
-            Content::Scalar(_) if self.node.is_null() => self.empty_map(visitor),
-            Content::Sequence(items) if self.weak() && items.is_empty() => self.empty_map(visitor),
+            YamlContent::Scalar(_) if self.node.is_null() => self.empty_map(visitor),
+            YamlContent::Sequence(items) if self.weak() && items.is_empty() => {
+                self.empty_map(visitor)
+            }
             _ => self.no_map(visitor),
         }
     }
@@ -305,13 +307,13 @@ impl<'de> Deserializer<'de> for De<'_> {
         visitor: V,
     ) -> Result<V::Value> {
         match &self.node.content {
-            Content::Mapping(entries) => {
+            YamlContent::Mapping(entries) => {
                 for (key, _) in entries {
                     self.check_key(key);
                 }
                 self.fields(self.known(entries, names), visitor)
             }
-            Content::Scalar(_) if self.node.is_null() => self.empty_map(visitor),
+            YamlContent::Scalar(_) if self.node.is_null() => self.empty_map(visitor),
             _ => self.no_map(visitor),
         }
     }

@@ -1,24 +1,24 @@
 //! Merges values files and sets single values by their path.
 
-use super::node::{Content, Node, Scalar, Style};
+use super::node::{Scalar, Style, YamlContent, YamlNode};
 
 /// One step in the path of a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum PathStep {
     Key(String),
     /// Counted from 0.
     Index(usize),
 }
 
-impl Node {
+impl YamlNode {
     /// Whether no value was written: nothing after a key, or a map with only such keys.
     pub fn says_nothing(&self) -> bool {
         match &self.content {
-            Content::Scalar(Scalar { text, style, tag }) => {
+            YamlContent::Scalar(Scalar { text, style, tag }) => {
                 text.is_empty() && *style == Style::Plain && tag.is_none()
             }
-            Content::Sequence(_) => false,
-            Content::Mapping(entries) => {
+            YamlContent::Sequence(_) => false,
+            YamlContent::Mapping(entries) => {
                 !entries.is_empty() && entries.iter().all(|(_, value)| value.says_nothing())
             }
         }
@@ -28,9 +28,9 @@ impl Node {
     /// any other value replaces the old one. `null` also replaces it, and stays in the tree.
     /// Unlike in Helm, a key without a value changes nothing. Values and keys keep the place
     /// that they came from, and new keys are added at the end.
-    pub fn overlay(&mut self, over: Node) {
-        if let Content::Mapping(entries) = &mut self.content
-            && let Content::Mapping(new) = over.content
+    pub fn overlay(&mut self, over: YamlNode) {
+        if let YamlContent::Mapping(entries) = &mut self.content
+            && let YamlContent::Mapping(new) = over.content
         {
             for (key, value) in new {
                 let old = entries
@@ -53,13 +53,13 @@ impl Node {
     }
 
     /// Removes keys with the value null, also in nested maps.
-    pub fn without_nulls(mut self) -> Node {
-        if let Content::Mapping(entries) = self.content {
+    pub fn without_nulls(mut self) -> YamlNode {
+        if let YamlContent::Mapping(entries) = self.content {
             let kept = entries
                 .into_iter()
                 .filter(|(_, v)| !v.is_null())
                 .map(|(k, v)| (k, v.without_nulls()));
-            self.content = Content::Mapping(kept.collect());
+            self.content = YamlContent::Mapping(kept.collect());
         }
         self
     }
@@ -67,18 +67,18 @@ impl Node {
     /// Sets the value at a path, and creates the maps and lists on the way; values of another type
     /// are replaced. An index beyond the end of a list fills it with nulls, so the caller must
     /// limit indexes, as `assignments` does.
-    pub fn set(&mut self, path: &[Step], value: Node) {
+    pub fn set(&mut self, path: &[PathStep], value: YamlNode) {
         let Some((step, rest)) = path.split_first() else {
             *self = value;
             return;
         };
         let place = value.place.clone();
         match step {
-            Step::Key(name) => {
-                if !matches!(self.content, Content::Mapping(_)) {
-                    *self = Node::empty_map(place.clone());
+            PathStep::Key(name) => {
+                if !matches!(self.content, YamlContent::Mapping(_)) {
+                    *self = YamlNode::empty_map(place.clone());
                 }
-                let Content::Mapping(entries) = &mut self.content else {
+                let YamlContent::Mapping(entries) = &mut self.content else {
                     return;
                 };
                 let old = entries.iter_mut().rfind(|(k, _)| k.text() == Some(name));
@@ -86,23 +86,23 @@ impl Node {
                     key.place = place;
                     old.set(rest, value);
                 } else {
-                    let mut made = Node::null(place.clone());
+                    let mut made = YamlNode::null(place.clone());
                     made.set(rest, value);
-                    entries.push((Node::string(name, place), made));
+                    entries.push((YamlNode::string(name, place), made));
                 }
             }
-            Step::Index(i) => {
-                if !matches!(self.content, Content::Sequence(_)) {
-                    *self = Node {
-                        content: Content::Sequence(Vec::new()),
+            PathStep::Index(i) => {
+                if !matches!(self.content, YamlContent::Sequence(_)) {
+                    *self = YamlNode {
+                        content: YamlContent::Sequence(Vec::new()),
                         place: place.clone(),
                     };
                 }
-                let Content::Sequence(items) = &mut self.content else {
+                let YamlContent::Sequence(items) = &mut self.content else {
                     return;
                 };
                 while items.len() <= *i {
-                    items.push(Node::null(place.clone()));
+                    items.push(YamlNode::null(place.clone()));
                 }
                 if let Some(item) = items.get_mut(*i) {
                     item.set(rest, value);
@@ -119,14 +119,14 @@ mod tests {
     use crate::diag::{Place, Problems};
     use std::path::Path;
 
-    fn tree(file: &str, text: &str) -> Node {
+    fn tree(file: &str, text: &str) -> YamlNode {
         let mut problems = Problems::new();
         let tree = parse(Path::new(file), text, &mut problems);
         assert!(problems.is_empty(), "{problems:?}");
         tree.unwrap()
     }
 
-    fn laid(base: &str, over: &str) -> Node {
+    fn laid(base: &str, over: &str) -> YamlNode {
         let mut node = tree("base.yaml", base);
         node.overlay(tree("over.yaml", over));
         node
@@ -178,26 +178,26 @@ mod tests {
         let mut node = tree("", "a: 1\n");
         let place = Place::option("--set");
         let path = [
-            Step::Key("a".into()),
-            Step::Key("b".into()),
-            Step::Index(1),
-            Step::Key("c".into()),
+            PathStep::Key("a".into()),
+            PathStep::Key("b".into()),
+            PathStep::Index(1),
+            PathStep::Key("c".into()),
         ];
-        node.set(&path, Node::plain("7", place.clone()));
+        node.set(&path, YamlNode::plain("7", place.clone()));
         assert_eq!(
             node.get("a")
                 .and_then(|a| a.get("b"))
-                .map(|b| matches!(&b.content, Content::Sequence(i) if i.len() == 2)),
+                .map(|b| matches!(&b.content, YamlContent::Sequence(i) if i.len() == 2)),
             Some(true)
         );
         node.set(
-            &[Step::Key("a".into()), Step::Key("b".into())],
-            Node::plain("null", place),
+            &[PathStep::Key("a".into()), PathStep::Key("b".into())],
+            YamlNode::plain("null", place),
         );
         assert!(
             node.get("a")
                 .and_then(|a| a.get("b"))
-                .is_some_and(Node::is_null)
+                .is_some_and(YamlNode::is_null)
         );
     }
 }

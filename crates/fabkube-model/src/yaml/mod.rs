@@ -3,10 +3,10 @@
 //!
 //! Fabric reads its files with Go's YAML libraries, which differ from YAML 1.2 and from each other
 //! in values such as `yes` and `010`, in the order of merges (`<<`), and in duplicate keys.
-//! Therefore, [`parse`] first builds a tree that keeps text, order and lines. [`Node::merged`]
+//! Therefore, [`parse`] first builds a tree that keeps text, order and lines. [`YamlNode::merged`]
 //! applies merges and duplicate keys according to a [`Dialect`]. [`read`] then fills a serde struct
 //! (a mirror of the file), with [`Rules`] for keys and scalars. Values files are merged between the
-//! last two steps ([`Node::overlay`], [`Node::set`]).
+//! last two steps ([`YamlNode::overlay`], [`YamlNode::set`]).
 
 mod access;
 mod assign;
@@ -28,16 +28,16 @@ mod spanned;
 mod text;
 
 pub use assign::{Assignment, SetKind, assignments};
-pub use choice::{Choice, Variants};
+pub use choice::{VariantName, Variants};
 pub(crate) use documents::written;
 pub use documents::{documents, written_documents};
-pub use edit::Step;
+pub use edit::PathStep;
 pub use free::{Free, FreeMap};
 pub use literal::is_printable;
 pub use merge::Dialect;
-pub use node::{Content, Node, Scalar, Style};
+pub use node::{Scalar, Style, YamlContent, YamlNode};
 pub use parse::parse;
-pub use read::{Keys, Rules, Typing, Unknown, read, read_again};
+pub use read::{KeyMatching, Rules, Typing, Unknown, read, read_again};
 pub use shape::{Shape, shape};
 pub use spanned::{Ordered, Spanned};
 pub use text::to_text;

@@ -5,19 +5,19 @@ use crate::diag::Place;
 
 /// A value as written. An alias is a copy of what its anchor names, with the anchor's places.
 #[derive(Clone, Debug)]
-pub struct Node {
-    pub content: Content,
+pub struct YamlNode {
+    pub content: YamlContent,
     /// Where the value begins. An empty value has the place of its key.
     pub place: Place,
 }
 
 /// What a value is.
 #[derive(Clone, Debug)]
-pub enum Content {
+pub enum YamlContent {
     Scalar(Scalar),
-    Sequence(Vec<Node>),
+    Sequence(Vec<YamlNode>),
     /// Keys and values in the order written.
-    Mapping(Vec<(Node, Node)>),
+    Mapping(Vec<(YamlNode, YamlNode)>),
 }
 
 /// A single value, not yet resolved to a type.
@@ -49,7 +49,7 @@ pub enum Style {
     Quoted,
 }
 
-impl Node {
+impl YamlNode {
     /// The value of an empty file, or of a key without a value.
     pub fn null(place: Place) -> Self {
         Self::plain("", place)
@@ -57,14 +57,14 @@ impl Node {
 
     /// A mapping without entries.
     pub fn empty_map(place: Place) -> Self {
-        let content = Content::Mapping(Vec::new());
+        let content = YamlContent::Mapping(Vec::new());
         Self { content, place }
     }
 
     /// A scalar without quotes.
     pub fn plain(text: impl Into<String>, place: Place) -> Self {
         Self {
-            content: Content::Scalar(Scalar::untagged(text, Style::Plain)),
+            content: YamlContent::Scalar(Scalar::untagged(text, Style::Plain)),
             place,
         }
     }
@@ -72,15 +72,15 @@ impl Node {
     /// A string.
     pub fn string(text: impl Into<String>, place: Place) -> Self {
         Self {
-            content: Content::Scalar(Scalar::untagged(text, Style::Quoted)),
+            content: YamlContent::Scalar(Scalar::untagged(text, Style::Quoted)),
             place,
         }
     }
 
     /// The value of a key, or `None` if there is no such key or this is not a mapping. The last of
     /// duplicate keys counts.
-    pub fn get(&self, key: &str) -> Option<&Node> {
-        let Content::Mapping(entries) = &self.content else {
+    pub fn get(&self, key: &str) -> Option<&YamlNode> {
+        let YamlContent::Mapping(entries) = &self.content else {
             return None;
         };
         entries
@@ -89,9 +89,9 @@ impl Node {
             .map(|(_, value)| value)
     }
 
-    /// Like [`Node::get`].
-    pub fn get_mut(&mut self, key: &str) -> Option<&mut Node> {
-        let Content::Mapping(entries) = &mut self.content else {
+    /// Like [`YamlNode::get`].
+    pub fn get_mut(&mut self, key: &str) -> Option<&mut YamlNode> {
+        let YamlContent::Mapping(entries) = &mut self.content else {
             return None;
         };
         entries
@@ -103,33 +103,33 @@ impl Node {
     /// The text of a scalar.
     pub fn text(&self) -> Option<&str> {
         match &self.content {
-            Content::Scalar(scalar) => Some(&scalar.text),
-            Content::Sequence(_) | Content::Mapping(_) => None,
+            YamlContent::Scalar(scalar) => Some(&scalar.text),
+            YamlContent::Sequence(_) | YamlContent::Mapping(_) => None,
         }
     }
 
     /// Whether this is null in YAML: empty, `~` or `null`.
     pub fn is_null(&self) -> bool {
-        matches!(&self.content, Content::Scalar(scalar) if scalar.is_null())
+        matches!(&self.content, YamlContent::Scalar(scalar) if scalar.is_null())
     }
 
     /// Whether this or a value in it is null.
     pub fn has_null(&self) -> bool {
         match &self.content {
-            Content::Scalar(scalar) => scalar.is_null(),
-            Content::Sequence(items) => items.iter().any(Node::has_null),
-            Content::Mapping(entries) => entries.iter().any(|(_, value)| value.has_null()),
+            YamlContent::Scalar(scalar) => scalar.is_null(),
+            YamlContent::Sequence(items) => items.iter().any(YamlNode::has_null),
+            YamlContent::Mapping(entries) => entries.iter().any(|(_, value)| value.has_null()),
         }
     }
 
     /// Whether two values are written in the same way, regardless of their places.
-    pub fn same_as(&self, other: &Node) -> bool {
+    pub fn same_as(&self, other: &YamlNode) -> bool {
         match (&self.content, &other.content) {
-            (Content::Scalar(a), Content::Scalar(b)) => a == b,
-            (Content::Sequence(a), Content::Sequence(b)) => {
+            (YamlContent::Scalar(a), YamlContent::Scalar(b)) => a == b,
+            (YamlContent::Sequence(a), YamlContent::Sequence(b)) => {
                 a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.same_as(b))
             }
-            (Content::Mapping(a), Content::Mapping(b)) => {
+            (YamlContent::Mapping(a), YamlContent::Mapping(b)) => {
                 a.len() == b.len()
                     && a.iter()
                         .zip(b)

@@ -1,7 +1,7 @@
 //! Messages about wrong values and unknown keys, which `de` finds.
 
-use super::node::{Content, Node, Scalar, Style};
-use super::read::{Keys, Path, Rules, Unknown};
+use super::node::{Scalar, Style, YamlContent, YamlNode};
+use super::read::{KeyMatching, Path, Rules, Unknown};
 use super::scalar::Resolved;
 use crate::advice::Advice;
 use crate::diag::{Code, Place, Problem, Problems, near};
@@ -37,20 +37,20 @@ impl Context {
     }
 
     /// Reports a wrong value.
-    pub(super) fn wrong(&self, node: &Node, path: Path<'_>, expected: &str) {
+    pub(super) fn wrong(&self, node: &YamlNode, path: Path<'_>, expected: &str) {
         let found = match &node.content {
-            Content::Scalar(_) if node.is_null() => "empty".to_string(),
+            YamlContent::Scalar(_) if node.is_null() => "empty".to_string(),
             // A file that is not YAML at all can be a key or a password.
-            Content::Scalar(_) if matches!(path, Path::Root) => "plain text".to_string(),
-            Content::Scalar(scalar) if scalar.style == Style::Quoted => {
+            YamlContent::Scalar(_) if matches!(path, Path::Root) => "plain text".to_string(),
+            YamlContent::Scalar(scalar) if scalar.style == Style::Quoted => {
                 format!("the string `{}`", shortened(&scalar.text))
             }
-            Content::Scalar(scalar) => format!("`{}`", shortened(&scalar.text)),
-            Content::Sequence(_) => "a list".to_string(),
-            Content::Mapping(_) => "a map".to_string(),
+            YamlContent::Scalar(scalar) => format!("`{}`", shortened(&scalar.text)),
+            YamlContent::Sequence(_) => "a list".to_string(),
+            YamlContent::Mapping(_) => "a map".to_string(),
         };
         let help = match &node.content {
-            Content::Scalar(scalar) => {
+            YamlContent::Scalar(scalar) => {
                 let bare = Scalar {
                     style: Style::Plain,
                     ..scalar.clone()
@@ -67,7 +67,7 @@ impl Context {
                     _ => None,
                 }
             }
-            Content::Sequence(_) | Content::Mapping(_) => None,
+            YamlContent::Sequence(_) | YamlContent::Mapping(_) => None,
         };
         // The examples are YAML, and only values of `--set` have no line.
         let file = match (node.place.line(), path) {
@@ -96,7 +96,7 @@ impl Context {
     }
 
     /// Reports a key that the struct does not have.
-    pub(super) fn unknown(&self, key: &Node, path: Path<'_>, known: &[&str], unknown: Unknown) {
+    pub(super) fn unknown(&self, key: &YamlNode, path: Path<'_>, known: &[&str], unknown: Unknown) {
         let code = match unknown {
             Unknown::Ignore => return,
             Unknown::Warn => Code::IgnoredKey,
@@ -118,16 +118,16 @@ impl Context {
     }
 
     /// The help for an unknown key: the one that is probably meant, or all that are `known`.
-    fn guess(&self, key: &Node, known: &[&str]) -> String {
+    fn guess(&self, key: &YamlNode, known: &[&str]) -> String {
         let text = key.text().unwrap_or_default();
         match (near(text, known), self.rules.keys) {
-            (Some(name), Keys::Exact) if name.eq_ignore_ascii_case(text) => {
+            (Some(name), KeyMatching::Exact) if name.eq_ignore_ascii_case(text) => {
                 format!(
                     "write `{name}`, or move this into an existing `{name}`: keys are \
                      case-sensitive"
                 )
             }
-            (Some(name), Keys::AnyCase) if name.eq_ignore_ascii_case(text) => {
+            (Some(name), KeyMatching::AnyCase) if name.eq_ignore_ascii_case(text) => {
                 format!("`{name}` is already set: remove one of them")
             }
             (Some(name), _) => format!("did you mean `{name}`?"),
@@ -142,7 +142,7 @@ impl Context {
     }
 
     /// Reports a key that Go's YAML library does not read as a string.
-    pub(super) fn no_string(&self, key: &Node, path: Path<'_>) {
+    pub(super) fn no_string(&self, key: &YamlNode, path: Path<'_>) {
         let text = key.text().unwrap_or_default();
         self.push(path, |path| {
             let message = format!(
@@ -159,23 +159,25 @@ impl Context {
 pub(super) const BOOLEAN: &str = "true or false";
 
 /// How to write a value in the expected form.
-fn in_form(node: &Node, key: &str, expected: &str, file: &str) -> Option<String> {
+fn in_form(node: &YamlNode, key: &str, expected: &str, file: &str) -> Option<String> {
     match (&node.content, expected) {
-        (Content::Scalar(scalar), "a list")
+        (YamlContent::Scalar(scalar), "a list")
             if !node.is_null() && !key.is_empty() && !key.ends_with(']') =>
         {
             let value = shortened(&scalar.text);
             Some(format!("write `{key}: [{value}]`{file}"))
         }
-        (Content::Scalar(scalar), _)
+        (YamlContent::Scalar(scalar), _)
             if expected.contains("whole number")
                 && scalar.text.starts_with(|c: char| c.is_ascii_digit())
                 && scalar.text.ends_with(|c: char| c.is_ascii_alphabetic()) =>
         {
             Some("write only the number, without a unit".to_owned())
         }
-        (Content::Mapping(_), "a list") => Some("begin entries with `- `, or use `[ ]`".to_owned()),
-        (Content::Sequence(_), "a map") => {
+        (YamlContent::Mapping(_), "a list") => {
+            Some("begin entries with `- `, or use `[ ]`".to_owned())
+        }
+        (YamlContent::Sequence(_), "a map") => {
             Some("write `key: value` pairs, without `- ` or `[ ]`".to_owned())
         }
         _ => None,

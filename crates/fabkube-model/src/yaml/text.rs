@@ -157,7 +157,7 @@ fn indent(out: &mut String, level: usize) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Content, Rules, Typing, documents, parse, read};
+    use super::super::{Rules, Typing, YamlContent, documents, parse, read};
     use super::*;
     use crate::diag::Problems;
     use crate::yaml::{Dialect, Mapping};
@@ -356,7 +356,7 @@ mod tests {
             let node = parse(std::path::Path::new("x"), &written, &mut problems).unwrap();
             assert!(problems.is_empty(), "{problems:?}");
             assert!(
-                matches!(&node.content, Content::Scalar(s) if s.text == text),
+                matches!(&node.content, YamlContent::Scalar(s) if s.text == text),
                 "{written:?}"
             );
         }

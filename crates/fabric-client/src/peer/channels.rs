@@ -1,14 +1,14 @@
 //! The system chaincodes for channels (`cscc`) and ledgers (`qscc`).
 
-use crate::deliver::Position;
-use crate::peer::Peer;
+use crate::deliver::BlockPosition;
+use crate::peer::PeerClient;
 use crate::proposal::Invocation;
 use crate::{Error, Result};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
 use fabric_proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};
 
-impl Peer {
+impl PeerClient {
     /// The names of the channels that it has joined.
     pub async fn channels(&self) -> Result<Vec<String>> {
         let call = Invocation::new("", "cscc", &[b"GetChannels"]);
@@ -44,9 +44,11 @@ impl Peer {
         let call = Invocation::new("", "cscc", &[b"GetChannelConfig", channel.as_bytes()]);
         match self.query(call).await {
             // Before Fabric 2.3.
-            Err(Error::Unsupported(_)) => {
-                Ok(self.blocks(channel).get(Position::Config).await?.config()?)
-            }
+            Err(Error::Unsupported(_)) => Ok(self
+                .blocks(channel)
+                .get(BlockPosition::Config)
+                .await?
+                .config()?),
             config => config,
         }
     }

@@ -1,6 +1,6 @@
 //! Service discovery: which peers can endorse for a chaincode.
 
-use crate::peer::Peer;
+use crate::peer::PeerClient;
 use crate::{Error, Result};
 use fabric_proto::error::required;
 use fabric_proto::msp::SerializedIdentity;
@@ -17,7 +17,7 @@ pub struct EndorserGroup {
     pub peers: Vec<SerializedIdentity>,
 }
 
-impl Peer {
+impl PeerClient {
     /// The layouts that satisfy a chaincode's endorsement policy with the peers that this one
     /// knows. One layout is enough, and needs all its groups. Fails with [`Error::NoEndorsers`].
     pub async fn endorsers(

@@ -4,8 +4,8 @@
 
 use crate::Result;
 use crate::deliver::Commit;
-use crate::peer::Peer;
-use crate::proposal::{Proposal, Transaction};
+use crate::peer::PeerClient;
+use crate::proposal::{EndorsedTransaction, Proposal};
 use fabric_proto::block::ValidationCode;
 use fabric_proto::error::required;
 use fabric_proto::rpc::gateway::{
@@ -14,7 +14,7 @@ use fabric_proto::rpc::gateway::{
 use fabric_proto::signer::signed;
 use prost::Message;
 
-impl Peer {
+impl PeerClient {
     /// Runs a proposal on a peer that has the chaincode, and returns the chaincode's answer.
     pub async fn evaluate(&self, proposal: &Proposal) -> Result<Vec<u8>> {
         let method = "/gateway.Gateway/Evaluate";
@@ -23,7 +23,7 @@ impl Peer {
     }
 
     /// Collects all endorsements that a proposal needs. Nothing is sent to orderers yet.
-    pub async fn prepare(&self, proposal: &Proposal) -> Result<Transaction> {
+    pub async fn prepare(&self, proposal: &Proposal) -> Result<EndorsedTransaction> {
         let method = "/gateway.Gateway/Endorse";
         let answer: EndorseResponse = match self.grpc.call(method, request(proposal)).await {
             Err(error) if self.grpc.endpoint.tls.is_none() => return Err(error.without_tls()),
@@ -34,7 +34,7 @@ impl Peer {
     }
 
     /// Sends a transaction to the orderers. After a transient error, it may still be committed.
-    pub async fn submit(&self, transaction: &Transaction) -> Result<()> {
+    pub async fn submit(&self, transaction: &EndorsedTransaction) -> Result<()> {
         let request = Request {
             transaction_id: transaction.id.clone(),
             channel_id: transaction.channel.clone(),
@@ -45,7 +45,7 @@ impl Peer {
 
     /// Waits until the peer has committed a transaction, as Fabric's SDKs do. The wait counts
     /// toward the peer's limit `gatewayService`.
-    pub async fn commit_status(&self, transaction: &Transaction) -> Result<Commit> {
+    pub async fn commit_status(&self, transaction: &EndorsedTransaction) -> Result<Commit> {
         let request = CommitStatusRequest {
             transaction_id: transaction.id.clone(),
             channel_id: transaction.channel.clone(),

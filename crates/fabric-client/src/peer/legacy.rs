@@ -1,6 +1,6 @@
 //! The chaincode lifecycle of Fabric 1.4 (`lscc`).
 
-use crate::peer::Peer;
+use crate::peer::PeerClient;
 use crate::proposal::Invocation;
 use crate::{Error, Result};
 use fabric_proto::definition::Instantiation;
@@ -9,7 +9,7 @@ use fabric_proto::rpc::lifecycle::{CollectionConfigPackage, Definition};
 use fabric_proto::rpc::peer::{ChaincodeData, ChaincodeInfo, ChaincodeQueryResponse};
 use prost::Message;
 
-impl Peer {
+impl PeerClient {
     /// Installs an encoded `ChaincodeDeploymentSpec`. Needs an administrator.
     pub async fn install_legacy(&self, package: &[u8]) -> Result<()> {
         let call = Invocation::new("", "lscc", &[b"install", package]);

@@ -1,6 +1,6 @@
 //! The chaincode lifecycle of Fabric 2 and 3 (`_lifecycle`).
 
-use crate::peer::Peer;
+use crate::peer::PeerClient;
 use crate::proposal::Invocation;
 use crate::{Error, Result};
 use fabric_proto::peer::ApplicationPolicy;
@@ -21,7 +21,7 @@ pub struct Committed {
     pub approvals: Approvals,
 }
 
-impl Peer {
+impl PeerClient {
     /// Installs a package and returns its ID, or fails with [`crate::Error::AlreadyExists`]. Needs
     /// an administrator.
     pub async fn install(&self, package: Vec<u8>) -> Result<String> {

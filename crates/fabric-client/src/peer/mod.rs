@@ -10,10 +10,10 @@ mod snapshots;
 pub use discovery::EndorserGroup;
 pub use lifecycle::{Approvals, Committed};
 
-use crate::deliver::{Blocks, Commit};
+use crate::deliver::{BlockStream, Commit};
 use crate::endpoint::Endpoint;
 use crate::grpc::Grpc;
-use crate::proposal::{Endorsed, Invocation, Proposal, Transaction};
+use crate::proposal::{Endorsed, EndorsedTransaction, Invocation, Proposal};
 use crate::{Error, Result};
 use fabric_proto::error::required;
 use fabric_proto::rpc::peer::ProposalResponse;
@@ -24,12 +24,12 @@ use std::time::Duration;
 
 /// A client of a peer. Clones share the connection.
 #[derive(Clone)]
-pub struct Peer {
+pub struct PeerClient {
     grpc: Grpc,
     signer: Arc<dyn Signer>,
 }
 
-impl Peer {
+impl PeerClient {
     /// Does not connect yet.
     pub fn new(endpoint: Endpoint, signer: Arc<dyn Signer>) -> Self {
         Self {
@@ -64,8 +64,8 @@ impl Peer {
     }
 
     /// Its blocks of a channel.
-    pub fn blocks(&self, channel: &str) -> Blocks {
-        Blocks {
+    pub fn blocks(&self, channel: &str) -> BlockStream {
+        BlockStream {
             grpc: self.grpc.clone(),
             signer: self.signer.clone(),
             method: "/protos.Deliver/Deliver",
@@ -75,8 +75,12 @@ impl Peer {
 
     /// Waits until the peer has committed a transaction. `height` is that of the channel before the
     /// transaction was sent.
-    pub async fn wait_for_commit(&self, transaction: &Transaction, height: u64) -> Result<Commit> {
-        let filtered = Blocks {
+    pub async fn wait_for_commit(
+        &self,
+        transaction: &EndorsedTransaction,
+        height: u64,
+    ) -> Result<Commit> {
+        let filtered = BlockStream {
             method: "/protos.Deliver/DeliverFiltered",
             ..self.blocks(&transaction.channel)
         };

@@ -1,7 +1,7 @@
 //! Ledger snapshots, from Fabric 2.3 on. All calls need an administrator.
 
 use crate::Result;
-use crate::peer::Peer;
+use crate::peer::PeerClient;
 use crate::proposal::Invocation;
 use fabric_proto::common::Envelope;
 use fabric_proto::rpc::peer::{
@@ -9,7 +9,7 @@ use fabric_proto::rpc::peer::{
 };
 use fabric_proto::signer::{signature_header, signed};
 
-impl Peer {
+impl PeerClient {
     /// Requests a snapshot after the block with this number; 0 means the newest block.
     pub async fn request_snapshot(&self, channel: &str, block: u64) -> Result<()> {
         let request = self.snapshot_request(channel, block)?;

@@ -10,7 +10,7 @@ use crate::cli::report::Reporter;
 use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
-use fabkube_live::engine::{Live, Teardown, Volumes};
+use fabkube_live::engine::{Live, Teardown, VolumeFate};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::{count, first_few};
 use fabkube_model::{advice, command};
@@ -72,9 +72,9 @@ impl Args {
     async fn destroy(&self, live: &Live, args: &ProjectArgs) -> anyhow::Result<()> {
         let name = &live.desired.name;
         let volumes = if self.delete_volumes {
-            Volumes::Delete
+            VolumeFate::Delete
         } else {
-            Volumes::Keep
+            VolumeFate::Keep
         };
         let teardown = live
             .teardown(volumes)
@@ -89,7 +89,7 @@ impl Args {
             report::line("nothing to delete");
             return Ok(());
         }
-        if volumes == Volumes::Delete {
+        if volumes == VolumeFate::Delete {
             // A script that deletes its own network must not delete another one in the wrong cluster.
             let answer = match teardown.other_network {
                 Some(_) => format!("other/{name}"),
@@ -122,17 +122,17 @@ impl Args {
             ));
         };
         ended?;
-        if volumes == Volumes::Delete {
+        if volumes == VolumeFate::Delete {
             // The network is gone, even if this fails.
             if let Ok(cache) = ledger::cache(live) {
                 let _ = cache.remove(Path::new(""));
             }
         }
         args.reporter.line(match volumes {
-            Volumes::Delete => {
+            VolumeFate::Delete => {
                 advice!("deleted {objects} and {claims}; your keys stay in the project")
             }
-            Volumes::Keep => advice!(
+            VolumeFate::Keep => advice!(
                 "deleted {objects}; the ledgers are kept in {claims}: {} starts the network again \
                  with them, and {} deletes them",
                 command::apply(),

@@ -14,7 +14,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, report};
 use fabkube_generate::pipeline;
-use fabkube_live::deploy::{self, AppliedBy, Options, Prepared, Target};
+use fabkube_live::deploy::{self, AppliedBy, DeployOptions, DeployTarget, Prepared};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::input::watch::Watch;
 use fabkube_model::project::Project;
@@ -63,8 +63,8 @@ pub(crate) struct Args {
 }
 
 impl PlanArgs {
-    fn options(&self, project: Project, problems: &mut Problems) -> Result<Options, Stop> {
-        Ok(Options {
+    fn options(&self, project: Project, problems: &mut Problems) -> Result<DeployOptions, Stop> {
+        Ok(DeployOptions {
             templates: self.templates.load(&project, problems)?.into(),
             org: self.org.clone(),
             is_frozen: self.frozen,
@@ -74,7 +74,7 @@ impl PlanArgs {
                 AppliedBy::Fabkube
             },
             creates_shared_channels: self.found,
-            ..Options::new(project)
+            ..DeployOptions::new(project)
         })
     }
 
@@ -125,7 +125,7 @@ impl Args {
         };
         let access = self.plan_args.cluster.access(&prepared.generated.network);
         let cluster_work = async |cluster| {
-            let target = Target::new(prepared, cluster);
+            let target = DeployTarget::new(prepared, cluster);
             Ok(Box::pin(deploy::apply(target, given, &user, stop)).await?)
         };
         Box::pin(access.for_changes(args, cluster_work)).await

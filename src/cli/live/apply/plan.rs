@@ -8,7 +8,7 @@ use crate::cli::print;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Advised;
 use clap::ValueEnum;
-use fabkube_live::deploy::{self, Target};
+use fabkube_live::deploy::{self, DeployTarget};
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::Effect;
 use fabkube_model::diag::Stop;
@@ -42,7 +42,7 @@ impl Args {
         let given = proposals::read(&self.plan_args.proposal, args)?;
         let access = self.plan_args.cluster.access(&prepared.generated.network);
         live_args::block_on(access.for_changes(args, async |cluster| {
-            let mut target = Target::new(prepared, cluster);
+            let mut target = DeployTarget::new(prepared, cluster);
             let plan = deploy::plan(&mut target, &given, &Terminal::new(args)).await?;
             let printed = print(match self.output {
                 Format::Text => text::text(&plan, &target.live.heading()),
@@ -72,7 +72,7 @@ impl Args {
     }
 }
 
-fn as_json(plan: &Plan, target: &Target, args: &ProjectArgs) -> serde_json::Value {
+fn as_json(plan: &Plan, target: &DeployTarget, args: &ProjectArgs) -> serde_json::Value {
     let desired = &target.live.desired;
     let mut steps = Vec::new();
     for step in text::visible(plan) {

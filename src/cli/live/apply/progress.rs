@@ -5,7 +5,7 @@ use crate::cli::live::status;
 use crate::cli::progress::spinner;
 use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
-use fabkube_live::engine::Event;
+use fabkube_live::engine::RunEvent;
 use fabkube_live::reconcile::action::Step;
 use fabkube_model::words::{and_more, first_few};
 use indicatif::ProgressBar;
@@ -44,11 +44,11 @@ impl Printer {
         }
     }
 
-    pub(crate) fn show(&self, event: Event<'_>) {
+    pub(crate) fn show(&self, event: RunEvent<'_>) {
         match event {
-            Event::Locked(holder) => self.line(&locked(holder)),
-            Event::Planned(..) => {}
-            Event::Done(steps) => {
+            RunEvent::Locked(holder) => self.line(&locked(holder)),
+            RunEvent::Planned(..) => {}
+            RunEvent::Done(steps) => {
                 let visible: Vec<_> = steps
                     .iter()
                     .copied()
@@ -68,17 +68,17 @@ impl Printer {
                     self.spinner.set_message("");
                 }
             }
-            Event::Failed(step, reason) => {
+            RunEvent::Failed(step, reason) => {
                 self.once(
                     step.label(),
                     &format!("trying again: {}: {reason}", step.label()),
                 );
             }
-            Event::Fault(finding) => {
+            RunEvent::Fault(finding) => {
                 let text = status::problem(&finding.clone().into_warning(), &self.reporter);
                 self.spinner.suspend(|| report::line(text.trimmed()));
             }
-            Event::Waiting(reasons) => self.wait(&reasons),
+            RunEvent::Waiting(reasons) => self.wait(&reasons),
         }
     }
 

@@ -3,7 +3,7 @@
 use super::text::signer;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
-use fabkube_generate::channel::{Change, Review, Signable};
+use fabkube_generate::channel::{ConfigChange, Review, Signable};
 use fabkube_live::deploy::Waiting;
 use fabkube_model::advice::Advice;
 use fabkube_model::words::first_few;
@@ -26,7 +26,7 @@ pub(crate) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<
 
 /// A review in the form of a plan.
 pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
-    let line = |change: &Change| format!("    {}", change.as_in_plan());
+    let line = |change: &ConfigChange| format!("    {}", change.as_in_plan());
     let mut lines = vec![format!(
         "proposal `{}` for the channel `{}`:",
         proposal.place, proposal.channel

@@ -7,7 +7,7 @@ use crate::cli::live::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
 use fabkube_generate::desired::{Desired, Key};
-use fabkube_live::deploy::{self, Target};
+use fabkube_live::deploy::{self, DeployTarget};
 use fabkube_model::diag::{Code, Place, Problem, Stop};
 use fabkube_model::words::names_or;
 use std::time::Duration;
@@ -57,7 +57,7 @@ impl Args {
         };
         let access = self.cluster.access(&prepared.generated.network);
         access.run(args, async |cluster| {
-            let repair = deploy::repair(Target::new(prepared, cluster), node.as_ref(), &user);
+            let repair = deploy::repair(DeployTarget::new(prepared, cluster), node.as_ref(), &user);
             Ok(Box::pin(repair).await?)
         })
     }

@@ -11,7 +11,7 @@ use crate::cli::{Exit, print};
 use anyhow::{Context, bail};
 use fabkube_generate::commands::WantedUser;
 use fabkube_live::cluster::{Cluster, Tunnel};
-use fabkube_model::network::{Forward, LOCALHOST, Network};
+use fabkube_model::network::{LOCALHOST, LocalPort, Network};
 use fabkube_model::{advice, command};
 use futures_util::future::join_all;
 use std::cell::RefCell;
@@ -91,11 +91,11 @@ impl Args {
         &self,
         variables: &Variables,
         network: &Network,
-        forwards: &[Forward],
+        forwards: &[LocalPort],
     ) -> anyhow::Result<()> {
         let [program, arguments @ ..] = &self.command[..] else {
             print(variables.for_shell())?;
-            for Forward { name, port, .. } in forwards.iter().take(report::MOST_LINES) {
+            for LocalPort { name, port, .. } in forwards.iter().take(report::MOST_LINES) {
                 report::line(format!("{LOCALHOST}:{port} → {name}"));
             }
             report::line(format!(
@@ -130,10 +130,10 @@ impl Args {
 }
 
 /// Opens the ports, and replaces those that are taken.
-async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
+async fn listen(forwards: &mut [LocalPort]) -> anyhow::Result<Vec<TcpListener>> {
     let mut listeners = Vec::new();
     let mut taken = Vec::new();
-    for Forward { port, .. } in forwards {
+    for LocalPort { port, .. } in forwards {
         let mut bound = TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).await;
         if bound.is_err() {
             taken.push(port.to_string());
@@ -156,7 +156,7 @@ async fn listen(forwards: &mut [Forward]) -> anyhow::Result<Vec<TcpListener>> {
 async fn serve(
     cluster: &Cluster,
     listeners: Vec<TcpListener>,
-    forwards: &[Forward],
+    forwards: &[LocalPort],
     messages: &Messages,
 ) {
     let named = &forwards

@@ -2,7 +2,7 @@
 
 use fabkube_generate::commands::LocalUser;
 use fabkube_model::command::quoted;
-use fabkube_model::network::{Forward, LOCALHOST, Role, Tls};
+use fabkube_model::network::{LOCALHOST, LocalPort, Role, Tls};
 use std::path::Path;
 
 /// Groups of variables, each with the programs that read it.
@@ -16,7 +16,7 @@ struct Group {
 
 impl Variables {
     /// Paths are absolute, because applications run in their own folders.
-    pub(super) fn new(local: &LocalUser, forwards: &[Forward]) -> Self {
+    pub(super) fn new(local: &LocalUser, forwards: &[LocalPort]) -> Self {
         let network = &local.network;
         let org = local.network.org(local.org);
         let own = |role| {
@@ -108,6 +108,6 @@ fn text(path: &Path) -> String {
     absolute.display().to_string()
 }
 
-fn address(forward: &Forward) -> String {
+fn address(forward: &LocalPort) -> String {
     format!("{LOCALHOST}:{}", forward.port)
 }

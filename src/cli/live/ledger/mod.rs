@@ -12,7 +12,7 @@ use crate::cli::{print, report};
 use anyhow::{anyhow, bail};
 use clap::Subcommand;
 use fabkube_live::engine::{Caller, Live, Peers};
-use fabkube_live::ledger::{self, Index, Ledger, Selection, Summary};
+use fabkube_live::ledger::{self, KeySelection, LedgerBrowser, LedgerIndex, Summary};
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::Dir;
 use fabkube_model::{advice, command};
@@ -161,20 +161,20 @@ impl TextOrJson {
 impl Keys {
     fn state(&self, prefix: &str, project: &ProjectArgs) -> anyhow::Result<()> {
         let selection = self.selection(prefix);
-        let read = |index: &Index| index.state(&selection, None, usize::MAX);
+        let read = |index: &LedgerIndex| index.state(&selection, None, usize::MAX);
         self.list(prefix, project, read, text::state)
     }
 
     fn history(&self, key: &str, project: &ProjectArgs) -> anyhow::Result<()> {
-        let read = |index: &Index| match index.key(&self.selection(key))? {
+        let read = |index: &LedgerIndex| match index.key(&self.selection(key))? {
             Some(key) => index.history(&key, None, u32::MAX),
             None => Ok(Vec::new()),
         };
         self.list(key, project, read, text::history)
     }
 
-    fn selection(&self, text: &str) -> Selection {
-        Selection {
+    fn selection(&self, text: &str) -> KeySelection {
+        KeySelection {
             chaincode: self.chaincode.clone(),
             collection: self.collection.clone(),
             text: text.to_owned(),
@@ -186,14 +186,14 @@ impl Keys {
         &self,
         wanted: &str,
         project: &ProjectArgs,
-        read: impl Fn(&Index) -> Result<Vec<T>, ledger::Error>,
+        read: impl Fn(&LedgerIndex) -> Result<Vec<T>, ledger::Error>,
         table: fn(&[T]) -> String,
     ) -> anyhow::Result<()> {
         let Common { output, caller } = &self.common;
         caller.run(project, Some(&self.chaincode), async |caller| {
             let listed = caller.live.desired.chaincodes();
             let listed: Vec<_> = listed.map(|chaincode| chaincode.name.clone()).collect();
-            let read = |index: &Index| Ok((read(index)?, self.unknown_name(index, &listed)?));
+            let read = |index: &LedgerIndex| Ok((read(index)?, self.unknown_name(index, &listed)?));
             let (rows, unknown) = indexed(caller, project, read).await?;
             if let Some(problem) = unknown {
                 bail!(Stop::from(problem));
@@ -215,7 +215,7 @@ impl Keys {
     /// `listed` are the chaincodes in the files. With a snapshot, any name may exist.
     fn unknown_name(
         &self,
-        index: &Index,
+        index: &LedgerIndex,
         listed: &[String],
     ) -> Result<Option<Problem>, ledger::Error> {
         if index.first()? > 0 {
@@ -255,9 +255,9 @@ fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
 async fn indexed<T>(
     caller: Caller,
     project: &ProjectArgs,
-    read: impl Fn(&Index) -> Result<T, ledger::Error>,
+    read: impl Fn(&LedgerIndex) -> Result<T, ledger::Error>,
 ) -> anyhow::Result<T> {
-    let read = |index: &Index| Ok((read(index)?, index.first()?, index.doubt()?));
+    let read = |index: &LedgerIndex| Ok((read(index)?, index.first()?, index.doubt()?));
     let found = open(caller)?.indexed(&Bar::new(), read).await;
     let (value, first, doubt) = found.map_err(explained)?;
     if let Some(doubt) = doubt {
@@ -277,7 +277,7 @@ async fn indexed<T>(
 }
 
 /// The caller's ledger.
-pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
+pub(super) fn open(caller: Caller) -> anyhow::Result<LedgerBrowser<Peers>> {
     if !caller.has_peers() {
         let message = format!("`{}` has no peers in `{}`", caller.org, caller.channel);
         let help = advice!(
@@ -288,7 +288,7 @@ pub(super) fn open(caller: Caller) -> anyhow::Result<Ledger<Peers>> {
             Problem::new(Code::UnknownName, message).help(help)
         ));
     }
-    Ok(Ledger {
+    Ok(LedgerBrowser {
         channel: caller.channel.clone(),
         cache: cache(&caller.live)?,
         source: Peers::new(caller),

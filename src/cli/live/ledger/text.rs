@@ -4,7 +4,9 @@
 use crate::cli::report::Reporter;
 use crate::cli::table::Table;
 use crate::cli::terminal::{self, one_line};
-use fabkube_live::ledger::{Change, Entry, Explanation, Summary, Transaction, Value};
+use fabkube_live::ledger::{
+    Explanation, KeyChange, StateEntry, Summary, TransactionDetails, Value,
+};
 use fabkube_model::guard::cut;
 use fabkube_model::words::first_few;
 use fabric_proto::effects::Height;
@@ -67,7 +69,7 @@ fn blocks_line(cells: [&str; 7]) -> String {
     )
 }
 
-pub(crate) fn state(entries: &[Entry]) -> String {
+pub(crate) fn state(entries: &[StateEntry]) -> String {
     let mut table = Table::new(&["KEY", "BLOCK", "VALUE"]);
     for entry in entries {
         table.row(&[
@@ -79,7 +81,7 @@ pub(crate) fn state(entries: &[Entry]) -> String {
     table.text()
 }
 
-pub(crate) fn history(changes: &[Change]) -> String {
+pub(crate) fn history(changes: &[KeyChange]) -> String {
     let mut table = Table::new(&[
         "BLOCK",
         "TIME",
@@ -88,7 +90,7 @@ pub(crate) fn history(changes: &[Change]) -> String {
         "FUNCTION",
         "VALUE",
     ]);
-    for Change { transaction, value } in changes {
+    for KeyChange { transaction, value } in changes {
         table.row(&[
             transaction.height.block.to_string(),
             transaction.time.clone(),
@@ -126,7 +128,7 @@ pub(crate) fn explanation(explanation: &Explanation, reporter: &Reporter) -> Str
     indented(&lines)
 }
 
-pub(crate) fn transaction(transaction: &Transaction, reporter: &Reporter) -> String {
+pub(crate) fn transaction(transaction: &TransactionDetails, reporter: &Reporter) -> String {
     let summary = &transaction.summary;
     let name = match summary.id.as_str() {
         "" => summary.label(),
@@ -164,7 +166,7 @@ pub(crate) fn transaction(transaction: &Transaction, reporter: &Reporter) -> Str
 }
 
 /// Who called what, and when: the texts with their labels.
-fn facts(transaction: &Transaction) -> Vec<(&'static str, String)> {
+fn facts(transaction: &TransactionDetails) -> Vec<(&'static str, String)> {
     let summary = &transaction.summary;
     let signed = if summary.is_config {
         "signed by"
@@ -199,7 +201,7 @@ fn facts(transaction: &Transaction) -> Vec<(&'static str, String)> {
     facts
 }
 
-fn reads(transaction: &Transaction) -> Vec<String> {
+fn reads(transaction: &TransactionDetails) -> Vec<String> {
     let reads = transaction.reads.iter().map(|read| {
         let name = read.key.name_in(&transaction.summary.chaincode);
         match read.version {
@@ -210,7 +212,7 @@ fn reads(transaction: &Transaction) -> Vec<String> {
     reads.chain(transaction.ranges.iter().cloned()).collect()
 }
 
-fn writes(transaction: &Transaction) -> Vec<String> {
+fn writes(transaction: &TransactionDetails) -> Vec<String> {
     let mut lines = Vec::new();
     for write in &transaction.writes {
         let name = write.key.name_in(&transaction.summary.chaincode);

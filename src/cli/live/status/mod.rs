@@ -64,7 +64,7 @@ struct Monitor {
 impl Args {
     fn render(&self, project: &ProjectArgs) -> anyhow::Result<Desired> {
         project.quietly(|problems| {
-            let mut options = deploy::Options::new(project.project(None));
+            let mut options = deploy::DeployOptions::new(project.project(None));
             options.templates = self.templates.load(&options.project, problems)?.into();
             deploy::rendered(options, problems)
         })

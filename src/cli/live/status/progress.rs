@@ -85,7 +85,7 @@ fn without_timestamp(line: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fabkube_live::reconcile::status::{NodeStatus, Severity};
+    use fabkube_live::reconcile::status::{FindingSeverity, NodeStatus};
     use fabkube_model::network::Role;
 
     #[test]
@@ -105,7 +105,7 @@ mod tests {
             "2026-12-31T12:00:07Z  INFO a: joined\u{1b}",
         ] {
             let job = Finding {
-                severity: Severity::Error,
+                severity: FindingSeverity::Error,
                 cause: Cause::JobUnfinished,
                 subjects: Vec::new(),
                 message: String::new(),

@@ -6,7 +6,7 @@ use crate::cli::terminal::{self, Text, one_line};
 use anstyle::AnsiColor;
 use fabkube_live::reconcile::observed::Definition;
 use fabkube_live::reconcile::status::{
-    Finding, Health, LedgerStatus, NodeStatus, Quorum, Severity, Status,
+    Finding, FindingSeverity, Health, LedgerStatus, NodeStatus, QuorumStatus, Status,
 };
 use fabkube_model::words::{count, first_few};
 use std::collections::BTreeMap;
@@ -51,9 +51,9 @@ pub(crate) fn headline(finding: &Finding) -> String {
 /// A finding with its details and its remedy.
 pub(crate) fn problem(finding: &Finding, reporter: &Reporter) -> Text {
     let mut text = match finding.severity {
-        Severity::Error => paint(AnsiColor::Red, "error"),
-        Severity::Unknown => paint(AnsiColor::Yellow, "unknown"),
-        Severity::Warning => paint(AnsiColor::Yellow, "warning"),
+        FindingSeverity::Error => paint(AnsiColor::Red, "error"),
+        FindingSeverity::Unknown => paint(AnsiColor::Yellow, "unknown"),
+        FindingSeverity::Warning => paint(AnsiColor::Yellow, "warning"),
     };
     let mut details = String::new();
     for line in &finding.details {
@@ -126,7 +126,7 @@ fn lags(ledgers: &[(&str, &LedgerStatus)]) -> String {
     }
 }
 
-fn quorum(quorum: Quorum) -> String {
+fn quorum(quorum: QuorumStatus) -> String {
     let up = format!("{} of {} up", quorum.up, quorum.consenters);
     match quorum.unknown {
         all if all == quorum.consenters => format!("{all} not visible, {} needed", quorum.needed),

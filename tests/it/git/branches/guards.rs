@@ -3,7 +3,7 @@
 use super::{CHECK, ORG, clone, commit, git, repository};
 use crate::support::{Project, Ran, words};
 use fabkube_model::fs::{Dir, NamedPath};
-use fabkube_model::input::sources::{Filter, Folder};
+use fabkube_model::input::sources::{Filter, SourceFolder};
 
 const REVIEW: &str = "render --output-dir manifests --secrets redact";
 const REAL: &str = "render --output-dir manifests";
@@ -134,10 +134,10 @@ fn an_ignored_project_follows_the_rules_above_it_only_if_it_is_tracked_with_git(
     home.write("net/cc/.env", "TOKEN=private");
     home.write("net/network.yaml", "");
     let named = |path| NamedPath::without_project(home.join(path));
-    let folder = Folder {
+    let folder = SourceFolder {
         base: named("net"),
         path: "cc".into(),
-        ..Folder::default()
+        ..SourceFolder::default()
     };
     let is_left_out = || {
         let dir = Dir::named(&named("net/cc")).unwrap();

@@ -2,7 +2,7 @@
 
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::{Dir, slashed};
-use fabkube_model::input::sources::Folder;
+use fabkube_model::input::sources::SourceFolder;
 use std::path::Path;
 
 /// A Go module, or a folder that counts as one.
@@ -32,7 +32,7 @@ pub(super) fn unnamed(dir: &Dir) -> Option<Module> {
 
 /// The Go module that contains `dir`, which is the opened `folder`. Like `go`, it looks above the
 /// real folder, but only where a chaincode can be.
-pub(super) fn module(dir: &Dir, folder: &Folder) -> Result<Option<Module>, Stop> {
+pub(super) fn module(dir: &Dir, folder: &SourceFolder) -> Result<Option<Module>, Stop> {
     let project = folder.project()?;
     let above = dir.real().ancestors().skip(1);
     let above = above.map_while(|path| project.nearby(path).ok());

@@ -2,7 +2,7 @@
 
 use super::File;
 use fabkube_model::diag::{Code, Place, Problems};
-use fabkube_model::input::sources::Folder;
+use fabkube_model::input::sources::SourceFolder;
 use fabkube_model::network::Chaincode;
 use fabkube_model::words::names_or;
 use serde_json::Value;
@@ -27,7 +27,7 @@ pub(super) fn check(file: &Path, content: &[u8], problems: &mut Problems) {
 /// privacyenabledstate/db.go`, HandleChaincodeDeploy). `files` are those of a package.
 pub(crate) fn check_folders(
     chaincode: &Chaincode,
-    folder: &Folder,
+    folder: &SourceFolder,
     files: &[File],
     problems: &mut Problems,
 ) {

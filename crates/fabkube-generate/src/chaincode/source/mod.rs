@@ -6,7 +6,7 @@ pub(super) mod index;
 
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{Dir, is_in_key_tree, slashed};
-use fabkube_model::input::sources::{Filter, Folder};
+use fabkube_model::input::sources::{Filter, SourceFolder};
 use fabkube_model::network::{Language, Lifecycle};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
@@ -26,12 +26,12 @@ pub(super) struct Source {
 }
 
 /// Whether a folder contains `META-INF`.
-pub(super) fn has_indexes(folder: &Folder) -> Result<bool, Stop> {
+pub(super) fn has_indexes(folder: &SourceFolder) -> Result<bool, Stop> {
     Ok(folder.open()?.is_dir(Path::new(METADATA))?)
 }
 
 /// The CouchDB indexes in a folder; none if it has no `META-INF`.
-pub(super) fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
+pub(super) fn indexes(folder: &SourceFolder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
     let dir = &folder.open()?;
     let root = Path::new(METADATA);
     if contains_project(dir, folder)? {
@@ -60,7 +60,7 @@ pub(super) fn indexes(folder: &Folder, problems: &mut Problems) -> Result<Vec<Fi
     Ok(files)
 }
 
-fn contains_project(dir: &Dir, folder: &Folder) -> Result<bool, Stop> {
+fn contains_project(dir: &Dir, folder: &SourceFolder) -> Result<bool, Stop> {
     Ok(folder.project()?.real().starts_with(dir.real()))
 }
 
@@ -68,7 +68,7 @@ fn contains_project(dir: &Dir, folder: &Folder) -> Result<bool, Stop> {
 pub(super) fn read(
     language: Language,
     lifecycle: Lifecycle,
-    folder: &Folder,
+    folder: &SourceFolder,
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<Source>, Stop> {
@@ -145,7 +145,7 @@ pub(super) fn read(
     Ok(Some(Source { path, files }))
 }
 
-fn no_build_file(language: Language, folder: &Folder) -> Problem {
+fn no_build_file(language: Language, folder: &SourceFolder) -> Problem {
     let (build_file, why) = match language {
         Language::Golang => (
             "go.mod",

@@ -22,11 +22,11 @@ struct Packed {
 }
 
 /// The folder of a project that is beside it.
-fn named(dir: &Path) -> Folder {
-    Folder {
+fn named(dir: &Path) -> SourceFolder {
+    SourceFolder {
         base: NamedPath::without_project(std::env::temp_dir().join("project")),
         path: dir.to_owned(),
-        ..Folder::default()
+        ..SourceFolder::default()
     }
 }
 

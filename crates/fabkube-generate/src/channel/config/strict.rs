@@ -4,8 +4,10 @@
 
 use fabric_proto::common::Block;
 use fabric_proto::configtx::{ConfigGroup, is_known_group, value_schema};
-use fabric_proto::schema::{Declared, Field, Held, Kind, Label, MAX_DEPTH, Major, SchemaOf};
-use fabric_proto::wire::{Fields, Raw};
+use fabric_proto::schema::{
+    BytesContent, Declared, FieldKind, FieldSchema, Label, MAX_DEPTH, Major, SchemaOf,
+};
+use fabric_proto::wire::{Raw, WireFields};
 use std::collections::BTreeSet;
 
 /// Checks all messages in a block, or returns what is wrong with the first odd one.
@@ -30,7 +32,7 @@ impl Position<'_> {
         }
         self.depth += 1;
         let name = schema().name;
-        let wire = Fields::parse(bytes).map_err(|_| format!("its `{name}` is damaged"))?;
+        let wire = WireFields::parse(bytes).map_err(|_| format!("its `{name}` is damaged"))?;
         let mut seen = BTreeSet::new();
         for (number, raw) in wire.iter() {
             let mut known = schema().fields.iter();
@@ -60,19 +62,19 @@ impl Position<'_> {
     fn content(
         mut self,
         bytes: &[u8],
-        field: &Field,
+        field: &FieldSchema,
         key: &str,
-        around: &Fields<'_>,
+        around: &WireFields<'_>,
     ) -> Result<(), String> {
         let unknown = |what: &str| format!("it has the unknown {what} `{}`", key.escape_debug());
         match field.kind {
             // A client has written this request for the channel, and nodes only use its result.
             _ if field.name == "last_update" => Ok(()),
-            Kind::Text if str::from_utf8(bytes).is_err() => {
+            FieldKind::Text if str::from_utf8(bytes).is_err() => {
                 Err(format!("its `{}` is not valid UTF-8", field.name))
             }
-            Kind::Tree => self.message(bytes, ConfigGroup::schema),
-            Kind::Groups => {
+            FieldKind::Tree => self.message(bytes, ConfigGroup::schema),
+            FieldKind::Groups => {
                 let group = [self.group, &[key]].concat();
                 if !is_known_group(&group) {
                     return Err(unknown("group"));
@@ -84,17 +86,19 @@ impl Position<'_> {
                 };
                 below.message(bytes, ConfigGroup::schema)
             }
-            Kind::Message(schema) if field.name == "values" => {
+            FieldKind::Message(schema) if field.name == "values" => {
                 let value = value_schema(self.group, key, Major::V3);
                 self.value = Some(value.ok_or_else(|| unknown("value"))?);
                 self.message(bytes, schema)
             }
-            Kind::ConfigValue => self.message(bytes, self.value.ok_or_else(|| unknown("field"))?),
-            Kind::Message(schema) | Kind::Holds(schema) => self.message(bytes, schema),
-            Kind::HoldsBy(by) if !bytes.is_empty() => match by(around, Major::V3) {
-                Held::Message(schema) => self.message(bytes, schema),
-                Held::Bytes => Ok(()),
-                Held::Refused(reason) => Err(reason.into()),
+            FieldKind::ConfigValue => {
+                self.message(bytes, self.value.ok_or_else(|| unknown("field"))?)
+            }
+            FieldKind::Message(schema) | FieldKind::Holds(schema) => self.message(bytes, schema),
+            FieldKind::HoldsBy(by) if !bytes.is_empty() => match by(around, Major::V3) {
+                BytesContent::Message(schema) => self.message(bytes, schema),
+                BytesContent::Bytes => Ok(()),
+                BytesContent::Refused(reason) => Err(reason.into()),
             },
             _ => Ok(()),
         }
@@ -103,7 +107,7 @@ impl Position<'_> {
 
 /// The key and the value of a map's entry. `None` if it contains anything else.
 fn entry(bytes: &[u8]) -> Option<(&str, Raw<'_>)> {
-    let fields: Vec<_> = Fields::parse(bytes).ok()?.iter().collect();
+    let fields: Vec<_> = WireFields::parse(bytes).ok()?.iter().collect();
     let (key, value) = match fields[..] {
         [(1, Raw::Bytes(key))] => (key, Raw::Bytes(&[])),
         [(1, Raw::Bytes(key)), (2, value @ Raw::Bytes(_))] => (key, value),

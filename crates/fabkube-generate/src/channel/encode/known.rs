@@ -2,7 +2,7 @@
 
 use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
-use crate::channel::config::trial::{Identity, Kind, Known};
+use crate::channel::config::trial::{Identity, IdentityKind, Known};
 use crate::crypto::MemberCerts;
 use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role, defined};
 use std::collections::BTreeMap;
@@ -24,15 +24,15 @@ pub(crate) fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
             continue;
         }
         let public = encoding.public.org(org.id);
-        let identity = |kind: Kind, public: &MemberCerts| Identity {
+        let identity = |kind: IdentityKind, public: &MemberCerts| Identity {
             msp_id: org.msp_id.clone(),
             kind: kind.into(),
             certificate: public.certificate.pem.clone(),
         };
         for (node, public) in org.nodes.iter().zip(&public.nodes) {
             identities.push(match node.role {
-                Role::Peer => identity(Kind::Peer, public),
-                Role::Orderer => identity(Kind::Orderer, public),
+                Role::Peer => identity(IdentityKind::Peer, public),
+                Role::Orderer => identity(IdentityKind::Orderer, public),
             });
         }
         let (admins, mut clients): (Vec<_>, Vec<_>) = org
@@ -42,8 +42,16 @@ pub(crate) fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
             .filter(|(_, user)| !public.revocations.has(&user.certificate))
             .partition(|(user, _)| user.administers());
         clients.truncate(MOST_CLIENTS);
-        identities.extend(admins.iter().map(|(_, user)| identity(Kind::Admin, user)));
-        identities.extend(clients.iter().map(|(_, user)| identity(Kind::Client, user)));
+        identities.extend(
+            admins
+                .iter()
+                .map(|(_, user)| identity(IdentityKind::Admin, user)),
+        );
+        identities.extend(
+            clients
+                .iter()
+                .map(|(_, user)| identity(IdentityKind::Client, user)),
+        );
     }
 
     let installed: Vec<_> = network.installed_chaincodes().collect();

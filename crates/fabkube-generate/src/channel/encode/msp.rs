@@ -3,7 +3,7 @@
 
 use super::input::Encoding;
 use crate::channel::file::if_file;
-use crate::crypto::{self, MspFolder, NodeOus, OuConfig, OuIdentifier, PemFile};
+use crate::crypto::{self, MspFolder, OuConfig, OuIdentifier, PemFile, RoleOus};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::Dir;
 use fabkube_model::network::{MemberOrg, MspSource};
@@ -212,7 +212,7 @@ impl Verifying<'_> {
         Ok(identifiers)
     }
 
-    fn node_ous(&self, node_ous: NodeOus, problems: &mut Problems) -> Result<FabricNodeOus, Stop> {
+    fn node_ous(&self, node_ous: RoleOus, problems: &mut Problems) -> Result<FabricNodeOus, Stop> {
         Ok(FabricNodeOus {
             enable: true,
             client_ou_identifier: self.node_ou(node_ous.client, problems)?,

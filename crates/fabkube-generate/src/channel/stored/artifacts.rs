@@ -9,7 +9,7 @@ use crate::channel::encode::groups;
 use crate::channel::encode::input::{AddressForm, Encoding};
 use crate::crypto::PublicMaterial;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, start_again_or};
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::FileMode;
 use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
 use fabkube_model::store::Store;
@@ -125,7 +125,7 @@ pub(crate) fn encode(
             let file = channel.file();
             let stamp = block::Stamp::now()?;
             let block = block::genesis(&channel.name, group, network.fabric_version, &stamp);
-            store.add(Path::new(&file), &block, Mode::Public)?;
+            store.add(Path::new(&file), &block, FileMode::Public)?;
             made.push(store.path(Path::new(&file)).display().to_string());
             blocks.push(ChannelBlock::new(channel, block));
         }

@@ -5,13 +5,13 @@
 use super::genesis::BlockContent;
 use crate::channel::config::orgs::msp_of;
 use crate::channel::encode::groups::usual_mod_policy;
-use crate::channel::update::wanted::Wanted;
+use crate::channel::update::wanted::WantedConfig;
 use crate::channel::update::{changes, words};
 use fabkube_model::yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 
 impl BlockContent {
-    /// Its whole configuration, in the form of [`Wanted::in_words`]. It does not depend on the
+    /// Its whole configuration, in the form of [`WantedConfig::in_words`]. It does not depend on the
     /// files, so their edits never change it.
     pub fn in_words(&self) -> Mapping {
         let mut lines = unusual(&self.group, &[]);
@@ -29,7 +29,7 @@ impl BlockContent {
 
     /// How its rights differ from those in the files. In the whole description, a reviewer would
     /// overlook a missing revocation, or another CA with the same name.
-    pub(crate) fn other_rights_than(&self, files: &Wanted) -> Mapping {
+    pub(crate) fn other_rights_than(&self, files: &WantedConfig) -> Mapping {
         let mut all = Mapping::new();
         for (heading, one, other) in [
             ("OnlyInFirstBlock", &self.group, files.group()),

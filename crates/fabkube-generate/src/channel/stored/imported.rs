@@ -5,7 +5,7 @@ use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{all_orgs, msp_of, orgs_with_paths};
 use crate::channel::config::policy::required;
 use crate::channel::inspect::summary::is_revocation;
-use crate::channel::update::changes::{self, Change, ChangeKind, Element};
+use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use crate::channel::update::normalize::normalize;
 use crate::channel::update::wanted::use_names_of_channel;
 use crate::crypto::MspFolder;
@@ -99,30 +99,30 @@ pub(super) fn check(
     )
 }
 
-fn gives_rights(change: &Change, files: &ConfigGroup) -> bool {
+fn gives_rights(change: &ConfigChange, files: &ConfigGroup) -> bool {
     let is_added = matches!(change.kind, ChangeKind::Added(_));
     match &change.element {
-        Element::Group => is_added,
+        ChangedElement::Group => is_added,
         _ if change.kind == ChangeKind::Reencoded || files.at(&change.group).is_none() => false,
-        Element::Policy(_) => true,
-        Element::Value { key, part } if key == "MSP" => {
+        ChangedElement::Policy(_) => true,
+        ChangedElement::Value { key, part } if key == "MSP" => {
             !matches!(change.kind, ChangeKind::Removed(_))
                 && !part.as_deref().is_some_and(is_revocation)
         }
-        Element::Value { key, .. } => key == "ACLs",
+        ChangedElement::Value { key, .. } => key == "ACLs",
     }
 }
 
 /// Whether a change leaves out a member, or concerns who orders.
-fn shifts_control(change: &Change) -> bool {
+fn shifts_control(change: &ConfigChange) -> bool {
     match &change.element {
         _ if change.kind == ChangeKind::Reencoded => false,
-        Element::Group => true,
-        Element::Value { key, part } if key == "ConsensusType" => part
+        ChangedElement::Group => true,
+        ChangedElement::Value { key, part } if key == "ConsensusType" => part
             .as_deref()
             .is_none_or(|part| part == "type" || part.starts_with("consenter ")),
-        Element::Value { key, .. } => key == "Orderers",
-        Element::Policy(_) => false,
+        ChangedElement::Value { key, .. } => key == "Orderers",
+        ChangedElement::Policy(_) => false,
     }
 }
 

@@ -15,16 +15,16 @@ use std::fmt;
 /// One difference between two configurations. It is displayed as one line that begins with `+` if
 /// the element is added, `-` if it is removed, and a space otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct ConfigChange {
     /// The path of the group below `/Channel`.
     pub group: Vec<String>,
-    pub element: Element,
+    pub element: ChangedElement,
     pub kind: ChangeKind,
 }
 
 /// What changes in a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Element {
+pub enum ChangedElement {
     /// The group itself. The content of an added group follows as further changes.
     Group,
     /// A value, or a part of it, such as one consenter of `ConsensusType`.
@@ -53,7 +53,7 @@ pub enum ChangeKind {
     },
 }
 
-impl Change {
+impl ConfigChange {
     /// As a plan shows it: with `~` if the element is neither added nor removed.
     pub fn as_in_plan(&self) -> String {
         let line = self.to_string();
@@ -62,7 +62,7 @@ impl Change {
     }
 }
 
-impl fmt::Display for Change {
+impl fmt::Display for ConfigChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sign = match self.kind {
             ChangeKind::Added(_) => '+',
@@ -75,13 +75,13 @@ impl fmt::Display for Change {
         }
 
         match &self.element {
-            Element::Group => {}
-            Element::Value { key, part: None } => write!(f, " {key}")?,
-            Element::Value {
+            ChangedElement::Group => {}
+            ChangedElement::Value { key, part: None } => write!(f, " {key}")?,
+            ChangedElement::Value {
                 key,
                 part: Some(part),
             } => write!(f, " {key} {part}")?,
-            Element::Policy(name) => write!(f, " policy {name}")?,
+            ChangedElement::Policy(name) => write!(f, " policy {name}")?,
         }
 
         match &self.kind {
@@ -101,7 +101,7 @@ impl fmt::Display for Change {
 }
 
 /// The changes, ordered by path. Versions are ignored.
-pub fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<Change> {
+pub fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<ConfigChange> {
     of_group(&[], Some(original), Some(updated))
 }
 
@@ -109,20 +109,20 @@ fn of_group(
     path: &[&str],
     original: Option<&ConfigGroup>,
     updated: Option<&ConfigGroup>,
-) -> Vec<Change> {
+) -> Vec<ConfigChange> {
     let mut changes = Changes {
         path,
         list: Vec::new(),
     };
     let Some(updated) = updated else {
-        changes.add(Element::Group, ChangeKind::Removed(String::new()));
+        changes.add(ChangedElement::Group, ChangeKind::Removed(String::new()));
         return changes.list;
     };
     if original.is_none() {
-        changes.add(Element::Group, ChangeKind::Added(String::new()));
+        changes.add(ChangedElement::Group, ChangeKind::Added(String::new()));
     }
     let old = original.map(|group| &group.mod_policy);
-    changes.compare_mod_policy(Element::Group, old, &updated.mod_policy);
+    changes.compare_mod_policy(ChangedElement::Group, old, &updated.mod_policy);
 
     let empty = ConfigGroup::default();
     let original = original.unwrap_or(&empty);
@@ -143,12 +143,12 @@ fn of_group(
 /// Collects the changes in the group at `path`.
 struct Changes<'a> {
     path: &'a [&'a str],
-    list: Vec<Change>,
+    list: Vec<ConfigChange>,
 }
 
 impl Changes<'_> {
-    fn add(&mut self, element: Element, kind: ChangeKind) {
-        self.list.push(Change {
+    fn add(&mut self, element: ChangedElement, kind: ChangeKind) {
+        self.list.push(ConfigChange {
             group: self.path.iter().map(ToString::to_string).collect(),
             element,
             kind,
@@ -159,7 +159,7 @@ impl Changes<'_> {
         if old == new {
             return;
         }
-        let element = |part| Element::Value {
+        let element = |part| ChangedElement::Value {
             key: key.to_owned(),
             part,
         };
@@ -199,7 +199,7 @@ impl Changes<'_> {
         if old == new {
             return;
         }
-        let element = Element::Policy(key.to_owned());
+        let element = ChangedElement::Policy(key.to_owned());
         let before = old.map(|old| whole_policy(old.policy.as_ref()));
         let after = new.map(|new| whole_policy(new.policy.as_ref()));
         self.compare_text(element.clone(), before.as_ref(), after.as_ref());
@@ -219,7 +219,7 @@ impl Changes<'_> {
         self.compare_mod_policy(element, old.map(|old| &old.mod_policy), &new.mod_policy);
     }
 
-    fn compare_mod_policy(&mut self, element: Element, old: Option<&String>, new: &str) {
+    fn compare_mod_policy(&mut self, element: ChangedElement, old: Option<&String>, new: &str) {
         let old = old.map_or(ADMINS, String::as_str);
         if old != new {
             let kind = ChangeKind::ModPolicy {
@@ -230,7 +230,12 @@ impl Changes<'_> {
         }
     }
 
-    fn compare_text(&mut self, element: Element, old: Option<&String>, new: Option<&String>) {
+    fn compare_text(
+        &mut self,
+        element: ChangedElement,
+        old: Option<&String>,
+        new: Option<&String>,
+    ) {
         let kind = match (old.cloned(), new.cloned()) {
             (Some(old), Some(new)) if old != new => ChangeKind::Modified { old, new },
             (Some(old), None) => ChangeKind::Removed(old),

@@ -1,7 +1,7 @@
 //! Checks an update before anybody signs it: what orderers refuse, and which orgs leave.
 
 use super::changes;
-use super::current::{Current, Target};
+use super::current::{RunningConfig, TargetConfig};
 use crate::channel::config::consensus::of_channel;
 use crate::channel::config::orgs::{msp_id_of, orgs_with_paths};
 use crate::channel::config::policy::read_policy;
@@ -10,7 +10,7 @@ use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::orderer::ConsensusType;
 use std::collections::{BTreeMap, BTreeSet};
 
-fn refusal(from: &Current, to: &Target, message: String, help: &str) -> Problem {
+fn refusal(from: &RunningConfig, to: &TargetConfig, message: String, help: &str) -> Problem {
     Problem::new(Code::OrderersRefuse, message)
         .at(&to.places.channel)
         .at(&from.place)
@@ -18,7 +18,11 @@ fn refusal(from: &Current, to: &Target, message: String, help: &str) -> Problem 
 }
 
 /// Reports sections and MSP IDs that no update can change.
-pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &mut Problems) {
+pub(super) fn report_refused_structure(
+    from: &RunningConfig,
+    to: &TargetConfig,
+    problems: &mut Problems,
+) {
     let mut refused = |message, help| problems.push(refusal(from, to, message, help));
     for section in ["Orderer", "Application", "Consortiums"] {
         let existed = from.group.groups.contains_key(section);
@@ -54,7 +58,7 @@ pub(super) fn report_refused_structure(from: &Current, to: &Target, problems: &m
 }
 
 /// Reports changes that Fabric refuses, whatever the steps.
-pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problems) {
+pub(super) fn report_refused(from: &RunningConfig, to: &TargetConfig, problems: &mut Problems) {
     report_refused_structure(from, to, problems);
 
     let mut refused = |message, help| problems.push(refusal(from, to, message, help));
@@ -88,7 +92,7 @@ pub(super) fn report_refused(from: &Current, to: &Target, problems: &mut Problem
 }
 
 /// Reports all orgs that leave, because one forgotten line in a file can cause this.
-pub(super) fn report_leaving(from: &Current, to: &Target, problems: &mut Problems) {
+pub(super) fn report_leaving(from: &RunningConfig, to: &TargetConfig, problems: &mut Problems) {
     let after = orgs(&to.group);
     for path in orgs(&from.group)
         .into_keys()

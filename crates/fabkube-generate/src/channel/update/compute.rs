@@ -1,8 +1,8 @@
 //! Computes config updates from a running configuration to another one, in steps that orderers
 //! accept. `signing` signs them, `peer` sends them.
 
-use super::changes::{self, Change};
-use super::current::{Current, Target};
+use super::changes::{self, ConfigChange};
+use super::current::{RunningConfig, TargetConfig};
 use super::{checks, normalize, order};
 use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
@@ -14,9 +14,9 @@ use prost::Message;
 
 /// One update. If there are several, each follows the previous one.
 #[derive(Clone, Debug)]
-pub struct Update {
+pub struct ChannelUpdate {
     /// What it changes, ordered by path.
-    pub changes: Vec<Change>,
+    pub changes: Vec<ConfigChange>,
     /// A `ConfigUpdate`, or an envelope around it.
     pub bytes: Vec<u8>,
 }
@@ -30,13 +30,13 @@ pub enum Form {
     Envelope,
 }
 
-impl Current {
+impl RunningConfig {
     /// The configuration from another block, or from a `Config` message.
     pub fn target_of_file(
         &self,
         path: &NamedPath,
         problems: &mut Problems,
-    ) -> Result<Target, Stop> {
+    ) -> Result<TargetConfig, Stop> {
         let place = Place::file(path);
         let bytes = file_bytes(path, problems)?;
         let config = Config::decode(bytes.as_slice()).unwrap_or_default();
@@ -56,7 +56,7 @@ impl Current {
             }
         };
         normalize::normalize_values(&self.group, &mut group);
-        Ok(Target {
+        Ok(TargetConfig {
             group,
             places: Places::only(&place),
             known: Known::default(),
@@ -67,10 +67,10 @@ impl Current {
     /// refuse as errors.
     pub fn updates_to(
         &self,
-        target: Target,
+        target: TargetConfig,
         form: Form,
         problems: &mut Problems,
-    ) -> Result<Vec<Update>, Stop> {
+    ) -> Result<Vec<ChannelUpdate>, Stop> {
         checks::report_refused(self, &target, problems);
         problems.stop_on_errors()?;
         let objections = self.objections(&target.group, &target.known);
@@ -90,13 +90,13 @@ impl Current {
                     block::transaction(&self.channel, &update, Some(block::now()))
                 }
             };
-            updates.push(Update {
+            updates.push(ChannelUpdate {
                 changes: changes::between(&group, &step),
                 bytes,
             });
             group = delta::after(&group, &step);
         }
-        checks::report_leaving(self, &Target { group, ..target }, problems);
+        checks::report_leaving(self, &TargetConfig { group, ..target }, problems);
         Ok(updates)
     }
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 /// The running configuration of a channel, read from a block.
 #[derive(Clone, Debug)]
-pub struct Current {
+pub struct RunningConfig {
     pub channel: String,
     /// The number of the block.
     pub number: u64,
@@ -23,7 +23,7 @@ pub struct Current {
 
 /// The configuration that a channel should get.
 #[derive(Clone, Debug)]
-pub struct Target {
+pub struct TargetConfig {
     pub(super) group: ConfigGroup,
     pub(super) places: Places,
     /// Empty if it does not come from the files.
@@ -41,7 +41,7 @@ pub enum ConsensusState {
     Maintenance = 1,
 }
 
-impl Current {
+impl RunningConfig {
     /// From a node's answer, which has no block number.
     pub fn new(channel: &str, config: Config) -> Self {
         Self {
@@ -105,7 +105,7 @@ impl Current {
         &self,
         state: ConsensusState,
         problems: &mut Problems,
-    ) -> Result<Target, Stop> {
+    ) -> Result<TargetConfig, Stop> {
         let mut group = self.group.clone();
         let orderer = group.groups.entry("Orderer".into()).or_default();
         let capable = orderer
@@ -129,7 +129,7 @@ impl Current {
         {
             orderer.replace_value("ConsensusType", &ConsensusType { state, ..known });
         }
-        Ok(Target {
+        Ok(TargetConfig {
             group,
             places: Places::only(&self.place),
             known: Known::default(),

@@ -1,9 +1,9 @@
 //! Computes an update that contains only some of the differences between a channel and the files.
 
-use super::current::{ConsensusState, Current};
-use super::settings::{Part, SettingKey, replaced_keys, tls_key};
+use super::current::{ConsensusState, RunningConfig};
+use super::settings::{SettingKey, SettingPart, replaced_keys, tls_key};
 use super::signing::valid_signer;
-use super::wanted::Wanted;
+use super::wanted::WantedConfig;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
 use crate::channel::config::trial::Places;
@@ -23,11 +23,11 @@ pub enum Edit {
     State(ConsensusState),
 }
 
-impl Current {
+impl RunningConfig {
     /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing. Fails if it is fatal.
     pub fn update(
         &self,
-        wanted: &Wanted,
+        wanted: &WantedConfig,
         edit: &Edit,
         problems: &mut Problems,
     ) -> Result<Option<Vec<u8>>, Stop> {
@@ -60,7 +60,7 @@ impl Current {
     /// The MSP ID of the member whose administrator has signed the update of an edit, if one has.
     pub fn signer(
         &self,
-        wanted: &Wanted,
+        wanted: &WantedConfig,
         edit: &Edit,
         signature: &ConfigSignature,
     ) -> Option<String> {
@@ -92,10 +92,12 @@ pub(super) fn edited(
             continue;
         };
         match &key.part {
-            Part::Group => copy(&key.group[parent.group.len()], &from.groups, &mut to.groups),
-            Part::Value(name) => copy(name, &from.values, &mut to.values),
-            Part::Policy(name) => copy(name, &from.policies, &mut to.policies),
-            Part::Consenter(key) => {
+            SettingPart::Group => {
+                copy(&key.group[parent.group.len()], &from.groups, &mut to.groups)
+            }
+            SettingPart::Value(name) => copy(name, &from.values, &mut to.values),
+            SettingPart::Policy(name) => copy(name, &from.policies, &mut to.policies),
+            SettingPart::Consenter(key) => {
                 let mut new = consenters(target);
                 new.retain(|consenter| tls_key(consenter) == *key);
                 let old = replaced_keys(current, target).remove(key);
@@ -126,7 +128,7 @@ mod tests {
     use crate::channel::AddressForm;
     use crate::channel::testing::group;
     use crate::channel::update::changes::both;
-    use crate::channel::update::settings::{Settings, settings};
+    use crate::channel::update::settings::{ChannelSettings, settings};
     use crate::channel::update::tests::change;
     use fabkube_model::network::sample::raft_two_orgs;
     use fabric_proto::orderer::BatchTimeout;
@@ -135,7 +137,7 @@ mod tests {
         let one = settings(one);
         let other = settings(other);
         let keys = both(one.keys(), other.keys()).into_iter();
-        let digest = |of: &Settings, key| of.get(key).map(|setting| setting.digest.clone());
+        let digest = |of: &ChannelSettings, key| of.get(key).map(|setting| setting.digest.clone());
         keys.filter(|key| digest(&one, key) != digest(&other, key))
             .cloned()
             .collect()

@@ -1,6 +1,6 @@
 //! In a channel that belongs to other companies, the files define only our own members.
 
-use super::changes::{Change, ChangeKind, Element};
+use super::changes::{ChangeKind, ChangedElement, ConfigChange};
 use super::normalize::normalize;
 use crate::channel::config::orgs::msp_id_of;
 use fabric_proto::configtx::ConfigGroup;
@@ -40,7 +40,11 @@ pub(super) fn with_own_members(
 }
 
 /// Whether a change decides who may do what, or concerns one of our members.
-pub(super) fn needs_consent(change: &Change, current: &ConfigGroup, own: &ConfigGroup) -> bool {
+pub(super) fn needs_consent(
+    change: &ConfigChange,
+    current: &ConfigGroup,
+    own: &ConfigGroup,
+) -> bool {
     let is_ours = current
         .at(&change.group)
         .and_then(msp_id_of)
@@ -49,9 +53,11 @@ pub(super) fn needs_consent(change: &Change, current: &ConfigGroup, own: &Config
             members.any(|member| msp_id_of(member).as_ref() == Some(&id))
         });
     let is_about_rights = match &change.element {
-        Element::Group | Element::Policy(_) => true,
+        ChangedElement::Group | ChangedElement::Policy(_) => true,
         // Capabilities can stop our peers, and the MSP of another member says who that is.
-        Element::Value { key, .. } => ["ACLs", "Capabilities", "MSP"].contains(&key.as_str()),
+        ChangedElement::Value { key, .. } => {
+            ["ACLs", "Capabilities", "MSP"].contains(&key.as_str())
+        }
     };
     is_ours || is_about_rights || matches!(change.kind, ChangeKind::ModPolicy { .. })
 }

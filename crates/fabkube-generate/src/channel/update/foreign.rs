@@ -1,7 +1,7 @@
 //! Orgs and consenters whose keys and certificates are elsewhere: in a consortium, each org has its
 //! own keys and only the names of the others. An update keeps them as the running channel has them.
 
-use super::current::Current;
+use super::current::RunningConfig;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::msp_id_of;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
@@ -70,7 +70,7 @@ impl Elsewhere {
     /// encoder reports what is missing.
     pub(super) fn take(
         channel: &mut Channel,
-        current: Option<&Current>,
+        current: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let mut taken = Self::default();
@@ -119,7 +119,7 @@ impl Elsewhere {
         &mut self,
         org: &MemberOrg,
         section: &[String],
-        current: Option<&Current>,
+        current: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<bool, Stop> {
         let (why, remedy) = match &org.msp {
@@ -165,7 +165,7 @@ impl Elsewhere {
         &mut self,
         consenter: &Consenter,
         of_bft: Option<&BftConsenter>,
-        current: Option<&Current>,
+        current: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<bool, Stop> {
         let elsewhere = ConsenterElsewhere::new(consenter, of_bft);

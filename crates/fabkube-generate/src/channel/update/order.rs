@@ -4,7 +4,7 @@
 //! BFT accepts any number, but a channel stops if too many of them do not run yet.
 
 use super::edit::edited;
-use super::settings::{Part, Setting, SettingKey, running_settings, settings};
+use super::settings::{Setting, SettingKey, SettingPart, running_settings, settings};
 use crate::channel::config::consensus::{consenters, is_bft, orderer_type, replace_consenters};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::BTreeSet;
@@ -103,7 +103,7 @@ impl UpdateOrder<'_> {
 fn is_part_of_migration(key: &SettingKey) -> bool {
     key.is_value("ConsensusType")
         || key.is_value("KafkaBrokers")
-        || matches!(&key.part, Part::Policy(name) if name == "BlockValidation")
+        || matches!(&key.part, SettingPart::Policy(name) if name == "BlockValidation")
 }
 
 /// The configurations from `current` to `target`, with one for each consenter that differs. People

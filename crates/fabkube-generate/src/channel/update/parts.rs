@@ -1,7 +1,7 @@
 //! The parts of a configuration that the scripts of a Job can set, in configtxlator's JSON.
 
-use super::settings::{Part, SettingKey, settings, tls_key};
-use super::wanted::Wanted;
+use super::settings::{SettingKey, SettingPart, settings, tls_key};
+use super::wanted::WantedConfig;
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::policy::required;
 use crate::channel::inspect::json;
@@ -28,7 +28,7 @@ pub(crate) struct EditablePart {
     pub guard: Rule,
 }
 
-impl Wanted {
+impl WantedConfig {
     /// A text that identifies each setting, by its name. Parts that the files only name share one.
     pub fn subjects(&self) -> BTreeMap<String, String> {
         let mut all = subjects(self.group());
@@ -46,9 +46,9 @@ impl Wanted {
         let mut keys = &editable_keys(root, &[]) | &editable_keys(first, &[]);
         keys.insert(SettingKey::new(
             &["Application"],
-            Part::Value("ACLs".into()),
+            SettingPart::Value("ACLs".into()),
         ));
-        keys.retain(|key| key.part != Part::Group || first.at(&key.group).is_none());
+        keys.retain(|key| key.part != SettingPart::Group || first.at(&key.group).is_none());
         keys.into_iter()
             .filter_map(|key| editable_part(root, key))
             .collect()
@@ -59,7 +59,7 @@ impl Wanted {
 pub(crate) fn consenter_identities(root: &ConfigGroup) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for consenter in consenters(root) {
-        let key = SettingKey::new(&["Orderer"], Part::Consenter(tls_key(&consenter)));
+        let key = SettingKey::new(&["Orderer"], SettingPart::Consenter(tls_key(&consenter)));
         let identity = json!([
             consenter.address(),
             consenter.id,
@@ -80,7 +80,7 @@ pub(super) fn subjects(root: &ConfigGroup) -> BTreeMap<String, String> {
         all.insert(key.to_string(), setting.digest);
     }
     for key in editable_keys(root, &[]) {
-        if key.part != Part::Group
+        if key.part != SettingPart::Group
             && let Some(element) = element(root, &key)
         {
             all.insert(format!("value of {key}"), content(&element).to_string());
@@ -90,14 +90,19 @@ pub(super) fn subjects(root: &ConfigGroup) -> BTreeMap<String, String> {
 }
 
 fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
-    let mut parts: Vec<_> = group.policies.keys().cloned().map(Part::Policy).collect();
+    let mut parts: Vec<_> = group
+        .policies
+        .keys()
+        .cloned()
+        .map(SettingPart::Policy)
+        .collect();
     let values = group
         .values
         .keys()
         .filter(|name| VALUES.contains(&name.as_str()));
-    parts.extend(values.cloned().map(Part::Value));
+    parts.extend(values.cloned().map(SettingPart::Value));
     if matches!(path, ["Application", _] | ["Consortiums", _, _]) {
-        parts.push(Part::Group);
+        parts.push(SettingPart::Group);
     }
 
     let mut keys: BTreeSet<_> = parts
@@ -115,9 +120,9 @@ fn editable_part(root: &ConfigGroup, key: SettingKey) -> Option<EditablePart> {
     let mut path = vec!["channel_group"];
     path.extend(key.group.iter().flat_map(|name| ["groups", name]));
     match &key.part {
-        Part::Value(name) => path.extend(["values", name]),
-        Part::Policy(name) => path.extend(["policies", name]),
-        Part::Group | Part::Consenter(_) => {}
+        SettingPart::Value(name) => path.extend(["values", name]),
+        SettingPart::Policy(name) => path.extend(["policies", name]),
+        SettingPart::Group | SettingPart::Consenter(_) => {}
     }
 
     // The files give these elements the `mod_policy` of the group that contains them.
@@ -135,22 +140,22 @@ fn element(root: &ConfigGroup, key: &SettingKey) -> Option<Value> {
     let path: Vec<_> = key.group.iter().map(String::as_str).collect();
     let group = root.at(&path)?;
     match &key.part {
-        Part::Value(name) => {
+        SettingPart::Value(name) => {
             let found = group.values.get(name)?;
             let decoded = json::decode_value(&found.value, &path, name)?;
             Some(json!({"mod_policy": found.mod_policy, "value": decoded.value}))
         }
-        Part::Policy(name) => {
+        SettingPart::Policy(name) => {
             let found = group.policies.get(name)?;
             let bytes = found.policy.as_ref()?.encode_to_vec();
             let decoded = json::decode(&bytes, Policy::schema(), Major::V2).ok()?;
             Some(json!({"mod_policy": found.mod_policy, "policy": decoded.value}))
         }
-        Part::Group => {
+        SettingPart::Group => {
             let decoded = json::decode_org(&group.encode_to_vec(), "Application", Major::V2);
             Some(decoded.ok()?.value)
         }
-        Part::Consenter(_) => None,
+        SettingPart::Consenter(_) => None,
     }
 }
 

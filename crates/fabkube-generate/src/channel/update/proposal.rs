@@ -1,13 +1,13 @@
 //! Finds out what another company's update would do to the running channel, as orderers do (fabric
 //! `common/configtx/update.go`).
 
-use super::changes::{self, Change, ChangeKind, Element};
+use super::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use super::checks::named_msp_ids;
-use super::current::Current;
+use super::current::RunningConfig;
 use super::followed;
 use super::settings::{Setting, settings};
 use super::signing::Signable;
-use super::wanted::Wanted;
+use super::wanted::WantedConfig;
 use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
 use crate::channel::config::policy::required;
 use crate::channel::config::trial::{Known, objections};
@@ -33,9 +33,9 @@ pub enum Standing {
 #[derive(Clone, Debug)]
 pub struct Review {
     /// From the running configuration.
-    pub changes: Vec<Change>,
+    pub changes: Vec<ConfigChange>,
     /// From the files, in the elements that it changes.
-    pub deviations: Vec<Change>,
+    pub deviations: Vec<ConfigChange>,
     /// Why it needs consent.
     pub hazards: BTreeSet<String>,
     /// Why it must not be signed.
@@ -64,9 +64,9 @@ impl Review {
     }
 }
 
-impl Current {
+impl RunningConfig {
     /// Compares an update with this configuration, and with the files if they define the channel.
-    pub fn review(&self, proposal: &Signable, wanted: Option<&Wanted>) -> Standing {
+    pub fn review(&self, proposal: &Signable, wanted: Option<&WantedConfig>) -> Standing {
         let mut walk = Walk::new(&self.group);
         let after = walk.apply(proposal);
         let changes = changes::between(&self.group, &after);
@@ -101,7 +101,10 @@ impl Current {
         } else if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
         }
-        let objections = self.objections(&after, wanted.map_or(&Known::default(), Wanted::known));
+        let objections = self.objections(
+            &after,
+            wanted.map_or(&Known::default(), WantedConfig::known),
+        );
         hazards.extend(objections.doubts.into_values());
         Standing::Open(Review {
             fatal: objections.fatal,
@@ -135,7 +138,7 @@ impl Current {
     }
 }
 
-impl Wanted {
+impl WantedConfig {
     /// The worst objection to an update, tried on the files in place of the running channel.
     pub fn doubt(&self, update: &Signable) -> Option<Problem> {
         if self.is_followed() {
@@ -184,12 +187,14 @@ fn hazards(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String> {
 }
 
 /// Whether two changes concern the same element, or one a group that contains the other.
-fn overlaps(one: &Change, other: &Change) -> bool {
-    let contains = |group: &Change, change: &Change| {
-        group.element == Element::Group && change.group.starts_with(&group.group)
+fn overlaps(one: &ConfigChange, other: &ConfigChange) -> bool {
+    let contains = |group: &ConfigChange, change: &ConfigChange| {
+        group.element == ChangedElement::Group && change.group.starts_with(&group.group)
     };
     let is_same = match (&one.element, &other.element) {
-        (Element::Value { key, .. }, Element::Value { key: other, .. }) => key == other,
+        (ChangedElement::Value { key, .. }, ChangedElement::Value { key: other, .. }) => {
+            key == other
+        }
         (one, other) => one == other,
     };
     is_same && one.group == other.group || contains(one, other) || contains(other, one)
@@ -399,7 +404,7 @@ mod tests {
             review
                 .changes
                 .iter()
-                .map(Change::to_string)
+                .map(ConfigChange::to_string)
                 .collect::<Vec<_>>(),
             ["- /Channel/Application/Org2MSP"]
         );

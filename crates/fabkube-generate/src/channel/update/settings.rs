@@ -1,8 +1,8 @@
 //! A configuration as a flat list of settings, so that a channel and the files can be compared
 //! value by value.
 
-use super::current::{ConsensusState, Current, Target};
-use super::wanted::Wanted;
+use super::current::{ConsensusState, RunningConfig, TargetConfig};
+use super::wanted::WantedConfig;
 use super::{changes, checks};
 use crate::channel::config::consensus::{self, consenters, is_bft};
 use crate::channel::config::membership::Membership;
@@ -25,12 +25,12 @@ use std::fmt;
 pub struct SettingKey {
     /// The path of its group below `/Channel`.
     pub group: Vec<String>,
-    pub part: Part,
+    pub part: SettingPart,
 }
 
 /// What a setting is within its group.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Part {
+pub enum SettingPart {
     /// The group itself. Adding or removing it includes its content.
     Group,
     /// `ConsensusType` is without its state and its consenters.
@@ -56,14 +56,14 @@ pub struct Setting {
 }
 
 /// All settings of a configuration.
-pub type Settings = BTreeMap<SettingKey, Setting>;
+pub type ChannelSettings = BTreeMap<SettingKey, Setting>;
 
 /// A channel's configuration beside the one in the files.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    pub running: Settings,
+    pub running: ChannelSettings,
     /// Organizations of other companies are as the channel has them.
-    pub wanted: Settings,
+    pub wanted: ChannelSettings,
     /// Of the running configuration.
     pub membership: Membership,
     /// The new TLS keys of consenters that still have an old one. [`Self::running`] and
@@ -80,7 +80,7 @@ pub struct Comparison {
 
 impl SettingKey {
     /// The key of a part of the group with this path.
-    pub fn new(group: &[impl AsRef<str>], part: Part) -> Self {
+    pub fn new(group: &[impl AsRef<str>], part: SettingPart) -> Self {
         Self {
             group: group.iter().map(|name| name.as_ref().to_owned()).collect(),
             part,
@@ -90,10 +90,10 @@ impl SettingKey {
     /// The group that contains it; `None` for `/Channel` itself.
     pub fn parent(&self) -> Option<Self> {
         let group = match self.part {
-            Part::Group => self.group.split_last()?.1,
+            SettingPart::Group => self.group.split_last()?.1,
             _ => &self.group,
         };
-        Some(Self::new(group, Part::Group))
+        Some(Self::new(group, SettingPart::Group))
     }
 
     /// Whether it has the addresses at which peers and clients reach orderers.
@@ -103,17 +103,17 @@ impl SettingKey {
 
     /// Whether it is an entry in the list of consenters.
     pub fn is_consenter(&self) -> bool {
-        matches!(self.part, Part::Consenter(_))
+        matches!(self.part, SettingPart::Consenter(_))
     }
 
     /// Whether it is the group of an ordering organization, or of all of them.
     pub fn is_ordering_org(&self) -> bool {
-        self.part == Part::Group && self.group.first().is_some_and(|name| name == "Orderer")
+        self.part == SettingPart::Group && self.group.first().is_some_and(|name| name == "Orderer")
     }
 
     /// Whether it is a value with this name.
     pub fn is_value(&self, name: &str) -> bool {
-        matches!(&self.part, Part::Value(key) if key == name)
+        matches!(&self.part, SettingPart::Value(key) if key == name)
     }
 }
 
@@ -124,10 +124,10 @@ impl fmt::Display for SettingKey {
             write!(f, "/{name}")?;
         }
         match &self.part {
-            Part::Group => Ok(()),
-            Part::Value(key) => write!(f, " {key}"),
-            Part::Policy(name) => write!(f, " policy {name}"),
-            Part::Consenter(key) => write!(f, " consenter {key}"),
+            SettingPart::Group => Ok(()),
+            SettingPart::Value(key) => write!(f, " {key}"),
+            SettingPart::Policy(name) => write!(f, " policy {name}"),
+            SettingPart::Consenter(key) => write!(f, " consenter {key}"),
         }
     }
 }
@@ -165,8 +165,8 @@ impl Setting {
     pub fn hazards(key: &SettingKey, old: Option<&Self>, new: Option<&Self>) -> Vec<SettingHazard> {
         let name = key.group.last().cloned().unwrap_or_default();
         match (&key.part, old, new) {
-            (Part::Group, Some(_), None) => vec![SettingHazard::RemovesMember(name)],
-            (Part::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
+            (SettingPart::Group, Some(_), None) => vec![SettingHazard::RemovesMember(name)],
+            (SettingPart::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
             (_, Some(old), Some(new)) if key.is_value("MSP") => {
                 let mut hazards = Vec::new();
                 if new.lacks_revocations_of(old) {
@@ -224,7 +224,7 @@ fn digest_of(facts: &Facts) -> String {
 impl Comparison {
     /// The running and the wanted `OrdererType`, if they differ.
     pub fn consensus_change(&self) -> Option<(&str, &str)> {
-        let key = SettingKey::new(&["Orderer"], Part::Value("ConsensusType".to_owned()));
+        let key = SettingKey::new(&["Orderer"], SettingPart::Value("ConsensusType".to_owned()));
         let old = self.running.get(&key)?.fact("type");
         let new = self.wanted.get(&key)?.fact("type");
         (old != new).then_some((old, new))
@@ -237,9 +237,9 @@ impl Comparison {
     }
 }
 
-impl Current {
+impl RunningConfig {
     /// Compares it with the files. Fails with the reasons why no update can lead to them.
-    pub fn compare(&self, wanted: &Wanted) -> Result<Comparison, Vec<Problem>> {
+    pub fn compare(&self, wanted: &WantedConfig) -> Result<Comparison, Vec<Problem>> {
         let mut problems = Problems::new();
         let target = wanted.clone().target(self, &mut problems);
         if let Ok(target) = &target {
@@ -281,7 +281,7 @@ impl Current {
     }
 
     /// Reports MSPs that would lose a revocation.
-    pub fn check_revocations(&self, target: &Target, problems: &mut Problems) {
+    pub fn check_revocations(&self, target: &TargetConfig, problems: &mut Problems) {
         let wanted = settings(&target.group);
         for (key, old) in &settings(&self.group) {
             if key.is_value("MSP")
@@ -324,11 +324,11 @@ fn addresses_by_key(group: &ConfigGroup) -> BTreeMap<String, String> {
 }
 
 fn consenter_key(tls_key: String) -> SettingKey {
-    SettingKey::new(&["Orderer"], Part::Consenter(tls_key))
+    SettingKey::new(&["Orderer"], SettingPart::Consenter(tls_key))
 }
 
 /// The settings of `current`, with each consenter under the TLS key that it has in `target`.
-pub(super) fn running_settings(current: &ConfigGroup, target: &ConfigGroup) -> Settings {
+pub(super) fn running_settings(current: &ConfigGroup, target: &ConfigGroup) -> ChannelSettings {
     let mut running = settings(current);
     for (new, old) in replaced_keys(current, target) {
         if let Some(setting) = running.remove(&consenter_key(old)) {
@@ -338,8 +338,8 @@ pub(super) fn running_settings(current: &ConfigGroup, target: &ConfigGroup) -> S
     running
 }
 
-pub(super) fn settings(root: &ConfigGroup) -> Settings {
-    let mut all = Settings::new();
+pub(super) fn settings(root: &ConfigGroup) -> ChannelSettings {
+    let mut all = ChannelSettings::new();
     add_group(root, &[], &mut all);
 
     let orderer = root.at(&["Orderer"]).map(|group| &group.values);
@@ -366,11 +366,11 @@ pub(super) fn settings(root: &ConfigGroup) -> Settings {
     all
 }
 
-fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
+fn add_group(root: &ConfigGroup, path: &[&str], all: &mut ChannelSettings) {
     let Some(group) = root.at(path) else { return };
     let setting = |facts, mod_policy: &str| Setting::new(facts, required(root, path, mod_policy));
     let mut add = |part, setting| all.insert(SettingKey::new(path, part), setting);
-    add(Part::Group, setting(Facts::new(), &group.mod_policy));
+    add(SettingPart::Group, setting(Facts::new(), &group.mod_policy));
 
     for (key, value) in group.values.iter().filter(|(key, _)| *key != "Orderers") {
         let mut facts = changes::facts(path, key, &value.value);
@@ -403,7 +403,7 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
                 .map(|(name, ca)| (format!("{REVOKED}{name}"), ca.key_fingerprint.clone()))
                 .collect();
         }
-        add(Part::Value(key.clone()), setting);
+        add(SettingPart::Value(key.clone()), setting);
     }
 
     for (name, policy) in &group.policies {
@@ -415,7 +415,7 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut Settings) {
         };
         let facts = Facts::from([(String::new(), text)]);
         add(
-            Part::Policy(name.clone()),
+            SettingPart::Policy(name.clone()),
             setting(facts, &policy.mod_policy),
         );
     }
@@ -440,7 +440,7 @@ mod tests {
     #[test]
     fn adding_a_member_needs_a_majority_of_administrators() {
         let all = settings(&group(&raft_two_orgs(), AddressForm::AsWritten));
-        let guard = &all[&SettingKey::new(&["Application"], Part::Group)].guard;
+        let guard = &all[&SettingKey::new(&["Application"], SettingPart::Group)].guard;
         assert!(guard.is_open_to(|principal| principal.msp_id.starts_with("Org")));
         assert!(!guard.is_open_to(|principal| principal.msp_id == "Org1MSP"));
     }

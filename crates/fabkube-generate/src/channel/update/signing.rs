@@ -2,7 +2,7 @@
 //! `sanityCheckAndSignConfigTx`). `crypto` provides the keys.
 
 use super::checks::named_msp_ids;
-use super::current::Current;
+use super::current::RunningConfig;
 use crate::channel::config::block::{Stamp, now, payload, transaction};
 use crate::channel::config::orgs::{all_orgs, msp_of};
 use crate::channel::config::signatures::{certificate_of, verify};
@@ -121,7 +121,10 @@ impl Signable {
     }
 
     /// By MSP ID, the fingerprints of the keys of a channel's administrators who have signed.
-    pub(super) fn valid_signers(&self, channel: &Current) -> BTreeMap<String, BTreeSet<String>> {
+    pub(super) fn valid_signers(
+        &self,
+        channel: &RunningConfig,
+    ) -> BTreeMap<String, BTreeSet<String>> {
         let mut signers = BTreeMap::<_, BTreeSet<_>>::new();
         for signature in &self.update.signatures {
             if let Some(signer) = valid_signer(&self.update.config_update, signature, channel) {
@@ -244,7 +247,7 @@ pub(super) struct ValidSigner {
 pub(super) fn valid_signer(
     update: &[u8],
     signature: &ConfigSignature,
-    channel: &Current,
+    channel: &RunningConfig,
 ) -> Option<ValidSigner> {
     let signer = creator(signature)?;
     let message = [signature.signature_header.as_slice(), update].concat();

@@ -1,11 +1,11 @@
 //! The way from the configuration with which a channel starts to the one in the files.
 
 use super::changes::both;
-use super::current::Current;
+use super::current::RunningConfig;
 use super::edit::edited;
 use super::parts::{EditablePart, consenter_identities, subjects};
-use super::settings::{Part, SettingKey};
-use super::wanted::Wanted;
+use super::settings::{SettingKey, SettingPart};
+use super::wanted::WantedConfig;
 use crate::channel::config::block::transaction;
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::delta;
@@ -19,7 +19,7 @@ const ANCHOR_PEERS: &str = "AnchorPeers";
 /// What the scripts of a Job need to bring a channel up to date.
 #[derive(Default)]
 pub(crate) struct Start {
-    /// The [`Wanted::subjects`] with which a new channel differs; `None` if it lacks them.
+    /// The [`WantedConfig::subjects`] with which a new channel differs; `None` if it lacks them.
     pub differences: BTreeMap<String, Option<String>>,
     /// The [`consenter_identities`] in its block.
     pub consenters: BTreeMap<String, String>,
@@ -30,7 +30,7 @@ pub(crate) struct Start {
 
 impl Start {
     /// For a channel that starts with this block.
-    pub(crate) fn of_block(block: &Current, wanted: &Wanted) -> Self {
+    pub(crate) fn of_block(block: &RunningConfig, wanted: &WantedConfig) -> Self {
         let Ok(target) = wanted.clone().target(block, &mut Problems::new()) else {
             return Self {
                 differences: [("the members of other companies".to_owned(), None)].into(),
@@ -43,7 +43,10 @@ impl Start {
             if org.values.contains_key(ANCHOR_PEERS) || !is_bft(&block.group) {
                 continue;
             }
-            let key = SettingKey::new(&["Application", name], Part::Value(ANCHOR_PEERS.into()));
+            let key = SettingKey::new(
+                &["Application", name],
+                SettingPart::Value(ANCHOR_PEERS.into()),
+            );
             let group = edited(&block.group, &target.group, &[key]);
             let update = delta::config_update(&block.channel, &block.group, &group);
             if let Some((msp_id, update)) = msp_id_of(org).zip(update) {
@@ -65,7 +68,7 @@ impl Start {
 
     /// For a channel that a transaction creates. It starts without anchor peers, and with the
     /// Orderer section of the system channel.
-    pub(crate) fn of_transaction(system: Option<&Wanted>, wanted: &Wanted) -> Self {
+    pub(crate) fn of_transaction(system: Option<&WantedConfig>, wanted: &WantedConfig) -> Self {
         let mut first = wanted.group().clone();
         if let Some(orderer) = system.and_then(|system| system.group().at(&["Orderer"])) {
             first.groups.insert("Orderer".to_owned(), orderer.clone());
@@ -91,7 +94,7 @@ fn of_later_members(block: &ConfigGroup, own: &ConfigGroup) -> BTreeMap<String, 
     for name in own.groups_at(&["Application"]).keys() {
         let path = ["Application", name];
         if block.at(&path).is_none() {
-            let key = SettingKey::new(&path, Part::Value(ANCHOR_PEERS.into()));
+            let key = SettingKey::new(&path, SettingPart::Value(ANCHOR_PEERS.into()));
             all.insert(format!("value of {key}"), None);
             if is_bft(block) {
                 all.insert(key.to_string(), None);

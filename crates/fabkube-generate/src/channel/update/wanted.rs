@@ -2,9 +2,9 @@
 //! comparison runs where the running channel is available: on the machine with the files, or in a
 //! pod that only has this configuration as a file. It contains no secrets.
 
-use super::current::{Current, Target};
+use super::current::{RunningConfig, TargetConfig};
 use super::foreign::{Elsewhere, key_in};
-use super::settings::{Part, SettingKey};
+use super::settings::{SettingKey, SettingPart};
 use super::{followed, normalize};
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
@@ -25,7 +25,7 @@ const KIND: &str = "fabkube channel 1";
 
 /// A channel as the files define it.
 #[derive(Clone, Debug)]
-pub struct Wanted {
+pub struct WantedConfig {
     content: Content,
     places: Places,
 }
@@ -71,7 +71,7 @@ impl Faults {
     /// Why a change to this value of the files may harm the channel.
     pub(crate) fn risk(&self, key: &SettingKey) -> Option<&String> {
         let Objections { fatal, doubts } = &self.objections;
-        let is_about_rights = !matches!(key.part, Part::Value(_)) || key.is_value("ACLs");
+        let is_about_rights = !matches!(key.part, SettingPart::Value(_)) || key.is_value("ACLs");
         let doubt = doubts.iter().find(|(doubt, _)| match doubt.as_str() {
             trial::TIMEOUT => key.is_value("BatchTimeout"),
             trial::SIGNED_SIZE => true,
@@ -94,7 +94,7 @@ pub(crate) struct LocalParts {
 /// leaves out only those that it has.
 pub(crate) fn local_parts(
     mut channels: Vec<Channel>,
-    current: Option<&Current>,
+    current: Option<&RunningConfig>,
     problems: &mut Problems,
 ) -> Result<LocalParts, Stop> {
     let taken = channels
@@ -112,24 +112,24 @@ pub(crate) fn wanted(
     encoding: Encoding<'_>,
     local: LocalParts,
     problems: &mut Problems,
-) -> Result<Vec<Wanted>, Stop> {
+) -> Result<Vec<WantedConfig>, Stop> {
     let mut all = Vec::new();
     for (channel, elsewhere) in local.channels.iter().zip(local.elsewhere) {
-        all.push(Wanted::new(channel, encoding, elsewhere, problems)?);
+        all.push(WantedConfig::new(channel, encoding, elsewhere, problems)?);
     }
     problems.stop_on_errors()?;
     Ok(all)
 }
 
-impl Target {
+impl TargetConfig {
     /// The same, to be tried with the identities and chaincodes in the files, if there are any.
-    pub fn for_users_of(self, files: Option<&Wanted>) -> Self {
-        let known = files.map(Wanted::known).cloned().unwrap_or_default();
+    pub fn for_users_of(self, files: Option<&WantedConfig>) -> Self {
+        let known = files.map(WantedConfig::known).cloned().unwrap_or_default();
         Self { known, ..self }
     }
 }
 
-impl Wanted {
+impl WantedConfig {
     fn new(
         channel: &Channel,
         encoding: Encoding<'_>,
@@ -169,7 +169,7 @@ impl Wanted {
         })
     }
 
-    /// Reads the output of [`Wanted::to_bytes`]. `None` for any other content.
+    /// Reads the output of [`WantedConfig::to_bytes`]. `None` for any other content.
     pub fn read(bytes: &[u8], place: &Place) -> Option<Self> {
         let content = Content::decode(bytes)
             .ok()
@@ -314,7 +314,11 @@ impl Wanted {
 
     /// The configuration that the running channel should get. Unchanged parts keep the channel's
     /// encoding.
-    pub fn target(self, current: &Current, problems: &mut Problems) -> Result<Target, Stop> {
+    pub fn target(
+        self,
+        current: &RunningConfig,
+        problems: &mut Problems,
+    ) -> Result<TargetConfig, Stop> {
         let Self { content, places } = self;
         let Content {
             kind: _,
@@ -352,7 +356,7 @@ impl Wanted {
             keep_other_companies(&current.group, &mut group, &own, &consenter_keys);
             normalize::normalize(&current.group, &mut group, &own);
         }
-        Ok(Target {
+        Ok(TargetConfig {
             group,
             places,
             known,
@@ -452,14 +456,14 @@ mod tests {
     use fabkube_model::network::sample::raft_two_orgs;
 
     /// The update that a pod computes from the file, without the other files and keys.
-    fn lines(network: &Network, current: &Current) -> Result<Vec<String>, Vec<Code>> {
+    fn lines(network: &Network, current: &RunningConfig) -> Result<Vec<String>, Vec<Code>> {
         let mut problems = Problems::new();
         let material = public(network);
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
         let encoding = Encoding::new(network, &material, AddressForm::AsWritten);
         let bytes = wanted(encoding, local, &mut problems).unwrap()[0].to_bytes();
         let place = Place::option("mychannel.wanted");
-        let updates = Wanted::read(&bytes, &place)
+        let updates = WantedConfig::read(&bytes, &place)
             .unwrap()
             .target(current, &mut problems)
             .and_then(|target| current.updates_to(target, Form::Bare, &mut problems));

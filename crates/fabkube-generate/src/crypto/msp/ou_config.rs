@@ -2,7 +2,7 @@
 
 use fabkube_model::diag::{Code, Place, Problem, Problems};
 use fabkube_model::network::PrincipalRole;
-use fabkube_model::yaml::{self, Dialect, Keys, Rules, Typing, Unknown};
+use fabkube_model::yaml::{self, Dialect, KeyMatching, Rules, Typing, Unknown};
 use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
@@ -14,7 +14,7 @@ pub(crate) struct OuConfig {
     #[serde(rename = "OrganizationalUnitIdentifiers")]
     pub organizational_unit_identifiers: Option<Vec<OuIdentifier>>,
     #[serde(rename = "NodeOUs")]
-    pub node_ous: Option<NodeOus>,
+    pub node_ous: Option<RoleOus>,
 }
 
 /// An OU, and the CA that must have issued its certificates.
@@ -30,7 +30,7 @@ pub(crate) struct OuIdentifier {
 /// The OUs of clients, peers, admins and orderers.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct NodeOus {
+pub(crate) struct RoleOus {
     #[serde(rename = "Enable")]
     pub enable: Option<bool>,
     #[serde(rename = "ClientOUIdentifier")]
@@ -104,7 +104,7 @@ impl OuIdentifier {
 
 /// Fabric ignores unknown keys, so we must, too.
 const FABRIC: Rules = Rules {
-    keys: Keys::Exact,
+    keys: KeyMatching::Exact,
     unknown: Unknown::Ignore,
     typing: Typing::Go,
     dialect: Dialect::V2,

@@ -1,7 +1,7 @@
 //! Renews a CA's own certificate, and finds all files that contain it.
 
 use super::replace::{Replacement, is_of_same_line};
-use super::{Holder, Renewal};
+use super::{CertificateHolder, Renewal};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredCa, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
@@ -139,7 +139,7 @@ impl Replacement {
             path: pair.path.clone(),
             copies: copies.into_iter().collect(),
             admincerts: Vec::new(),
-            holder: Holder::Authority(org.kind),
+            holder: CertificateHolder::Authority(org.kind),
             new: new.clone(),
             old,
         })

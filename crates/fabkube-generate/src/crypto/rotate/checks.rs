@@ -1,6 +1,6 @@
 //! Finds what stands in the way of a renewal, before anything is written.
 
-use super::{Job, Renewal, authority};
+use super::{Renewal, RenewalTask, authority};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredOrg, StoredPair};
 use crate::crypto::x509::issue;
@@ -122,7 +122,7 @@ impl Renewal<'_> {
         }
     }
 
-    pub(super) fn check(&self, job: &Job<'_>, problems: &mut Problems) {
+    pub(super) fn check(&self, job: &RenewalTask<'_>, problems: &mut Problems) {
         let place = self.request.store.place(job.path);
         if let Err(reason) = issue::check(&CertProfile::of_member(job.org, job.member, job.usage)) {
             let help = "change the name in crypto-config.yaml";
@@ -175,7 +175,7 @@ impl Renewal<'_> {
 
     /// Whether channels contain a consenter's certificate, and orderers compare all of it instead
     /// of only its key.
-    pub(super) fn is_known_by_certificate(&self, job: &Job<'_>) -> bool {
+    pub(super) fn is_known_by_certificate(&self, job: &RenewalTask<'_>) -> bool {
         let features = self.request.network.fabric_version.features();
         let Some(known) = self.request.lock.orgs.get(&lock::key(&job.org.dir())) else {
             return false;

@@ -14,7 +14,7 @@ use super::store::check::{lock_file, missing_names};
 use super::store::layout;
 use super::store::missing::Obstacle;
 use super::store::reader::{self, Pair, StoredMember, StoredOrg};
-use super::store::request::Request;
+use super::store::request::KeyRequest;
 use super::x509::bundle;
 use super::x509::certificate::Certificate;
 use super::x509::certificate::signature::Signed;
@@ -45,7 +45,7 @@ const REISSUE_ELSEWHERE: &str = "run this command on the machine that has the CA
 
 /// Which certificates to renew: those that match any of the first four fields.
 #[derive(Clone, Debug)]
-pub struct Choice<'a> {
+pub struct RenewalSelection<'a> {
     /// Those that expire within this time, except CAs.
     pub expiring: Option<Duration>,
     /// Those of TLS without names by which their nodes are dialled.
@@ -74,7 +74,7 @@ pub struct Renewed {
     pub gained: Vec<String>,
     /// TLS names that only the old certificate contains.
     pub lost: Vec<String>,
-    pub holder: Holder,
+    pub holder: CertificateHolder,
 }
 
 impl Renewed {
@@ -101,7 +101,7 @@ fn names_beyond(certificate: &Certificate, other: &Certificate) -> Vec<String> {
 
 /// The holder of a renewed certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Holder {
+pub enum CertificateHolder {
     /// A CA of an org of this kind.
     Authority(OrgKind),
     Node(Role),
@@ -112,12 +112,12 @@ pub enum Holder {
 
 /// Renews the chosen certificates. Checks and issues everything before it writes the first file.
 pub(crate) fn renew(
-    request: &Request<'_>,
-    choice: &Choice<'_>,
+    request: &KeyRequest<'_>,
+    choice: &RenewalSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<Renewed>, Stop> {
-    let Request { network, store, .. } = *request;
+    let KeyRequest { network, store, .. } = *request;
     let found = reader::read(network, store, problems)?;
     let without_ca = lock_file::check(request, &found, problems)?;
     let renewal = Renewal {
@@ -169,13 +169,13 @@ pub(crate) fn renew(
 }
 
 struct Renewal<'a> {
-    request: &'a Request<'a>,
-    choice: &'a Choice<'a>,
+    request: &'a KeyRequest<'a>,
+    choice: &'a RenewalSelection<'a>,
     now: OffsetDateTime,
 }
 
 /// A certificate to renew.
-struct Job<'a> {
+struct RenewalTask<'a> {
     org: &'a Org,
     found: &'a StoredOrg,
     member: Member<'a>,
@@ -195,7 +195,7 @@ impl<'a> Renewal<'a> {
         found: &'a StoredOrg,
         authorities: &'a [Option<Certificate>; 2],
         problems: &mut Problems,
-    ) -> Vec<(Job<'a>, Arc<Issuer>)> {
+    ) -> Vec<(RenewalTask<'a>, Arc<Issuer>)> {
         self.check_revoked(org, found, problems);
         if self.gets_roles(org, found) {
             self.check_roles(org, found, problems);
@@ -233,7 +233,7 @@ impl<'a> Renewal<'a> {
     }
 
     /// The chosen certificates of an org's members for one usage, except those of revoked keys.
-    fn chosen(&self, org: &'a Org, found: &'a StoredOrg, usage: Usage) -> Vec<Job<'a>> {
+    fn chosen(&self, org: &'a Org, found: &'a StoredOrg, usage: Usage) -> Vec<RenewalTask<'a>> {
         let gets_roles = usage == Usage::Identity && self.gets_roles(org, found);
         let mut jobs = Vec::new();
         for (member, files) in found.members_of(org) {
@@ -246,7 +246,7 @@ impl<'a> Renewal<'a> {
                 && !is_revoked(found, files)
                 && (lacks_role || self.is_chosen(member, files, usage))
             {
-                jobs.push(Job {
+                jobs.push(RenewalTask {
                     org,
                     found,
                     member,
@@ -307,7 +307,7 @@ impl<'a> Renewal<'a> {
         self.choice.names.iter().any(|name| member.is_called(name))
     }
 
-    fn issue(&self, job: &Job<'_>, issuer: &Issuer) -> Result<Replacement, Stop> {
+    fn issue(&self, job: &RenewalTask<'_>, issuer: &Issuer) -> Result<Replacement, Stop> {
         let mut profile = CertProfile::of_member(job.org, job.member, job.usage);
         // The old certificate stays valid, so the new one keeps its attributes. Only a new key,
         // with a revocation, takes rights away.
@@ -319,10 +319,10 @@ impl<'a> Renewal<'a> {
             Usage::Tls => Vec::new(),
         };
         let holder = match job.member {
-            Member::Node(node) => Holder::Node(node.role),
-            Member::User(_) => Holder::User,
-            Member::FabricCa(_) => Holder::FabricCa,
-            Member::Chaincode(_) => Holder::Chaincode,
+            Member::Node(node) => CertificateHolder::Node(node.role),
+            Member::User(_) => CertificateHolder::User,
+            Member::FabricCa(_) => CertificateHolder::FabricCa,
+            Member::Chaincode(_) => CertificateHolder::Chaincode,
         };
         Ok(Replacement {
             dir: layout::member_dir(job.org, job.member),

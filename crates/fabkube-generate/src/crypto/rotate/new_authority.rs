@@ -14,7 +14,7 @@ use crate::crypto::msp::folder::files_with_keys;
 use crate::crypto::store::check::lock_file;
 use crate::crypto::store::reader::retired::{self, RetiredCa};
 use crate::crypto::store::reader::{self, Pair, StoredOrg};
-use crate::crypto::store::request::Request;
+use crate::crypto::store::request::KeyRequest;
 use crate::crypto::store::{ca_rotation, layout, sealed, spare_keys};
 use crate::crypto::x509::bundle;
 use crate::crypto::x509::certificate::Certificate;
@@ -59,11 +59,11 @@ impl NewAuthorities<'_> {
     /// Checks everything before it writes the first file. `save` writes the lock file.
     pub fn replace(
         self,
-        request: &Request<'_>,
+        request: &KeyRequest<'_>,
         problems: &mut Problems,
         save: impl Fn(&Lock) -> Result<(), Stop>,
     ) -> Result<Vec<NewAuthority>, Stop> {
-        let Request { network, store, .. } = *request;
+        let KeyRequest { network, store, .. } = *request;
         let found = reader::read(network, store, problems)?;
         lock_file::check(request, &found, problems)?;
         // This command is the remedy for a replacement that was interrupted.

@@ -6,7 +6,7 @@ use super::pairs::{Holder, NewPair};
 use super::revoke::{Revocation, Revoked, open, possible_forgery};
 use crate::crypto::store::check::lock_file;
 use crate::crypto::store::reader::{self, Issued, StoredOrg};
-use crate::crypto::store::request::Request;
+use crate::crypto::store::request::KeyRequest;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::OldNames;
@@ -39,11 +39,11 @@ impl NewKeys<'_> {
     /// before that.
     pub fn replace(
         self,
-        request: &Request<'_>,
+        request: &KeyRequest<'_>,
         problems: &mut Problems,
         save: impl FnOnce(&Lock) -> Result<(), Stop>,
     ) -> Result<Vec<Revoked>, Stop> {
-        let Request { network, store, .. } = *request;
+        let KeyRequest { network, store, .. } = *request;
         let found = reader::read(network, store, problems)?;
         lock_file::check(request, &found, problems)?;
         // This command is the remedy for a consenter's key that is lost or has changed, and for

@@ -2,7 +2,7 @@
 //! old or new.
 
 use super::pairs::below;
-use super::{Holder, Renewed};
+use super::{CertificateHolder, Renewed};
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::store::layout;
 use crate::crypto::store::missing::msp_files::with_node_ous;
@@ -10,7 +10,7 @@ use crate::crypto::store::reader::StoredOrg;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::{bundle, issue};
 use fabkube_model::diag::{Progress, Stop};
-use fabkube_model::fs::{self, Mode, NewFile};
+use fabkube_model::fs::{self, FileMode, NewFile};
 use fabkube_model::network::Org;
 use fabkube_model::store::{Store, dated};
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ pub(super) struct Replacement {
     /// `admincerts` folders that contain the old one. The new one is added next to it, because
     /// channels still contain the old one.
     pub admincerts: Vec<PathBuf>,
-    pub holder: Holder,
+    pub holder: CertificateHolder,
 }
 
 /// Whether one certificate can be a renewal of the other. Its subject may have got a role. Another
@@ -124,7 +124,7 @@ pub(super) fn keep_in(
         let mut is_free = true;
         for (path, bytes) in files {
             let bytes = bytes.as_ref();
-            let mode = Mode::Public;
+            let mode = FileMode::Public;
             match store.read(&folder.join(path))? {
                 Some(kept) => is_free &= kept == bytes,
                 None => new.push(NewFile { path, bytes, mode }),
@@ -196,7 +196,7 @@ pub(super) fn define_by_node_ous(
         admincerts: 0,
         gained: Vec::new(),
         lost: Vec::new(),
-        holder: Holder::User,
+        holder: CertificateHolder::User,
     })
 }
 

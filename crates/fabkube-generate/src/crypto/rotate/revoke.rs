@@ -8,12 +8,12 @@ use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::layout;
 use crate::crypto::store::missing::Obstacle;
 use crate::crypto::store::reader::{self, Issued, StoredOrg};
-use crate::crypto::store::request::Request;
+use crate::crypto::store::request::KeyRequest;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::network::Org;
 use fabkube_model::store::{Store, dated};
 use fabkube_model::{advice, command};
@@ -98,7 +98,7 @@ impl<'a> Revocation<'a> {
         };
         if let Some((number, list)) = &self.list {
             let path = self.free_path(store)?;
-            store.add(&path, list.as_bytes(), Mode::Public)?;
+            store.add(&path, list.as_bytes(), FileMode::Public)?;
             revoked.certificates = *number;
             revoked.list = Some(store.path(&path));
         }
@@ -196,11 +196,11 @@ pub(super) fn open(
 /// Revokes all certificates of some keys. A name is that of a user, of a former node or user, or
 /// the path of a certificate. Checks everything before it writes the first file.
 pub(crate) fn revoke(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     names: &[String],
     problems: &mut Problems,
 ) -> Result<Vec<Revoked>, Stop> {
-    let Request { network, store, .. } = *request;
+    let KeyRequest { network, store, .. } = *request;
     let found = reader::read(network, store, problems)?;
     let mut orgs = Vec::new();
     for (org, found) in network.orgs.iter().zip(&found) {

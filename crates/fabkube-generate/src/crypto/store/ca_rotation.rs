@@ -12,7 +12,7 @@
 use super::layout;
 use super::reader::retired::{self, RetiredCa};
 use super::reader::{Pair, StoredMember, StoredOrg};
-use super::request::{PrivateKeys, Request};
+use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::key_fingerprint;
@@ -41,7 +41,7 @@ pub(crate) fn pending(
 }
 
 /// Turns the files of all orgs into those of their stages.
-pub(crate) fn rewind(request: &Request<'_>, all: &mut [StoredOrg]) -> Result<(), Stop> {
+pub(crate) fn rewind(request: &KeyRequest<'_>, all: &mut [StoredOrg]) -> Result<(), Stop> {
     for (org, found) in request.network.orgs.iter().zip(all) {
         let Some((mut pending, stage)) = pending(request.lock, org, &found.former) else {
             continue;
@@ -66,13 +66,13 @@ pub(crate) fn rewind(request: &Request<'_>, all: &mut [StoredOrg]) -> Result<(),
 }
 
 fn rewind_member(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     org: &Org,
     member: Member<'_>,
     found: &mut StoredMember,
     former: &RetiredCa,
 ) -> Result<(), Stop> {
-    let Request { network, store, .. } = *request;
+    let KeyRequest { network, store, .. } = *request;
     let kept = retired::kept_by(store, org, member, former)?;
     // A member that is newer than the CA needs the old administrators too.
     let own = kept.as_ref().map(|kept| &kept.msp.admincerts);

@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 /// A certificate that the network needs, even if it does not exist.
 #[derive(Debug)]
-pub struct Entry {
+pub struct CertificateEntry {
     /// Its org's `Domain`.
     pub org: String,
     pub role: EntryRole,
@@ -62,7 +62,7 @@ pub(crate) fn list_certificates(
     network: &Network,
     store: &Store,
     problems: &mut Problems,
-) -> Result<Vec<Entry>, Stop> {
+) -> Result<Vec<CertificateEntry>, Stop> {
     let found = reader::read(network, store, problems)?;
     Ok(network
         .orgs
@@ -73,8 +73,8 @@ pub(crate) fn list_certificates(
 }
 
 /// The certificates of one org.
-pub(crate) fn entries(org: &Org, found: &StoredOrg, store: &Store) -> Vec<Entry> {
-    let entry = |role: EntryRole, usage: Usage, name: String, pair: &StoredPair| Entry {
+pub(crate) fn entries(org: &Org, found: &StoredOrg, store: &Store) -> Vec<CertificateEntry> {
+    let entry = |role: EntryRole, usage: Usage, name: String, pair: &StoredPair| CertificateEntry {
         org: org.domain.clone(),
         role,
         usage,
@@ -95,7 +95,7 @@ pub(crate) fn entries(org: &Org, found: &StoredOrg, store: &Store) -> Vec<Entry>
         let is_revoked = identity.is_some_and(|certificate| revocations.has(certificate));
         for &usage in member.pairs() {
             let name = member.common_name().to_owned();
-            entries.push(Entry {
+            entries.push(CertificateEntry {
                 is_revoked,
                 ..entry(role(member), usage, name, found.pair(usage))
             });

@@ -1,7 +1,7 @@
 //! The paths in cryptogen's folder layout. No other module defines them.
 
 use crate::crypto::x509::profile::{Member, Usage};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::network::{Node, Org, Role, User};
 use fabkube_model::store::Store;
 use sha2::{Digest, Sha256};
@@ -91,7 +91,7 @@ pub(crate) fn ignore_keys(store: &Store) -> Result<(), fs::Error> {
     if store.has(path)? {
         return Ok(());
     }
-    store.add(path, ignore_file().as_bytes(), Mode::Public)
+    store.add(path, ignore_file().as_bytes(), FileMode::Public)
 }
 
 /// Like [`ignore_keys`], for the keys that are already on disk, such as those of cryptogen. It
@@ -103,7 +103,7 @@ pub(crate) fn ignore_existing_keys(store: &Store) {
         // If this fails, the caller's check of git reports the keys.
         let _ = store
             .dir()
-            .write_new(path, ignore_file().as_bytes(), Mode::Public);
+            .write_new(path, ignore_file().as_bytes(), FileMode::Public);
     }
 }
 

@@ -77,7 +77,7 @@ fn moves(store: &Store) -> Vec<Move> {
 }
 
 /// A key in the folder of a holder.
-struct Held {
+struct HeldKey {
     path: PathBuf,
     key: PrivateKey,
     has_certificate: bool,
@@ -87,7 +87,7 @@ fn fits(key: &PrivateKey, certificates: &[Certificate]) -> bool {
     certificates.iter().any(|one| key.fits(one) == Fit::Yes)
 }
 
-fn held_in(store: &Store, dir: &Path, certificates: &[Certificate]) -> Result<Vec<Held>, Stop> {
+fn held_in(store: &Store, dir: &Path, certificates: &[Certificate]) -> Result<Vec<HeldKey>, Stop> {
     let mut held = Vec::new();
     for file in files_with_keys(store, dir)? {
         let path = dir.join(file.name);
@@ -95,7 +95,7 @@ fn held_in(store: &Store, dir: &Path, certificates: &[Certificate]) -> Result<Ve
             // A link could lead to the key of another holder.
             store.dir().writable(&path)?;
             let has_certificate = fits(&key, certificates);
-            held.push(Held {
+            held.push(HeldKey {
                 path,
                 key,
                 has_certificate,
@@ -106,7 +106,7 @@ fn held_in(store: &Store, dir: &Path, certificates: &[Certificate]) -> Result<Ve
 }
 
 /// The keys in a folder that a holder has had in a replaced network.
-fn held_below(store: &Store, former: &Path, holder: &Path) -> Result<Vec<Held>, Stop> {
+fn held_below(store: &Store, former: &Path, holder: &Path) -> Result<Vec<HeldKey>, Stop> {
     if !store.has(former)? {
         return Ok(Vec::new());
     }

@@ -5,7 +5,7 @@ use super::generate::{self, Completed};
 use super::material::{Material, assemble};
 use super::missing::Missing;
 use super::reader::{self, StoredOrg};
-use super::request::Request;
+use super::request::KeyRequest;
 use super::sealed::backup_key::keeping_backup_trust;
 use fabkube_model::diag::{Problems, Progress, Stop};
 use fabkube_model::network::Network;
@@ -14,11 +14,11 @@ use rayon::prelude::*;
 /// Checks the existing material, and adds what is missing to the store. Adds nothing if
 /// `problems` has an error.
 pub(crate) fn provision(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     progress: &dyn Progress,
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
-    let Request { network, store, .. } = *request;
+    let KeyRequest { network, store, .. } = *request;
     let found = reader::read(network, store, problems)?;
     let without_ca = lock_file::check(request, &found, problems)?;
     let missing = missing_of(network, &found);

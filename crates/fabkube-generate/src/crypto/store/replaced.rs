@@ -7,7 +7,7 @@
 use super::{layout, spare_keys};
 use crate::crypto::x509::certificate::holds_pem;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::fs::{self, Dir, KeyDir, Mode, NewFile};
+use fabkube_model::fs::{self, Dir, FileMode, KeyDir, NewFile};
 use fabkube_model::network::OrgKind;
 use fabkube_model::store::Store;
 use fabkube_model::words::names_or;
@@ -76,7 +76,7 @@ impl Replaced {
         for (path, bytes) in artifact_files(blocks.dir())? {
             files.insert(Path::new(BLOCKS).join(path), bytes);
         }
-        let mode = Mode::Checked;
+        let mode = FileMode::Checked;
         let files: Vec<_> = files
             .iter()
             .map(|(path, bytes)| NewFile { path, bytes, mode })
@@ -121,7 +121,7 @@ impl Replaced {
             // A damaged file can be in the way.
             if keys.read(path)?.as_ref() != Some(bytes) {
                 keys.hide(path)?;
-                keys.add(path, bytes, Mode::Public)?;
+                keys.add(path, bytes, FileMode::Public)?;
             }
         }
 
@@ -129,7 +129,7 @@ impl Replaced {
             blocks.remove(path)?;
         }
         for (path, bytes) in artifact_files(&self.dir.sub(Path::new(BLOCKS))?)? {
-            blocks.add(&path, &bytes, Mode::Public)?;
+            blocks.add(&path, &bytes, FileMode::Public)?;
         }
         Ok(())
     }

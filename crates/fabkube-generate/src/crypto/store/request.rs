@@ -7,7 +7,7 @@ use fabkube_model::store::Store;
 
 /// A network, and what must fit its keys.
 #[derive(Clone, Copy)]
-pub struct Request<'a> {
+pub struct KeyRequest<'a> {
     pub network: &'a Network,
     /// `crypto-config/`.
     pub store: &'a Store,
@@ -21,7 +21,7 @@ pub struct Request<'a> {
     pub checks_hosts: bool,
 }
 
-impl<'a> Request<'a> {
+impl<'a> KeyRequest<'a> {
     /// For commands that generate no keys, and need no private ones.
     pub fn new(network: &'a Network, store: &'a Store, lock: &'a Lock) -> Self {
         Self {

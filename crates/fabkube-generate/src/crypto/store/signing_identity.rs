@@ -1,7 +1,7 @@
 //! Reads signing identities: the certificate and the key of an MSP folder.
 
 use super::reader::retired;
-use super::request::Request;
+use super::request::KeyRequest;
 use super::{ca_rotation, layout};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::signer::MessageSigner;
@@ -131,10 +131,10 @@ impl fabric_proto::signer::Signer for SigningIdentity {
 /// The administrators of a network's orgs whose keys are in its store. Until channels trust a new
 /// CA, they sign with their old keys.
 pub fn administrators(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<SigningIdentity>, Stop> {
-    let Request { network, store, .. } = *request;
+    let KeyRequest { network, store, .. } = *request;
     let mut found = Vec::new();
     for org in &network.orgs {
         let Some(admin) = org.admin() else { continue };
@@ -180,8 +180,8 @@ pub fn former_administrators(
 
 /// The administrators of orgs that the files no longer have, if their keys are still in the store.
 /// In a channel of two orgs, each must sign its own removal.
-pub fn removed_administrators(request: &Request<'_>) -> Vec<SigningIdentity> {
-    let Request { network, store, .. } = *request;
+pub fn removed_administrators(request: &KeyRequest<'_>) -> Vec<SigningIdentity> {
+    let KeyRequest { network, store, .. } = *request;
     let mut found = Vec::new();
     for (folder, OrgLock { msp_id, .. }) in &request.lock.orgs {
         let is_in_files =

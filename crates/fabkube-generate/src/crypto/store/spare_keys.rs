@@ -6,7 +6,7 @@ use super::reader::StoredPair;
 use crate::crypto::msp::folder::files_with_keys;
 use crate::crypto::x509::key::PrivateKey;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::fs::{self, Mode};
+use fabkube_model::fs::{self, FileMode};
 use fabkube_model::store::Store;
 use std::path::Path;
 
@@ -37,7 +37,7 @@ pub(crate) fn put(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
             }
         }
     }
-    Ok(store.add(path, key, Mode::Secret)?)
+    Ok(store.add(path, key, FileMode::Secret)?)
 }
 
 /// Removes a file if it is a copy of this key, which must be safe in another place.
@@ -82,7 +82,7 @@ fn move_away(store: &Store, path: &Path) -> Result<(), Stop> {
     let kept = layout::unused(path, key.expose());
     if !holds(store, &kept, key.expose())? {
         check_ignored(store, &kept)?;
-        store.add(&kept, key.expose(), Mode::Secret)?;
+        store.add(&kept, key.expose(), FileMode::Secret)?;
         store.keep()?;
     }
     Ok(store.remove(path)?)

@@ -8,7 +8,7 @@ use super::check::{Check, orphans};
 use super::layout;
 use super::missing::Missing;
 use super::reader::{self, StoredMember, StoredOrg};
-use super::request::Request;
+use super::request::KeyRequest;
 use super::sealed::backup_key::backup_key;
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
@@ -20,8 +20,8 @@ use fabkube_model::store::Store;
 use std::path::Path;
 
 /// Hides the keys that do not fit. The store must be staging.
-pub(crate) fn hide_unfit(request: &Request<'_>) -> Result<(), Stop> {
-    let Request { network, store, .. } = *request;
+pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
+    let KeyRequest { network, store, .. } = *request;
     for dir in orphans::folders(network, store)? {
         // An org without the folder of its CA was imported from another company.
         let ca = dir.join(layout::authority_folder(Usage::Identity));
@@ -56,7 +56,7 @@ pub(crate) fn is_for_other_namespace(org: &Org, store: &Store) -> Result<bool, S
     Ok(!names.is_empty() && names.iter().all(|name| namespace_of(name) != own))
 }
 
-fn hide_in_org(request: &Request<'_>, org: &Org) -> Result<(), Stop> {
+fn hide_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     let store = request.store;
     let (found, mut problems) = examine(request, org)?;
     let can_issue = Usage::BOTH
@@ -91,7 +91,7 @@ fn hide_in_org(request: &Request<'_>, org: &Org) -> Result<(), Stop> {
 }
 
 /// What is left of an org, and what a first render would report about it.
-fn examine(request: &Request<'_>, org: &Org) -> Result<(StoredOrg, Problems), Stop> {
+fn examine(request: &KeyRequest<'_>, org: &Org) -> Result<(StoredOrg, Problems), Stop> {
     let mut problems = Problems::new();
     let found = reader::read_org(org, request.store)?.report(&mut problems);
     let missing = Missing::of(org, &found);

@@ -2,11 +2,11 @@
 
 use super::check::orphans::note_orphans;
 use super::check::{Check, lock_file, merge_missing_keys};
-use super::inventory::{Entry, EntryRole, entries};
+use super::inventory::{CertificateEntry, EntryRole, entries};
 use super::layout;
 use super::missing::Missing;
 use super::reader::{self, StoredOrg};
-use super::request::{PrivateKeys, Request};
+use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::x509::profile::Member;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::Org;
@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 
 /// Checks everything that the network needs, and generates nothing. Returns the number of
 /// certificates that exist.
-pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<usize, Stop> {
-    let Request { network, store, .. } = *request;
+pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize, Stop> {
+    let KeyRequest { network, store, .. } = *request;
     let found = reader::read(network, store, problems)?;
     let without_ca = lock_file::check(request, &found, problems)?;
     let mut existing = 0;
@@ -68,7 +68,7 @@ pub(crate) fn verify(request: &Request<'_>, problems: &mut Problems) -> Result<u
 
 /// The folders with missing files that can be generated.
 fn incomplete_folders(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     org: &Org,
     found: &StoredOrg,
     missing: &Missing,
@@ -90,10 +90,10 @@ fn note_missing_keys(
     org: &Org,
     dir: &Path,
     keys: PrivateKeys,
-    entries: &[Entry],
+    entries: &[CertificateEntry],
     problems: &mut Problems,
 ) {
-    let without: Vec<&Entry> = entries
+    let without: Vec<&CertificateEntry> = entries
         .iter()
         .filter(|entry| entry.certificate.is_some() && !entry.has_key)
         .collect();

@@ -2,11 +2,11 @@
 //! checks: a network with an expired certificate must still be visible.
 
 use super::ca_rotation;
-use super::inventory::{self, Entry};
+use super::inventory::{self, CertificateEntry};
 use super::material::OrgCerts;
 use super::reader::retired::RetiredCa;
 use super::reader::{self, StoredMember};
-use super::request::Request;
+use super::request::KeyRequest;
 use super::signing_identity::SigningIdentity;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
@@ -34,7 +34,7 @@ pub struct Wallet {
     pub former: Vec<RetiredCa>,
     /// Those in its MSP.
     pub revocations: Revocations,
-    pub certificates: Vec<Entry>,
+    pub certificates: Vec<CertificateEntry>,
     /// The users who have a certificate and its key, by common name.
     pub users: BTreeMap<String, Arc<Credentials>>,
 }
@@ -48,8 +48,8 @@ pub struct Credentials {
 }
 
 /// The wallets of all orgs, in their order. Generates nothing.
-pub fn wallets(request: &Request<'_>, problems: &mut Problems) -> Result<Vec<Wallet>, Stop> {
-    let Request { network, store, .. } = *request;
+pub fn wallets(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<Vec<Wallet>, Stop> {
+    let KeyRequest { network, store, .. } = *request;
     let mut found = reader::read(network, store, problems)?;
     ca_rotation::rewind(request, &mut found)?;
     let wallets = network.orgs.iter().zip(&found).map(|(org, found)| {

@@ -89,10 +89,10 @@ fn certificate_without_the_key_of_its_ca_is_planned_and_not_signed() {
     let before = case.files();
 
     let store = Store::open(&plain_path(case.dir.path())).unwrap().begin();
-    let request = Request {
+    let request = KeyRequest {
         is_frozen: false,
         private_keys: PrivateKeys::Unopened,
-        ..Request::new(&case.network, &store, &case.lock)
+        ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let material = provision(&request, &Silent, &mut Problems::new()).unwrap();
     let public = material.public().org(org.id);

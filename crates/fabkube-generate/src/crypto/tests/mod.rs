@@ -81,11 +81,11 @@ impl Case {
 
     pub(crate) fn run(&self) -> (Result<Material, Stop>, Problems) {
         let store = self.store();
-        let request = Request {
+        let request = KeyRequest {
             consenter_keys: &self.consenter_keys,
             is_frozen: false,
             private_keys: self.keys,
-            ..Request::new(&self.network, &store, &self.lock)
+            ..KeyRequest::new(&self.network, &store, &self.lock)
         };
         let mut problems = Problems::new();
         let result = provision(&request, &Silent, &mut problems);

@@ -4,11 +4,11 @@ use super::*;
 use time::{Duration, OffsetDateTime};
 
 /// Renews certificates, and returns them or the codes of the problems.
-fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
+fn renew(case: &Case, choice: &RenewalSelection<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
     let store = case.store();
-    let request = Request {
+    let request = KeyRequest {
         private_keys: case.keys,
-        ..Request::new(&case.network, &store, &case.lock)
+        ..KeyRequest::new(&case.network, &store, &case.lock)
     };
     let mut problems = Problems::new();
     let result = crate::crypto::renew(&request, choice, &mut problems, &Silent);
@@ -18,7 +18,7 @@ fn renew(case: &Case, choice: &Choice<'_>) -> Result<Vec<Renewed>, Vec<Code>> {
     })
 }
 
-const NOTHING: Choice<'_> = Choice {
+const NOTHING: RenewalSelection<'_> = RenewalSelection {
     expiring: None,
     missing_sans: false,
     missing_roles: false,
@@ -26,17 +26,17 @@ const NOTHING: Choice<'_> = Choice {
     authorities: &[],
     old_names: OldNames::Kept,
 };
-const EXPIRING: Choice<'_> = Choice {
+const EXPIRING: RenewalSelection<'_> = RenewalSelection {
     expiring: Some(Duration::days(20 * 365)),
     ..NOTHING
 };
-const MISSING_SANS: Choice<'_> = Choice {
+const MISSING_SANS: RenewalSelection<'_> = RenewalSelection {
     missing_sans: true,
     ..NOTHING
 };
 
-fn named(names: &[String]) -> Choice<'_> {
-    Choice { names, ..NOTHING }
+fn named(names: &[String]) -> RenewalSelection<'_> {
+    RenewalSelection { names, ..NOTHING }
 }
 
 fn dated(member: &str) -> String {

@@ -1,7 +1,7 @@
 //! Turns the files into what the engine needs, for `apply` and for agents.
 
 use crate::chaincode::{self, Package};
-use crate::channel::{self, AddressForm, Encoding, Faults, Signable, Wanted};
+use crate::channel::{self, AddressForm, Encoding, Faults, Signable, WantedConfig};
 use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
 use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
 use crate::pipeline::Generated;
@@ -100,7 +100,7 @@ impl BundleContent {
         }
 
         let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
-        let configs = bundle.payload.configs.values().map(Wanted::to_bytes);
+        let configs = bundle.payload.configs.values().map(WantedConfig::to_bytes);
         let genesis_artifacts = bundle.payload.genesis_artifacts.values().cloned();
         let mut parts = configs.chain(genesis_artifacts).chain([network]);
         if parts.any(|part| guard::holds_key(&part)) {
@@ -148,7 +148,7 @@ fn desired(generated: &Generated, wallets: &[Wallet], packages: &[Packed]) -> De
 pub(crate) fn faults(
     network: &Network,
     material: &Material,
-    configs: &BTreeMap<String, Wanted>,
+    configs: &BTreeMap<String, WantedConfig>,
 ) -> BTreeMap<String, Faults> {
     let certificates = OwnCertificates::new(material.public());
     let mut all = BTreeMap::new();
@@ -223,7 +223,7 @@ pub(crate) fn configs(
     network: &Network,
     material: &Material,
     problems: &mut Problems,
-) -> Result<BTreeMap<String, Wanted>, Stop> {
+) -> Result<BTreeMap<String, WantedConfig>, Stop> {
     // Other messages guess what a running channel has. A plan knows it.
     let mut found = Problems::new();
     let configs = encode_configs(network, material, &mut found);
@@ -236,7 +236,7 @@ fn encode_configs(
     network: &Network,
     material: &Material,
     problems: &mut Problems,
-) -> Result<BTreeMap<String, Wanted>, Stop> {
+) -> Result<BTreeMap<String, WantedConfig>, Stop> {
     let local = channel::local_parts(network.channels_with_anchor_peers(), None, problems)?;
     let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
     let mut all = channel::wanted(encoding, local, problems)?;

@@ -88,7 +88,7 @@ impl BundleContent {
         })
     }
 
-    fn channel(&self, channel: &desired::Channel, block: Option<&ChannelBlock>) -> Mapping {
+    fn channel(&self, channel: &desired::DesiredChannel, block: Option<&ChannelBlock>) -> Mapping {
         // All peers of an org join together, so a new one changes nothing here.
         let mut members: Vec<_> = self
             .desired

@@ -4,7 +4,7 @@
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
-use crate::channel::{self, Comparison, Current, Setting};
+use crate::channel::{self, Comparison, RunningConfig, Setting};
 use crate::desired::{digest, plain};
 use crate::pipeline::Generated;
 use fabkube_model::advice::Advice;
@@ -181,7 +181,8 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
 /// A channel's genesis block beside its files; `None` if no update leads from one to the other.
 fn compare(channel: &Channel, content: &BundleContent) -> Option<Comparison> {
     let block = &content.payload.genesis_artifacts[&channel.name];
-    let block = Current::from_bytes(block, channel.place.clone(), &mut Problems::new()).ok()?;
+    let block =
+        RunningConfig::from_bytes(block, channel.place.clone(), &mut Problems::new()).ok()?;
     block.compare(&content.payload.configs[&channel.name]).ok()
 }
 

@@ -9,7 +9,7 @@ use crate::channel::Faults;
 use crate::crypto::{self, Wallet};
 use crate::desired::{Bundle, digest};
 use crate::pipeline::save::{ignored, input_files, lock_file};
-use crate::pipeline::{Generated, Options, generate};
+use crate::pipeline::{BuildOptions, Generated, generate};
 use crate::render::{self, Manifest, Object, Renderer, SecretsMode, Templates};
 use bundle::BundleContent;
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
@@ -28,7 +28,7 @@ pub struct Build {
 /// Builds the keys, the blocks, the lock file and all objects of a network. Reports all problems,
 /// including what would not work after a deployment. Writes nothing.
 pub fn build(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: Network,
     templates: &Templates,
     problems: &mut Problems,
@@ -64,7 +64,7 @@ pub fn build(
 
 /// Like [`build`], for backups and repairs, which must also work for a network with faults.
 pub fn build_despite_faults(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: Network,
     templates: &Templates,
     problems: &mut Problems,

@@ -7,7 +7,7 @@ use crate::chaincode::{self, PackageIds};
 use crate::channel::{self, AddressForm, Artifacts, History};
 use crate::crypto::{self, Material, TlsChains};
 use crate::pipeline::save::{input_files, lock_file};
-use crate::pipeline::{KeyLifetime, Mode, Options, Stores};
+use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime, Stores};
 use fabkube_model::diag::{Code, Problem, Problems, Silent, Stop};
 use fabkube_model::network::{Network, Stage};
 use fabkube_model::project::Project;
@@ -25,7 +25,7 @@ pub struct Generated {
 
 /// Generates all that the manifests of a network contain.
 pub fn generate(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: Network,
     problems: &mut Problems,
 ) -> Result<Generated, Stop> {
@@ -57,7 +57,7 @@ pub fn generate(
 
 /// Generates the keys of a network, and the genesis block of each channel.
 pub(crate) fn keys_and_blocks(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: &Network,
     stores: &mut Stores,
     problems: &mut Problems,
@@ -71,7 +71,7 @@ pub(crate) fn keys_and_blocks(
         &stores.old_lock,
         problems,
     )?;
-    if options.mode == Mode::Frozen {
+    if options.mode == BuildMode::Frozen {
         history.require_all(network, &stores.blocks, problems);
     }
     // Missing certificates of other members come first.
@@ -101,7 +101,7 @@ pub(crate) fn keys_and_blocks(
 
 /// Generates only keys. `stage` is the one that the network was resolved for.
 pub(crate) fn keys(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: &Network,
     stage: Stage,
     problems: &mut Problems,
@@ -126,7 +126,7 @@ pub(crate) fn keys(
 /// The network whose keys are needed, and the stage that it was resolved for.
 #[derive(Clone, Copy)]
 struct Request<'a> {
-    options: Options<'a>,
+    options: BuildOptions<'a>,
     network: &'a Network,
     stage: Stage,
 }
@@ -156,19 +156,19 @@ fn provision(
         lock.replacing
             .retain(|_, replacing| !replacing.unfinished.is_empty());
     }
-    let request = crypto::Request {
+    let request = crypto::KeyRequest {
         network,
         store: &stores.keys,
         lock: &lock,
         consenter_keys: &history.consenter_keys,
         orgs_in_blocks: &history.orgs_in_blocks,
-        is_frozen: options.mode == Mode::Frozen,
+        is_frozen: options.mode == BuildMode::Frozen,
         private_keys: options.private_keys,
         checks_hosts: has_addresses,
     };
     let material = crypto::provision(&request, options.progress, problems)?;
     // A run that saves first makes git ignore the keys, and then warns about the rest.
-    if !matches!(options.mode, Mode::Generate(_)) {
+    if !matches!(options.mode, BuildMode::Generate(_)) {
         crypto::warn_of_committable_keys(&stores.keys, problems);
     }
 
@@ -185,7 +185,7 @@ pub fn deployed_material(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
-    let options = Options::new(project, Mode::Frozen);
+    let options = BuildOptions::new(project, BuildMode::Frozen);
     let (material, _) = keys(options, network, Stage::Deployment, problems)?;
     Ok(material)
 }
@@ -206,10 +206,10 @@ pub(crate) fn stored_material(
     network: &Network,
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
-    let stores = Stores::open(Options::new(project, Mode::Frozen), problems)?;
-    let request = crypto::Request {
+    let stores = Stores::open(BuildOptions::new(project, BuildMode::Frozen), problems)?;
+    let request = crypto::KeyRequest {
         checks_hosts: false,
-        ..crypto::Request::new(network, &stores.keys, &stores.old_lock)
+        ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     };
     crypto::warn_of_committable_keys(&stores.keys, problems);
     crypto::provision(&request, &Silent, problems)

@@ -4,7 +4,7 @@ use super::namespace;
 use crate::channel;
 use crate::crypto::{self, PrivateKeys};
 use crate::pipeline::load::environments::check_isolation;
-use crate::pipeline::{Options, Stores};
+use crate::pipeline::{BuildOptions, Stores};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, Lock, LockPolicy};
 use fabkube_model::network::{Network, Stage};
@@ -15,7 +15,7 @@ use std::path::Path;
 /// For a new network, takes out of the stores what it cannot use, in memory. The usual stages then
 /// generate what is missing. A run for [`Stage::Keys`] keeps no block at all.
 pub(crate) fn prepare(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: &Network,
     stage: Stage,
     stores: &mut Stores,
@@ -31,10 +31,10 @@ pub(crate) fn prepare(
             stores.keys.hide(&org.dir())?;
         }
     }
-    crypto::hide_unfit(&crypto::Request {
+    crypto::hide_unfit(&crypto::KeyRequest {
         // The result must not depend on the form of the output.
         private_keys: PrivateKeys::Required,
-        ..crypto::Request::new(network, &stores.keys, &stores.old_lock)
+        ..crypto::KeyRequest::new(network, &stores.keys, &stores.old_lock)
     })?;
     for org in &network.orgs {
         if stores.keys.is_hidden(&org.dir()) {
@@ -112,7 +112,7 @@ fn shared_channel(block: &[u8], network: &Network, former: &Lock) -> Option<Stri
 
 /// Corrects the help of a problem that a new network has with the block of a shared channel. That
 /// help would lead in a circle, because the founder needs keys that a failed render does not save.
-pub(crate) fn advise(options: Options<'_>, mut stop: Stop, problems: &mut Problems) -> Stop {
+pub(crate) fn advise(options: BuildOptions<'_>, mut stop: Stop, problems: &mut Problems) -> Stop {
     if options.lock_policy() != LockPolicy::Replace {
         return stop;
     }

@@ -275,13 +275,15 @@ fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
 /// `None` for a claim, which is in the environment's own namespace.
 fn place_of_backups(project: &Project, network: &Network) -> Option<String> {
     let place = match &network.agents.backups.store {
-        backup::Store::Claim { .. } => return None,
-        backup::Store::Folder { path } => fs::slashed(
+        backup::BackupLocation::Claim { .. } => return None,
+        backup::BackupLocation::Folder { path } => fs::slashed(
             Dir::named(&project.named(project.env_path(path)))
                 .ok()?
                 .real(),
         ),
-        backup::Store::S3 { url, .. } | backup::Store::Azure { url, .. } => url.clone(),
+        backup::BackupLocation::S3 { url, .. } | backup::BackupLocation::Azure { url, .. } => {
+            url.clone()
+        }
     };
     Some(format!("{}/", place.trim_end_matches('/')))
 }

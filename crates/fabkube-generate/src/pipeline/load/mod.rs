@@ -2,7 +2,7 @@
 
 pub(crate) mod environments;
 
-use crate::pipeline::Options;
+use crate::pipeline::BuildOptions;
 use crate::pipeline::load::environments::check_isolation;
 use crate::{chaincode, channel, crypto};
 use fabkube_model::diag::{Code, Place, Problems, Stop};
@@ -18,7 +18,7 @@ pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, St
     network_for(project, Stage::Deployment, problems)
 }
 
-impl Options<'_> {
+impl BuildOptions<'_> {
     /// Like [`network`], with the lock file as these options treat it.
     pub fn network(&self, problems: &mut Problems) -> Result<Network, Stop> {
         read(

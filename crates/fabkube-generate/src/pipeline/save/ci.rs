@@ -2,7 +2,7 @@
 //! overwrite the Secrets that hold the only copy of a running network's keys.
 
 use crate::crypto::Material;
-use crate::pipeline::Options;
+use crate::pipeline::BuildOptions;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::Dir;
@@ -30,7 +30,7 @@ impl KeyLifetime {
     /// The lifetime of the new keys in `material`. `lock` is the lock file before this run.
     pub(crate) fn of(
         material: &Material,
-        options: Options<'_>,
+        options: BuildOptions<'_>,
         network: &Network,
         lock: &Lock,
     ) -> Self {

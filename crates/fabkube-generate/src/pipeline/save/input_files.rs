@@ -2,7 +2,7 @@
 //! chaincodes, settings or objects would otherwise leave the manifests without a message.
 
 use crate::pipeline::Stores;
-use crate::render::{Origin, Templates};
+use crate::render::{TemplateOrigin, Templates};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::lock::Lock;
@@ -27,7 +27,7 @@ pub(crate) fn paths(
     files.extend(project.values_files());
     files.insert(project.network_file());
     for template in templates.iter() {
-        if let Origin::User(file) = &template.origin {
+        if let TemplateOrigin::User(file) = &template.origin {
             files.insert(file.clone());
         }
     }

@@ -3,7 +3,7 @@
 
 use crate::channel::AddressForm;
 use crate::crypto;
-use crate::pipeline::{Mode, Options, Stores};
+use crate::pipeline::{BuildMode, BuildOptions, Stores};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
 use fabkube_model::lock::{Lock, LockPolicy, Replacements};
 use fabkube_model::network::{Addressing, CreatedBy, Network};
@@ -96,7 +96,7 @@ pub(crate) fn needs_ports(
 
 /// If the lock file is lost, the previous node ports are unknown, and others may use them.
 pub(crate) fn lost_ports(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: &Network,
     stores: &Stores,
 ) -> Result<Option<Problem>, Stop> {
@@ -114,12 +114,12 @@ pub(crate) fn lost_ports(
 
 /// Adds new node ports to the lock file, because others use them and they must not change.
 pub(crate) fn allot_ports(
-    options: Options<'_>,
+    options: BuildOptions<'_>,
     network: &Network,
     stores: &mut Stores,
     problems: &mut Problems,
 ) {
-    if options.mode == Mode::Frozen {
+    if options.mode == BuildMode::Frozen {
         return network.refuse_new_ports(problems);
     }
     let known = &stores.old_lock.node_ports;

@@ -7,7 +7,7 @@ pub(super) mod input_files;
 pub(crate) mod lock_file;
 
 use crate::crypto::{self, PrivateKeys, Replaced};
-use crate::pipeline::{KeyLifetime, Mode, Options};
+use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Silent, Stop};
 use fabkube_model::fs::{self, Dir, DirLock, NamedPath};
 use fabkube_model::lock::{Lock, LockPolicy};
@@ -29,7 +29,7 @@ pub struct Stores {
     lock_file: NamedPath,
     /// Its bytes when it was read.
     lock_bytes: Option<Vec<u8>>,
-    mode: Mode,
+    mode: BuildMode,
     dir_lock: Option<DirLock>,
 }
 
@@ -64,16 +64,16 @@ pub struct Saved {
 }
 
 impl Stores {
-    pub(crate) fn open(options: Options<'_>, problems: &mut Problems) -> Result<Self, Stop> {
-        let Options { project, mode, .. } = options;
+    pub(crate) fn open(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Self, Stop> {
+        let BuildOptions { project, mode, .. } = options;
         let blocks = Store::open(&project.artifacts_store())?;
         let keys = match options.private_keys {
             PrivateKeys::Unopened => Store::open(&project.crypto_store())?,
             _ => crypto::open_keys(&project.crypto_store())?,
         };
         let dir_lock = match mode {
-            Mode::Generate(_) => Some(keys.lock_exclusive(options.progress)?),
-            Mode::Frozen | Mode::Plan => None,
+            BuildMode::Generate(_) => Some(keys.lock_exclusive(options.progress)?),
+            BuildMode::Frozen | BuildMode::Plan => None,
         };
 
         // Another run may have written it since the network was resolved.
@@ -120,7 +120,7 @@ impl Stores {
     /// The first step of [`Stores::save`], for a command that should fail before it asks the user.
     /// It refuses keys that a CI job would lose, and makes git ignore the keys that already exist.
     pub fn prepare_saving(&self, problems: &mut Problems) -> Result<(), Stop> {
-        if self.mode == Mode::Frozen {
+        if self.mode == BuildMode::Frozen {
             return Ok(());
         }
         problems.extend(self.key_lifetime.problem_of_saving());
@@ -144,7 +144,7 @@ impl Stores {
     pub fn save(mut self, problems: &mut Problems) -> Result<Saved, Stop> {
         problems.stop_on_errors()?;
         // Without private keys, new certificates are unsigned.
-        if self.mode == Mode::Frozen || self.keys.key_dir().is_none() {
+        if self.mode == BuildMode::Frozen || self.keys.key_dir().is_none() {
             return Ok(Saved::default());
         }
         let _dir_lock = match self.dir_lock.take() {
@@ -201,7 +201,7 @@ impl Stores {
 
     /// Makes room for a new network; `None` if there is none, or if it is the first.
     fn keep_replaced_network(&self) -> Result<Option<Replaced>, Stop> {
-        if self.mode != Mode::Generate(LockPolicy::Replace) {
+        if self.mode != BuildMode::Generate(LockPolicy::Replace) {
             return Ok(None);
         }
         let is_first = self.lock_bytes.is_none()

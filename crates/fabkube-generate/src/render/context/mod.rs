@@ -13,7 +13,7 @@ use super::{Scope, ScopeKind, Templates};
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Material, OrgCerts};
-use crate::profile::{self, Profile};
+use crate::profile::{self, ConnectionProfile};
 use fabkube_model::network::{
     CreatedBy, Kafka, Network, Node, Org, Role, StateDatabase, Workload, backup, names,
 };
@@ -280,7 +280,7 @@ impl<'a> ScopeBuilder<'a> {
             let (json, yaml) = match self.masking {
                 Masking::TypeNames => ("<json>".to_owned(), "<yaml>".to_owned()),
                 Masking::Digests => {
-                    let profile = Profile::new(self.network, org, self.material.public())
+                    let profile = ConnectionProfile::new(self.network, org, self.material.public())
                         .with_orderers(self.network, &artifacts.imported_orderers());
                     (profile.json(), profile.yaml())
                 }

@@ -5,7 +5,7 @@ use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
 use crate::render::scope::{Scope, ScopeKind, Variable, variable};
-use fabkube_model::network::{Cli, EnvVar, Namespace, Org};
+use fabkube_model::network::{CliPod, EnvVar, Namespace, Org};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -37,7 +37,7 @@ impl ScopeBuilder<'_> {
     }
 
     /// The administrator's files, and the root certificates of all nodes that the pod connects to.
-    pub(super) fn cli(&self, org: &Org, cli: &Cli, artifacts: &Artifacts) -> Scope {
+    pub(super) fn cli(&self, org: &Org, cli: &CliPod, artifacts: &Artifacts) -> Scope {
         let mut cli = cli.clone();
         let mut roots = BTreeMap::new();
         for root in &cli.roots {
@@ -77,7 +77,7 @@ impl ScopeBuilder<'_> {
     }
 
     /// The TLS root certificates of orgs and the addresses of nodes, as `data` of a Secret.
-    fn roots(&self, cli: &Cli, files: &BTreeMap<String, Vec<u8>>) -> Variable {
+    fn roots(&self, cli: &CliPod, files: &BTreeMap<String, Vec<u8>>) -> Variable {
         let mut data = json!({});
         for (file, pem) in files {
             data[file] = self.public_file(pem).into();

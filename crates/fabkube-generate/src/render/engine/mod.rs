@@ -10,7 +10,7 @@ use super::{Object, Scope, Template, Templates, gitops, metadata, openshift, pla
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, Problems, Source, Stop};
+use fabkube_model::diag::{Code, Problem, Problems, SourceText, Stop};
 use fabkube_model::memo::Memo;
 use fabkube_model::network::EnvVar;
 use fabkube_model::{advice, command, yaml};
@@ -214,7 +214,7 @@ fn report(error: &Error, template: &Template, templates: &Templates) -> Problem 
     let problem = Problem::new(Code::TemplateFailed, what)
         .at(&place(failed, line).with_columns(columns))
         .help(remedy(error, &reason));
-    match Source::new(&failed.text) {
+    match SourceText::new(&failed.text) {
         Some(source) if !failed.is_linked => problem.with_excerpt(&source),
         _ => problem,
     }

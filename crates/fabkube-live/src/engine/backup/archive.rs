@@ -1,7 +1,7 @@
 //! The files of a backup in its store. Only a few parts are in memory at a time.
 
-use super::{Error, INDEX, Report, Store};
-use crate::reconcile::backup::{Index, IndexFile, Part, Volume};
+use super::{BackupStore, Error, INDEX, Report};
+use crate::reconcile::backup::{BackupIndex, BackupPart, IndexFile, VolumeArchive};
 use fabkube_generate::crypto::BackupKey;
 use fabkube_model::diag::Problem;
 use flate2::Compression;
@@ -33,12 +33,12 @@ async fn in_worker<T: Send + 'static>(
     Ok(done.map_err(internal)?.0)
 }
 
-fn path(index: &Index, folder: &str, number: usize) -> String {
+fn path(index: &BackupIndex, folder: &str, number: usize) -> String {
     format!("{}/{folder}/{number:06}.gz.age", index.name)
 }
 
 /// Checks, decrypts and decompresses the file of a part into `raw`. `None` if it is damaged.
-fn unpack(file: &[u8], part: &Part, key: &BackupKey, mut raw: Vec<u8>) -> Option<Vec<u8>> {
+fn unpack(file: &[u8], part: &BackupPart, key: &BackupKey, mut raw: Vec<u8>) -> Option<Vec<u8>> {
     if hex::encode(Sha256::digest(file)) != part.sha256 {
         return None;
     }
@@ -52,22 +52,22 @@ fn internal(error: impl std::fmt::Display) -> Error {
     Error::Store(error.to_string())
 }
 
-impl Store {
+impl BackupStore {
     /// The index of a backup, which is not authenticated yet.
     pub(super) async fn index_file(&self, name: &str) -> Result<IndexFile, Error> {
         let Some(bytes) = self.get(&format!("{name}/{INDEX}")).await? else {
-            return Err(Index::unusable(name, "was not found, or is incomplete").into());
+            return Err(BackupIndex::unusable(name, "was not found, or is incomplete").into());
         };
         Ok(IndexFile::parse(name, &bytes)?)
     }
 
     /// The authenticated and decrypted index of a backup.
-    pub async fn index(&self, name: &str) -> Result<Index, Error> {
+    pub async fn index(&self, name: &str) -> Result<BackupIndex, Error> {
         Ok(self.index_file(name).await?.open(name, self.key.as_ref())?)
     }
 
     /// Writes the index, which completes a backup.
-    pub(super) async fn put_index(&self, index: &Index) -> Result<(), Error> {
+    pub(super) async fn put_index(&self, index: &BackupIndex) -> Result<(), Error> {
         let bytes = index.to_bytes(self.required_key()?).map_err(internal)?;
         self.put(&format!("{}/{INDEX}", index.name), bytes).await
     }
@@ -94,11 +94,11 @@ impl Store {
     /// Compresses, encrypts and writes the parts of a volume.
     pub(super) async fn write_parts(
         &self,
-        index: &Index,
+        index: &BackupIndex,
         folder: &str,
         parts: impl Stream<Item = Result<Vec<u8>, Error>>,
         report: Report<'_>,
-    ) -> Result<Vec<Part>, Error> {
+    ) -> Result<Vec<BackupPart>, Error> {
         let writes = parts.enumerate().map(|(number, raw)| async move {
             let raw = raw?;
             let key = self.required_key()?.clone();
@@ -115,7 +115,7 @@ impl Store {
             let (sha256, file) = in_worker(compressed, encrypt).await?.map_err(internal)?;
             self.put(&path(index, folder, number), file).await?;
             report.advance(size);
-            Ok(Part { size, sha256 })
+            Ok(BackupPart { size, sha256 })
         });
         writes.buffered(AT_ONCE).try_collect().await
     }
@@ -123,8 +123,8 @@ impl Store {
     /// The checked and uncompressed parts of a volume.
     pub(super) fn read_parts<'a>(
         &'a self,
-        index: &'a Index,
-        volume: &'a Volume,
+        index: &'a BackupIndex,
+        volume: &'a VolumeArchive,
     ) -> impl Stream<Item = Result<Vec<u8>, Error>> {
         stream::iter(0..volume.parts.len())
             .map(|number| self.read_part(index, volume, number))
@@ -133,13 +133,13 @@ impl Store {
 
     async fn read_part(
         &self,
-        index: &Index,
-        volume: &Volume,
+        index: &BackupIndex,
+        volume: &VolumeArchive,
         number: usize,
     ) -> Result<Vec<u8>, Error> {
         let path = path(index, &volume.folder, number);
         let damaged =
-            |reason| Index::unusable(&index.name, &format!("is damaged: `{path}` {reason}"));
+            |reason| BackupIndex::unusable(&index.name, &format!("is damaged: `{path}` {reason}"));
         let Some(file) = self.get(&path).await? else {
             return Err(damaged("is missing").into());
         };
@@ -151,7 +151,7 @@ impl Store {
     }
 
     /// Reads all parts of a backup.
-    pub async fn verify(&self, index: &Index, report: Report<'_>) -> Result<(), Error> {
+    pub async fn verify(&self, index: &BackupIndex, report: Report<'_>) -> Result<(), Error> {
         // Other folders are never read. Attempts that have failed leave them.
         let mut files = self.files(&index.name).await?;
         for volume in &index.volumes {
@@ -161,7 +161,7 @@ impl Store {
             let folder = format!("{}/{}/", index.name, volume.folder);
             if let Some(added) = files.iter().find(|file| file.starts_with(&folder)) {
                 let reason = format!("was changed: `{added}` does not belong to it");
-                return Err(Index::unusable(&index.name, &reason).into());
+                return Err(BackupIndex::unusable(&index.name, &reason).into());
             }
             report.begin(
                 &format!("verifying {} of {}", volume.name, volume.owner),
@@ -208,34 +208,34 @@ impl Store {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Progress;
+    use super::super::CopyProgress;
     use super::*;
     use fabkube_model::fs::testing;
     use fabkube_model::fs::testing::plain_path;
     use std::fs;
 
-    impl Progress for () {
+    impl CopyProgress for () {
         fn begin(&self, _: &str, _: u64) {}
         fn advance(&self, _: u64) {}
         fn note(&self, _: &str) {}
     }
 
-    fn store(dir: &tempfile::TempDir) -> Store {
-        let mut store = Store::folder(&plain_path(dir.path())).unwrap();
+    fn store(dir: &tempfile::TempDir) -> BackupStore {
+        let mut store = BackupStore::folder(&plain_path(dir.path())).unwrap();
         store.key = Some(BackupKey::random());
         store
     }
 
-    async fn save(store: &Store, name: &str) -> Result<Index, Error> {
+    async fn save(store: &BackupStore, name: &str) -> Result<BackupIndex, Error> {
         let parts = stream::iter([Ok(b"first".to_vec()), Ok(b"second".to_vec())]);
-        let mut index = Index {
+        let mut index = BackupIndex {
             name: name.to_owned(),
-            ..Index::default()
+            ..BackupIndex::default()
         };
-        index.volumes.push(Volume {
+        index.volumes.push(VolumeArchive {
             folder: "peer".into(),
             parts: store.write_parts(&index, "peer", parts, &()).await?,
-            ..Volume::default()
+            ..VolumeArchive::default()
         });
         store.put_index(&index).await?;
         store.index(name).await

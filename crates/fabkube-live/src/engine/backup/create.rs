@@ -6,8 +6,8 @@ use super::store::script;
 use super::{Error, INDEX, Run};
 use crate::cluster;
 use crate::reconcile::Observed;
-use crate::reconcile::backup::{self, Index, Part, Volume};
-use fabkube_generate::desired::{Key, Workload};
+use crate::reconcile::backup::{self, BackupIndex, BackupPart, VolumeArchive};
+use fabkube_generate::desired::{DesiredWorkload, Key};
 use fabkube_model::diag::{Code, Problem};
 use futures_util::stream;
 use rand_core::{OsRng, RngCore};
@@ -24,7 +24,7 @@ const END: &[u8] = b"end of volume";
 
 impl<'a> Run<'a> {
     /// Saves the network under a new name. `stop` interrupts it.
-    pub(crate) async fn create(&self, name: &str, stop: impl Future) -> Result<Index, Error> {
+    pub(crate) async fn create(&self, name: &str, stop: impl Future) -> Result<BackupIndex, Error> {
         backup::check_orderers(&self.live.desired)?;
         // Runs with the same name must not mix their parts.
         let run = &format!("{:08x}", OsRng.next_u32());
@@ -46,7 +46,7 @@ impl<'a> Run<'a> {
         result
     }
 
-    async fn save(&self, name: &str, run: &str) -> Result<Index, Error> {
+    async fn save(&self, name: &str, run: &str) -> Result<BackupIndex, Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         self.live.check_no_restore().await?;
@@ -69,7 +69,7 @@ impl<'a> Run<'a> {
         let trial = format!("{name}/{run}/network");
         self.store.put(&trial, desired.name.clone().into()).await?;
 
-        let mut index = Index::new(name, desired, OffsetDateTime::now_utc().unix_timestamp());
+        let mut index = BackupIndex::new(name, desired, OffsetDateTime::now_utc().unix_timestamp());
         index.records = self.live.inventory().await?.records.into_values().collect();
         let mut observed = self.wait_to_stop(&Observed::default()).await?;
         self.report.note("one node stops at a time");
@@ -104,7 +104,12 @@ impl<'a> Run<'a> {
             .1)
     }
 
-    async fn copy(&self, sets: &[&'a Workload], run: &str, index: &mut Index) -> Result<(), Error> {
+    async fn copy(
+        &self,
+        sets: &[&'a DesiredWorkload],
+        run: &str,
+        index: &mut BackupIndex,
+    ) -> Result<(), Error> {
         for (wanted, set) in sets.iter().zip(self.stop(sets).await?) {
             for ordinal in 0..wanted.stateful_pods {
                 for name in set.volumes() {
@@ -123,7 +128,7 @@ impl<'a> Run<'a> {
                         folder += "-again";
                         parts = pack(&folder).await;
                     }
-                    index.volumes.push(Volume {
+                    index.volumes.push(VolumeArchive {
                         owner: wanted.owner(ordinal),
                         name: name.to_owned(),
                         folder,
@@ -141,9 +146,9 @@ impl<'a> Run<'a> {
         &self,
         pod: &Key,
         claim: &str,
-        index: &Index,
+        index: &BackupIndex,
         folder: &str,
-    ) -> Result<Vec<Part>, Error> {
+    ) -> Result<Vec<BackupPart>, Error> {
         let cluster = &self.live.cluster;
         let size = self
             .exec(pod, "du -sk /volume 2>/dev/null || true", &[])

@@ -11,13 +11,13 @@ mod store;
 pub(crate) use missing::Missing;
 pub(crate) use repair::Cured;
 pub(crate) use restore::Restoration;
-pub use store::Store;
+pub use store::BackupStore;
 
 use super::Live;
 use crate::cluster::{self, Backoff, Cluster, StatefulSet};
 use crate::reconcile::retry::RETRY_LIMIT;
 use crate::reconcile::{Observed, other_network};
-use fabkube_generate::desired::{CouchDb, Key, Workload};
+use fabkube_generate::desired::{CouchDbLocation, DesiredWorkload, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Paths;
@@ -64,7 +64,7 @@ impl From<Problem> for Error {
 }
 
 /// Receives the progress of a copy.
-pub trait Progress {
+pub trait CopyProgress {
     /// A copy of about so many bytes begins, and the previous one has ended.
     fn begin(&self, what: &str, bytes: u64);
     fn advance(&self, bytes: u64);
@@ -76,17 +76,17 @@ pub trait Progress {
 }
 
 /// The receiver of progress.
-pub(crate) type Report<'a> = &'a dyn Progress;
+pub(crate) type Report<'a> = &'a dyn CopyProgress;
 
 /// One backup, restore or repair.
 pub(crate) struct Run<'a> {
     live: &'a Live,
-    store: &'a Store,
+    store: &'a BackupStore,
     /// How long a pod can take to stop or start. Copies have no limit.
     timeout: Duration,
     report: Report<'a>,
     /// The StatefulSets that it has stopped.
-    stopped: RefCell<Vec<&'a Workload>>,
+    stopped: RefCell<Vec<&'a DesiredWorkload>>,
 }
 
 /// `help` is for a StatefulSet that is not deployed.
@@ -109,7 +109,7 @@ impl<'a> Run<'a> {
     /// Does nothing yet.
     pub(crate) fn new(
         live: &'a Live,
-        store: &'a Store,
+        store: &'a BackupStore,
         timeout: Duration,
         report: Report<'a>,
     ) -> Self {
@@ -189,7 +189,7 @@ impl<'a> Run<'a> {
     }
 
     /// Stops all pods of some StatefulSets, and returns these as they are then.
-    async fn stop(&self, sets: &[&'a Workload]) -> Result<Vec<StatefulSet>, Error> {
+    async fn stop(&self, sets: &[&'a DesiredWorkload]) -> Result<Vec<StatefulSet>, Error> {
         let cluster = &self.live.cluster;
         let mut found = Vec::new();
         // With this marker, the next holder of the Lease starts them if this run dies.
@@ -305,7 +305,7 @@ impl<'a> Run<'a> {
     /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
     async fn discard_external_state(&self, peer: &Key, pod: &Key) -> Result<(), Error> {
         let node = self.live.desired.node(peer);
-        if node.is_some_and(|node| node.couchdb == Some(CouchDb::External)) {
+        if node.is_some_and(|node| node.couchdb == Some(CouchDbLocation::External)) {
             let paths = Paths::STANDARD;
             let marker = [paths.rebuild.trim_start_matches(paths.peer_data)];
             self.exec(pod, r#"touch "/volume$1"; sync"#, &marker)

@@ -5,7 +5,7 @@ use super::{Error, Run};
 use crate::cluster::StatefulSet;
 use crate::engine::Journal;
 use crate::reconcile::damage::{Cure, QuorumRecovery};
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
 use fabric_proto::block::last_stored_block;
@@ -118,7 +118,7 @@ impl Run<'_> {
         result
     }
 
-    async fn rebuild(&self, node: &Node, set: &StatefulSet) -> Result<Cured, Error> {
+    async fn rebuild(&self, node: &DesiredNode, set: &StatefulSet) -> Result<Cured, Error> {
         self.with_volume(set, "data", 0, async |pod: &Key| {
             if node.role == Role::Orderer {
                 self.discard(set, pod, &[ORDERER_INDEX]).await?;
@@ -135,7 +135,12 @@ impl Run<'_> {
         .await
     }
 
-    async fn empty(&self, node: &Node, set: &StatefulSet, all: &[Cure<'_>]) -> Result<(), Error> {
+    async fn empty(
+        &self,
+        node: &DesiredNode,
+        set: &StatefulSet,
+        all: &[Cure<'_>],
+    ) -> Result<(), Error> {
         self.with_volume(set, "data", 0, async |pod: &Key| {
             let list = in_folder!("ls");
             let channels = self.exec(pod, list, &[chains(node.role)]).await?;

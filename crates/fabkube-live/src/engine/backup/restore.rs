@@ -2,11 +2,11 @@
 
 use super::store::script;
 use super::{Error, Missing, Run};
-use crate::cluster::{self, Backoff, Manifests, Restore, StatefulSet};
+use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
 use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
-use crate::reconcile::backup::{self, Index, Target, Volume};
-use crate::reconcile::history::Outcome;
+use crate::reconcile::backup::{self, BackupIndex, RestoreTarget, VolumeArchive};
+use crate::reconcile::history::RunOutcome;
 use fabkube_generate::desired::Key;
 use fabkube_model::network::Role;
 use futures_util::StreamExt;
@@ -19,8 +19,8 @@ const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+
 
 /// What a restore does.
 pub(crate) struct Restoration<'r, 'a> {
-    pub index: &'r Index,
-    pub targets: &'r [Target<'a>],
+    pub index: &'r BackupIndex,
+    pub targets: &'r [RestoreTarget<'a>],
     pub missing: Missing<'r>,
     /// What the nodes need to start with this backup, if the cluster has something else: another
     /// version of Fabric, or old keys.
@@ -43,7 +43,7 @@ impl<'a> Run<'a> {
         stop: impl Future,
     ) -> Result<(), Error> {
         let Restoration { index, targets, .. } = *restoration;
-        let restore = Restore {
+        let restore = RestoreMarker {
             backup: index.name.clone(),
             sets: targets
                 .iter()
@@ -64,9 +64,9 @@ impl<'a> Run<'a> {
         let work = self.exclusively_without(&restoration.missing.sets, Box::pin(work));
         let result = self.until(stop, work).await;
         let (outcome, reason) = match &result {
-            Ok(()) => (Outcome::Done, None),
-            Err(Error::Interrupted) => (Outcome::Interrupted, None),
-            Err(error) => (Outcome::Failed, Some(error.to_string())),
+            Ok(()) => (RunOutcome::Done, None),
+            Err(Error::Interrupted) => (RunOutcome::Interrupted, None),
+            Err(error) => (RunOutcome::Failed, Some(error.to_string())),
         };
         journal.end(self.live, outcome, reason).await;
         if result.is_err() && !self.stopped.borrow().is_empty() {
@@ -85,7 +85,7 @@ impl<'a> Run<'a> {
     }
 
     /// An interrupted restore may have left any of its volumes half written.
-    async fn check_covers(&self, restore: &Restore) -> Result<(), cluster::Error> {
+    async fn check_covers(&self, restore: &RestoreMarker) -> Result<(), cluster::Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let earlier = cluster
@@ -106,7 +106,7 @@ impl<'a> Run<'a> {
     async fn replace(
         &self,
         restoration: &Restoration<'_, 'a>,
-        restore: &Restore,
+        restore: &RestoreMarker,
     ) -> Result<(), Error> {
         let Restoration { index, targets, .. } = *restoration;
         let cluster = &self.live.cluster;
@@ -159,8 +159,8 @@ impl<'a> Run<'a> {
     /// Gives each volume of a stopped StatefulSet its saved content, or empties it if it has none.
     async fn replace_volumes(
         &self,
-        index: &Index,
-        target: &Target<'a>,
+        index: &BackupIndex,
+        target: &RestoreTarget<'a>,
         set: &StatefulSet,
     ) -> Result<(), Error> {
         for ordinal in 0..target.set.stateful_pods {
@@ -172,7 +172,7 @@ impl<'a> Run<'a> {
                     .find(|volume| volume.owner == owner && volume.name == name);
                 let (verb, volume) = match saved {
                     Some(volume) => ("restoring", volume),
-                    None => ("emptying", &Volume::default()),
+                    None => ("emptying", &VolumeArchive::default()),
                 };
                 let claim = set.claim(name, ordinal);
                 self.report.begin(&format!("{verb} {claim}"), volume.size());
@@ -189,7 +189,7 @@ impl<'a> Run<'a> {
     }
 
     /// Kubernetes creates claims only with their pod.
-    async fn create_claims(&self, targets: &[Target<'a>]) -> Result<(), Error> {
+    async fn create_claims(&self, targets: &[RestoreTarget<'a>]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         for target in targets {
             let set = cluster.stateful_set(&target.set.key).await?;
@@ -215,8 +215,8 @@ impl<'a> Run<'a> {
     async fn unpack(
         &self,
         pod: &Key,
-        index: &Index,
-        volume: &Volume,
+        index: &BackupIndex,
+        volume: &VolumeArchive,
         without_logs: &[&str],
     ) -> Result<(), Error> {
         let size = volume.size().to_string();
@@ -236,7 +236,7 @@ impl<'a> Run<'a> {
     }
 
     /// With newer records, the old channels would look like somebody else's changes.
-    async fn restore_records(&self, index: &Index) -> Result<(), Error> {
+    async fn restore_records(&self, index: &BackupIndex) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let inventory = self.live.inventory().await?;
@@ -261,8 +261,8 @@ impl<'a> Run<'a> {
 }
 
 /// Fails with the first target whose pod does not run.
-fn check_running(targets: &[Target<'_>], observed: &Observed) -> Result<(), String> {
-    for Target { set, .. } in targets {
+fn check_running(targets: &[RestoreTarget<'_>], observed: &Observed) -> Result<(), String> {
+    for RestoreTarget { set, .. } in targets {
         let workload = observed.workloads.get(&set.key);
         if !workload.is_some_and(|workload| workload.pods.iter().any(|pod| pod.is_running)) {
             return Err(format!("{}: the pod does not run", set.key));

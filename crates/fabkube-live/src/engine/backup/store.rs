@@ -29,13 +29,13 @@ const LARGEST: usize = 256 << 20;
 const HELPER_LIMIT: Duration = Duration::from_secs(3600);
 
 /// An open store.
-pub struct Store {
-    kind: Kind,
+pub struct BackupStore {
+    kind: StoreBackend,
     /// `None` if the project has none yet.
     pub key: Option<BackupKey>,
 }
 
-enum Kind {
+enum StoreBackend {
     Objects(Box<dyn ObjectStore>),
     /// With the helper that mounts it.
     Claim(Box<Cluster>, Key),
@@ -79,9 +79,9 @@ impl<'a> Location<'a> {
 }
 
 /// The credentials of a store, by their key in a Secret.
-struct Secret(BTreeMap<String, Vec<u8>>);
+struct StoreCredentials(BTreeMap<String, Vec<u8>>);
 
-impl Secret {
+impl StoreCredentials {
     /// `None` if the settings name no Secret, or if the environment has this `variable`.
     async fn read(
         cluster: &Result<Cluster, crate::cluster::Error>,
@@ -128,36 +128,40 @@ fn client_options() -> ClientOptions {
         .with_timeout(Duration::from_secs(300))
 }
 
-impl Store {
-    fn new(kind: Kind) -> Self {
+impl BackupStore {
+    fn new(kind: StoreBackend) -> Self {
         Self { kind, key: None }
     }
 
     /// Relative folders are below the current one. `cluster` is only needed for a claim, and for
     /// credentials that no variable has.
     pub async fn open(
-        settings: &backup::Store,
+        settings: &backup::BackupLocation,
         desired: &Desired,
         cluster: &Result<Cluster, crate::cluster::Error>,
     ) -> Result<Self, Error> {
         let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
         match settings {
-            backup::Store::Folder { path } => Self::folder(&NamedPath::without_project(path)),
-            backup::Store::Claim { name } => {
+            backup::BackupLocation::Folder { path } => {
+                Self::folder(&NamedPath::without_project(path))
+            }
+            backup::BackupLocation::Claim { name } => {
                 Self::claim(cluster.clone()?, desired, &Key::new(namespace, name)).await
             }
-            backup::Store::S3 {
+            backup::BackupLocation::S3 {
                 url,
                 region,
                 secret,
             } => {
                 let variable = "AWS_ACCESS_KEY_ID";
-                let secret = Secret::read(cluster, namespace, secret.as_deref(), variable).await?;
+                let secret =
+                    StoreCredentials::read(cluster, namespace, secret.as_deref(), variable).await?;
                 Self::s3(&Location::new(url), region, secret)
             }
-            backup::Store::Azure { url, secret } => {
+            backup::BackupLocation::Azure { url, secret } => {
                 let variable = "AZURE_STORAGE_SAS_KEY";
-                let secret = Secret::read(cluster, namespace, secret.as_deref(), variable).await?;
+                let secret =
+                    StoreCredentials::read(cluster, namespace, secret.as_deref(), variable).await?;
                 Self::azure(&Location::new(url), secret)
             }
         }
@@ -180,10 +184,14 @@ impl Store {
             .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
             .await
             .map_err(failed)?;
-        Ok(Self::new(Kind::Claim(cluster.into(), pod)))
+        Ok(Self::new(StoreBackend::Claim(cluster.into(), pod)))
     }
 
-    fn s3(at: &Location<'_>, region: &str, secret: Option<Secret>) -> Result<Self, Error> {
+    fn s3(
+        at: &Location<'_>,
+        region: &str,
+        secret: Option<StoreCredentials>,
+    ) -> Result<Self, Error> {
         let mut builder = AmazonS3Builder::from_env()
             .with_config(AmazonS3ConfigKey::S3Endpoint, at.origin)
             .with_bucket_name(at.bucket)
@@ -196,10 +204,10 @@ impl Store {
                 .with_secret_access_key(secret.value("secretAccessKey")?);
         }
         let store = PrefixStore::new(builder.build().map_err(failed)?, at.folder);
-        Ok(Self::new(Kind::Objects(Box::new(store))))
+        Ok(Self::new(StoreBackend::Objects(Box::new(store))))
     }
 
-    fn azure(at: &Location<'_>, secret: Option<Secret>) -> Result<Self, Error> {
+    fn azure(at: &Location<'_>, secret: Option<StoreCredentials>) -> Result<Self, Error> {
         let account = at.origin.split(['/', '.', ':']).nth(3).unwrap_or_default();
         let mut builder = MicrosoftAzureBuilder::from_env()
             .with_endpoint(at.origin.to_owned())
@@ -211,7 +219,7 @@ impl Store {
             builder = builder.with_config(AzureConfigKey::SasKey, secret.value("sas")?);
         }
         let store = PrefixStore::new(builder.build().map_err(failed)?, at.folder);
-        Ok(Self::new(Kind::Objects(Box::new(store))))
+        Ok(Self::new(StoreBackend::Objects(Box::new(store))))
     }
 
     /// The store in a folder, which it creates if necessary.
@@ -221,19 +229,19 @@ impl Store {
         dir.make_private().map_err(failed)?;
         let store = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
         let store = store.with_automatic_cleanup(true).with_fsync(true);
-        Ok(Self::new(Kind::Objects(Box::new(store))))
+        Ok(Self::new(StoreBackend::Objects(Box::new(store))))
     }
 
     /// A store without backups, to read from instead of a folder that does not exist.
     pub fn empty() -> Self {
-        Self::new(Kind::Objects(Box::new(
+        Self::new(StoreBackend::Objects(Box::new(
             object_store::memory::InMemory::new(),
         )))
     }
 
     /// Ends the helper of a claim.
     pub async fn close(self) {
-        if let Kind::Claim(cluster, pod) = self.kind {
+        if let StoreBackend::Claim(cluster, pod) = self.kind {
             let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
         }
     }
@@ -243,7 +251,7 @@ impl Store {
     pub(super) async fn put(&self, path: &str, bytes: Vec<u8>) -> Result<(), Error> {
         let path = &Path::parse(path).map_err(failed)?;
         match &self.kind {
-            Kind::Objects(store) => {
+            StoreBackend::Objects(store) => {
                 let payload = object_store::PutPayload::from(bytes);
                 let mut written = store
                     .put_opts(path, payload.clone(), PutMode::Create.into())
@@ -264,7 +272,7 @@ impl Store {
                     written => written.map(drop).map_err(failed),
                 }
             }
-            Kind::Claim(cluster, pod) => {
+            StoreBackend::Claim(cluster, pod) => {
                 let text = r#"f=/volume/$1; umask 007; mkdir -p "${f%/*}"; head -c "$2" >"$f#"
                     [ "$(wc -c <"$f#")" -eq "$2" ] && [ ! -e "$f" ] || exit 1; sync "$f#"; mv "$f#" "$f""#;
                 let arguments = &[path.as_ref(), &bytes.len().to_string()];
@@ -281,7 +289,7 @@ impl Store {
             return Ok(None);
         };
         let bytes = match &self.kind {
-            Kind::Objects(store) => match store.get(path).await {
+            StoreBackend::Objects(store) => match store.get(path).await {
                 Err(object_store::Error::NotFound { .. }) => return Ok(None),
                 Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
                 found => {
@@ -301,7 +309,7 @@ impl Store {
                     bytes
                 }
             },
-            Kind::Claim(cluster, pod) => {
+            StoreBackend::Claim(cluster, pod) => {
                 let text = r#"[ ! -e "/volume/$1" ] || head -c "$2" "/volume/$1""#;
                 let arguments = &[path.as_ref(), &LARGEST.to_string()];
                 let mut stream = cluster.output_of(script(pod, text, arguments)).await?;
@@ -315,7 +323,7 @@ impl Store {
     /// The names of the folders at the top.
     pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
         let mut names: Vec<String> = match &self.kind {
-            Kind::Objects(store) => {
+            StoreBackend::Objects(store) => {
                 let found = store.list_with_delimiter(None).await.map_err(failed)?;
                 found
                     .common_prefixes
@@ -324,7 +332,7 @@ impl Store {
                     .map(str::to_owned)
                     .collect()
             }
-            Kind::Claim(cluster, pod) => {
+            StoreBackend::Claim(cluster, pod) => {
                 let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done"#;
                 let output = cluster.exec(script(pod, text, &[])).await?;
                 output.lines().map(str::to_owned).collect()
@@ -338,11 +346,11 @@ impl Store {
     pub(super) async fn files(&self, folder: &str) -> Result<BTreeSet<String>, Error> {
         let folder = &Path::parse(folder).map_err(failed)?;
         match &self.kind {
-            Kind::Objects(store) => {
+            StoreBackend::Objects(store) => {
                 let files = store.list(Some(folder)).map_ok(|file| file.location.into());
                 files.try_collect().await.map_err(failed)
             }
-            Kind::Claim(cluster, pod) => {
+            StoreBackend::Claim(cluster, pod) => {
                 let text = r#"cd /volume; find "./$1" ! -type d | cut -c 3-"#;
                 let output = cluster.exec(script(pod, text, &[folder.as_ref()])).await?;
                 Ok(output.lines().map(str::to_owned).collect())
@@ -354,13 +362,13 @@ impl Store {
     pub(super) async fn delete(&self, path: &str) -> Result<(), Error> {
         let path = &Path::parse(path).map_err(failed)?;
         match &self.kind {
-            Kind::Objects(store) if path.as_ref().ends_with(super::INDEX) => {
+            StoreBackend::Objects(store) if path.as_ref().ends_with(super::INDEX) => {
                 match store.delete(path).await {
                     Err(object_store::Error::NotFound { .. }) => Ok(()),
                     deleted => deleted.map_err(failed),
                 }
             }
-            Kind::Objects(store) => {
+            StoreBackend::Objects(store) => {
                 let files = store.list(Some(path)).map_ok(|file| file.location).boxed();
                 store
                     .delete_stream(files)
@@ -368,7 +376,7 @@ impl Store {
                     .await
                     .map_err(failed)
             }
-            Kind::Claim(cluster, pod) => {
+            StoreBackend::Claim(cluster, pod) => {
                 let text = r#"f=/volume/$1; rm -rf "$f"; rmdir "${f%/*}" 2>&1 || true"#;
                 cluster
                     .exec(script(pod, text, &[path.as_ref()]))

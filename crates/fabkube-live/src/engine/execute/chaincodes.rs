@@ -4,11 +4,11 @@ use super::{Error, Executor, done};
 use crate::cluster::concurrently;
 use crate::engine::Caller;
 use crate::engine::ledger::at;
-use crate::ledger::Failure;
-use crate::reconcile::action::Call;
-use fabkube_generate::desired::{Chaincode, Node};
+use crate::ledger::NodeFailure;
+use crate::reconcile::action::LifecycleCall;
+use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
 use fabric_client::deliver::Commit;
-use fabric_client::peer::Peer;
+use fabric_client::peer::PeerClient;
 use fabric_client::proposal::Invocation;
 use fabric_proto::block::ValidationCode;
 use fabric_proto::rpc::lifecycle::Definition;
@@ -21,7 +21,7 @@ const BUILD_DEADLINE: Duration = Duration::from_secs(300);
 const CALL_DEADLINE: Duration = Duration::from_secs(20);
 
 impl Executor<'_> {
-    pub(super) async fn install(&self, node: &Node, id: &str) -> Result<(), Error> {
+    pub(super) async fn install(&self, node: &DesiredNode, id: &str) -> Result<(), Error> {
         let package = self.deployment.payload.packages.get(id);
         let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
         let peer = self.peer(node, BUILD_DEADLINE)?;
@@ -36,9 +36,9 @@ impl Executor<'_> {
     pub(super) async fn call(
         &self,
         channel: &str,
-        call: Call,
+        call: LifecycleCall,
         definition: &Definition,
-        endorsers: &[&Node],
+        endorsers: &[&DesiredNode],
     ) -> Result<(), Error> {
         let channels = &self.live.desired.channels;
         let chaincode = channels
@@ -55,10 +55,18 @@ impl Executor<'_> {
         let admin = self.admin(first)?;
         let invocation = invocation(channel, call, definition, chaincode);
         let timeout = match call {
-            Call::Approve | Call::Commit | Call::CommitWithOthers => CALL_DEADLINE,
-            Call::Instantiate | Call::Upgrade | Call::Init | Call::Reinit => BUILD_DEADLINE,
+            LifecycleCall::Approve | LifecycleCall::Commit | LifecycleCall::CommitWithOthers => {
+                CALL_DEADLINE
+            }
+            LifecycleCall::Instantiate
+            | LifecycleCall::Upgrade
+            | LifecycleCall::Init
+            | LifecycleCall::Reinit => BUILD_DEADLINE,
         };
-        if matches!(call, Call::Init | Call::Reinit | Call::CommitWithOthers) {
+        if matches!(
+            call,
+            LifecycleCall::Init | LifecycleCall::Reinit | LifecycleCall::CommitWithOthers
+        ) {
             let caller = Caller {
                 live: self.live.clone(),
                 org: first.org.clone(),
@@ -82,7 +90,7 @@ impl Executor<'_> {
         let are_enough = compared.map_or(peers > 0, |compared| {
             compared.comparison.can_approve(&first.msp_id, peers)
         });
-        if call == Call::Approve && are_enough {
+        if call == LifecycleCall::Approve && are_enough {
             answers.retain(Result::is_ok);
         }
         let answers: Result<Vec<_>, _> = answers.into_iter().collect();
@@ -97,23 +105,36 @@ impl Executor<'_> {
         Ok(valid(first, commit.map_err(at(first))?)?)
     }
 
-    pub(super) fn peer(&self, node: &Node, timeout: Duration) -> Result<Peer, Failure> {
+    pub(super) fn peer(
+        &self,
+        node: &DesiredNode,
+        timeout: Duration,
+    ) -> Result<PeerClient, NodeFailure> {
         let peer = self.live.own_peer(node).map_err(at(node))?;
         Ok(peer.with_timeout(timeout))
     }
 }
 
-fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode) -> Invocation {
+fn invocation(
+    channel: &str,
+    call: LifecycleCall,
+    definition: &Definition,
+    of: &DesiredChaincode,
+) -> Invocation {
     // No plan has an upgrade without its arguments.
     let arguments = match call {
-        Call::Reinit | Call::Upgrade => of.upgrade_arguments.as_deref().unwrap_or_default(),
+        LifecycleCall::Reinit | LifecycleCall::Upgrade => {
+            of.upgrade_arguments.as_deref().unwrap_or_default()
+        }
         _ => &of.init_arguments,
     };
     let arguments = arguments.iter().cloned().map(Vec::from).collect();
     match call {
-        Call::Approve => Invocation::approve(channel, definition),
-        Call::Commit | Call::CommitWithOthers => Invocation::commit(channel, definition),
-        Call::Instantiate => {
+        LifecycleCall::Approve => Invocation::approve(channel, definition),
+        LifecycleCall::Commit | LifecycleCall::CommitWithOthers => {
+            Invocation::commit(channel, definition)
+        }
+        LifecycleCall::Instantiate => {
             let legacy = fabkube_generate::channel::instantiation(
                 definition.clone(),
                 of.language,
@@ -121,7 +142,7 @@ fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode
             );
             Invocation::instantiate(channel, &legacy)
         }
-        Call::Upgrade => {
+        LifecycleCall::Upgrade => {
             let legacy = fabkube_generate::channel::instantiation(
                 definition.clone(),
                 of.language,
@@ -129,7 +150,7 @@ fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode
             );
             Invocation::upgrade(channel, &legacy)
         }
-        Call::Init | Call::Reinit => Invocation {
+        LifecycleCall::Init | LifecycleCall::Reinit => Invocation {
             arguments,
             is_init: true,
             ..Invocation::new(channel, &of.name, &[])
@@ -137,7 +158,7 @@ fn invocation(channel: &str, call: Call, definition: &Definition, of: &Chaincode
     }
 }
 
-fn valid(node: &Node, Commit { code, .. }: Commit) -> Result<(), Failure> {
+fn valid(node: &DesiredNode, Commit { code, .. }: Commit) -> Result<(), NodeFailure> {
     match code {
         ValidationCode::VALID => Ok(()),
         _ => Err(at(node)(fabric_client::Error::Refused(format!(

@@ -3,11 +3,11 @@
 use super::{Error, Executor, done};
 use crate::cluster::REQUEST_DEADLINE;
 use crate::engine::ledger::{POLL_PERIOD, at};
-use crate::ledger::Failure;
-use crate::reconcile::action::Source;
-use fabkube_generate::desired::{Key, Node};
+use crate::ledger::NodeFailure;
+use crate::reconcile::action::JoinSource;
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::network::{Listener, Role};
-use fabric_client::deliver::Position;
+use fabric_client::deliver::BlockPosition;
 use fabric_client::participation::Participation;
 use std::time::Duration;
 use tokio::time::sleep;
@@ -19,15 +19,20 @@ const TIME_TO_DELETE_LOG: Duration = Duration::from_secs(3);
 impl Executor<'_> {
     pub(super) async fn join(
         &self,
-        node: &Node,
+        node: &DesiredNode,
         channel: &str,
-        from: &Source,
+        from: &JoinSource,
     ) -> Result<(), Error> {
         let block = match from {
-            Source::Genesis => self.genesis_artifact(channel)?.to_vec(),
-            Source::FirstBlock(source) => self.fetch(source, channel, Position::Number(0)).await?,
-            Source::ConfigBlock(source) => self.fetch(source, channel, Position::Config).await?,
-            Source::Snapshot(source) => {
+            JoinSource::Genesis => self.genesis_artifact(channel)?.to_vec(),
+            JoinSource::FirstBlock(source) => {
+                self.fetch(source, channel, BlockPosition::Number(0))
+                    .await?
+            }
+            JoinSource::ConfigBlock(source) => {
+                self.fetch(source, channel, BlockPosition::Config).await?
+            }
+            JoinSource::Snapshot(source) => {
                 let source = self.node(source)?;
                 return self.join_by_snapshot(node, source, channel).await;
             }
@@ -43,7 +48,11 @@ impl Executor<'_> {
         Ok(())
     }
 
-    pub(super) async fn leave(&self, orderer: &Node, channel: &str) -> Result<(), Failure> {
+    pub(super) async fn leave(
+        &self,
+        orderer: &DesiredNode,
+        channel: &str,
+    ) -> Result<(), NodeFailure> {
         self.live
             .session(orderer, |session| session.genesis.remove(channel));
         let mut admin = self.participation(orderer)?;
@@ -62,13 +71,18 @@ impl Executor<'_> {
     }
 
     /// One block of a node, encoded.
-    async fn fetch(&self, node: &Key, channel: &str, position: Position) -> Result<Vec<u8>, Error> {
+    async fn fetch(
+        &self,
+        node: &Key,
+        channel: &str,
+        position: BlockPosition,
+    ) -> Result<Vec<u8>, Error> {
         let node = self.node(node)?;
         let blocks = self.live.blocks(node, channel).map_err(at(node))?;
         Ok(blocks.get(position).await.map_err(at(node))?.to_bytes())
     }
 
-    fn participation(&self, orderer: &Node) -> Result<Participation, Failure> {
+    fn participation(&self, orderer: &DesiredNode) -> Result<Participation, NodeFailure> {
         let endpoint = self
             .live
             .endpoint(orderer, Listener::Admin, Some(self.admin(orderer)?));

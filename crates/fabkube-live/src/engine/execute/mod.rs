@@ -11,14 +11,14 @@ pub(crate) use proposals::Proposals;
 
 use super::ledger::at;
 use super::{Deployment, Live};
-use crate::cluster::{self, Mode, Script};
-use crate::ledger::Failure;
+use crate::cluster::{self, Script, WriteMode};
+use crate::ledger::NodeFailure;
 use crate::reconcile::Observed;
-use crate::reconcile::action::{Action, Delivery, Step};
+use crate::reconcile::action::{Action, Step, UpdateDelivery};
 use fabkube_generate::crypto::Credentials;
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::network::{Paths, Role};
-use fabric_client::proposal::Transaction;
+use fabric_client::proposal::EndorsedTransaction;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +38,7 @@ pub enum Error {
     #[error(transparent)]
     Cluster(#[from] cluster::Error),
     #[error(transparent)]
-    Node(#[from] Failure),
+    Node(#[from] NodeFailure),
     /// The plan no longer fits the network.
     #[error("{0}")]
     Outdated(String),
@@ -72,7 +72,7 @@ impl Executor<'_> {
             Action::Apply(object) => cluster.apply(manifests, object).await?,
             Action::Recreate(object) => cluster.recreate(manifests, object).await?,
             Action::Delete(object) => cluster.delete(object).await?,
-            Action::Grow { claim, size } => cluster.grow(claim, size, Mode::Write).await?,
+            Action::Grow { claim, size } => cluster.grow(claim, size, WriteMode::Write).await?,
             Action::Restart { node, pod, unjoin } => {
                 self.restart(self.node(node)?, pod, unjoin).await?;
             }
@@ -125,8 +125,8 @@ impl Executor<'_> {
                     signers: &step.signers,
                 };
                 match delivery {
-                    Delivery::Submit => self.update(update).await?,
-                    Delivery::Publish => self.publish(update).await?,
+                    UpdateDelivery::Submit => self.update(update).await?,
+                    UpdateDelivery::Publish => self.publish(update).await?,
                 }
             }
             Action::Install { node, package } => self.install(self.node(node)?, package).await?,
@@ -150,19 +150,19 @@ impl Executor<'_> {
         Ok(())
     }
 
-    fn node(&self, key: &Key) -> Result<&Node, Error> {
+    fn node(&self, key: &Key) -> Result<&DesiredNode, Error> {
         let node = self.live.desired.node(key);
         node.ok_or_else(|| Error::Outdated(format!("unknown node `{key}`")))
     }
 
-    fn admin(&self, node: &Node) -> Result<&Arc<Credentials>, Failure> {
+    fn admin(&self, node: &DesiredNode) -> Result<&Arc<Credentials>, NodeFailure> {
         let admin = self.live.admin(&node.org);
         admin
             .map_err(fabric_client::Error::Credentials)
             .map_err(at(node))
     }
 
-    async fn restart(&self, node: &Node, uid: &str, unjoin: &[String]) -> Result<(), Error> {
+    async fn restart(&self, node: &DesiredNode, uid: &str, unjoin: &[String]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let pod = &node.pod();
         if unjoin.is_empty() {
@@ -195,7 +195,7 @@ impl Executor<'_> {
     }
 
     /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
-    fn serving(&self, role: Role, channel: &str) -> Vec<&Node> {
+    fn serving(&self, role: Role, channel: &str) -> Vec<&DesiredNode> {
         let nodes = &self.live.desired.nodes;
         let mut found: Vec<_> = nodes
             .iter()
@@ -208,7 +208,7 @@ impl Executor<'_> {
 
     /// Sends a transaction to the first orderer that takes it, and returns that node. If the
     /// project has no consenter, a gateway sends it. Sending it twice does no harm.
-    async fn submit(&self, transaction: &Transaction) -> Result<&Node, Error> {
+    async fn submit(&self, transaction: &EndorsedTransaction) -> Result<&DesiredNode, Error> {
         let channel = &transaction.channel;
         let mut nodes = self.serving(Role::Orderer, channel);
         if nodes.is_empty() {
@@ -242,7 +242,7 @@ impl Executor<'_> {
 }
 
 /// An action that finds its work done has succeeded.
-fn done<T>(node: &Node, result: fabric_client::Result<T>) -> Result<(), Failure> {
+fn done<T>(node: &DesiredNode, result: fabric_client::Result<T>) -> Result<(), NodeFailure> {
     match result {
         Ok(_) | Err(fabric_client::Error::AlreadyExists(_)) => Ok(()),
         Err(error) => Err(at(node)(error)),

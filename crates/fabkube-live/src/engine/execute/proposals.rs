@@ -4,7 +4,7 @@ use super::{Error, Executor};
 use crate::engine::{Deployment, Journal, Live};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
-use fabkube_generate::channel::{Current, Signable, Standing};
+use fabkube_generate::channel::{RunningConfig, Signable, Standing};
 use fabkube_model::diag::{Place, Problems};
 use fabkube_model::network::Role;
 use fabric_proto::signer::Signer;
@@ -121,7 +121,7 @@ impl<'a> Proposals<'a> {
     }
 
     /// The newest configuration.
-    async fn current(&self, channel: &str) -> Result<Current, Error> {
+    async fn current(&self, channel: &str) -> Result<RunningConfig, Error> {
         let nodes = [Role::Orderer, Role::Peer]
             .into_iter()
             .flat_map(|role| self.0.serving(role, channel));
@@ -130,6 +130,6 @@ impl<'a> Proposals<'a> {
             Error::Outdated(format!("none of your nodes serves the channel `{channel}`"))
         })?;
         let config = self.0.config(node, channel).await?;
-        Ok(Current::new(channel, config))
+        Ok(RunningConfig::new(channel, config))
     }
 }

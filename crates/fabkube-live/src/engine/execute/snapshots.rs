@@ -2,9 +2,9 @@
 
 use super::{Error, Executor, done, in_peer};
 use crate::engine::ledger::{POLL_PERIOD, at};
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::Paths;
-use fabric_client::peer::Peer;
+use fabric_client::peer::PeerClient;
 
 // Each script gets a folder as `$1`.
 const PACK: &str = r#"tar -c -C "$1" .; read -r _"#;
@@ -15,8 +15,8 @@ const LIST: &str = r#"ls "$1""#;
 impl Executor<'_> {
     pub(super) async fn join_by_snapshot(
         &self,
-        node: &Node,
-        source: &Node,
+        node: &DesiredNode,
+        source: &DesiredNode,
         channel: &str,
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
@@ -45,7 +45,7 @@ impl Executor<'_> {
 
     /// Makes a snapshot of the newest block, and returns its folder. It stays there, because a peer
     /// makes no second one of the same block.
-    async fn snapshot(&self, source: &Node, channel: &str) -> Result<String, Error> {
+    async fn snapshot(&self, source: &DesiredNode, channel: &str) -> Result<String, Error> {
         let peer = self.live.own_peer(source).map_err(at(source))?;
         done(source, peer.request_snapshot(channel, 0).await)?;
         // Users can request snapshots of future blocks.
@@ -72,7 +72,7 @@ impl Executor<'_> {
 }
 
 /// Waits until a peer imports no snapshot, and returns whether it has the channel.
-async fn wait_for_import(peer: &Peer, channel: &str) -> fabric_client::Result<bool> {
+async fn wait_for_import(peer: &PeerClient, channel: &str) -> fabric_client::Result<bool> {
     while peer.is_joining_by_snapshot().await? {
         tokio::time::sleep(POLL_PERIOD).await;
     }

@@ -3,13 +3,13 @@
 use super::{Error, Executor};
 use crate::cluster::{Backoff, REQUEST_DEADLINE};
 use crate::engine::ledger::at;
-use crate::ledger::Failure;
-use crate::reconcile::record::Signature;
-use fabkube_generate::channel::{Current, Edit, Signable, Standing};
-use fabkube_generate::desired::Node;
+use crate::ledger::NodeFailure;
+use crate::reconcile::record::PublishedSignature;
+use fabkube_generate::channel::{Edit, RunningConfig, Signable, Standing};
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Place, Problems};
 use fabkube_model::network::Role;
-use fabric_client::proposal::Transaction;
+use fabric_client::proposal::EndorsedTransaction;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
 use fabric_proto::signer::Signer;
 
@@ -25,8 +25,8 @@ pub(super) struct Update<'a> {
     pub signers: &'a [String],
 }
 
-fn failure_of(channel: &str, error: fabric_client::Error) -> Failure {
-    Failure {
+fn failure_of(channel: &str, error: fabric_client::Error) -> NodeFailure {
+    NodeFailure {
         node: channel.to_owned(),
         error,
     }
@@ -61,10 +61,10 @@ async fn until_admitted<S, T>(
 
 /// Whether the answer to a request for a channel's configuration shows that it has an update. A
 /// higher sequence does not prove it, because another update may have come first.
-fn shows_update(answer: Result<Config, Failure>, update: &Signable) -> bool {
+fn shows_update(answer: Result<Config, NodeFailure>, update: &Signable) -> bool {
     match answer {
         Ok(config) => matches!(
-            Current::new(&update.channel, config).review(update, None),
+            RunningConfig::new(&update.channel, config).review(update, None),
             Standing::Done
         ),
         // The node has just given this administrator the configuration that the update changes. So
@@ -73,7 +73,7 @@ fn shows_update(answer: Result<Config, Failure>, update: &Signable) -> bool {
     }
 }
 
-fn is_denied(failure: &Failure) -> bool {
+fn is_denied(failure: &NodeFailure) -> bool {
     matches!(failure.error, fabric_client::Error::Denied(_))
 }
 
@@ -91,7 +91,8 @@ impl Executor<'_> {
         let create = async {
             let update = self.genesis_artifact(channel).unwrap_or_default();
             let signatures = signatures(update, &signers)?;
-            let transaction = Transaction::config_update(channel, update, signatures, sender)?;
+            let transaction =
+                EndorsedTransaction::config_update(channel, update, signatures, sender)?;
             let orderer = self.live.own_orderer(node, channel)?;
             orderer.broadcast(&transaction.envelope).await
         };
@@ -105,7 +106,7 @@ impl Executor<'_> {
     /// The encoded update, unless the configuration has changed since it was observed.
     pub(super) async fn compute_update(
         &self,
-        source: &Node,
+        source: &DesiredNode,
         channel: &str,
         sequence: u64,
         edit: &Edit,
@@ -121,7 +122,7 @@ impl Executor<'_> {
         };
 
         let mut problems = Problems::new();
-        let update = Current::new(channel, config).update(wanted, edit, &mut problems);
+        let update = RunningConfig::new(channel, config).update(wanted, edit, &mut problems);
         update.ok().flatten().ok_or_else(|| {
             let reason = problems
                 .iter()
@@ -132,7 +133,7 @@ impl Executor<'_> {
     }
 
     /// The signatures that agents have published for the same configuration and the same files.
-    fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &Signature> {
+    fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &PublishedSignature> {
         let inventory = &self.observed.inventory;
         let checksum = &self.live.desired.limits.checksum;
         inventory.signatures_for(update.channel, update.sequence, checksum)
@@ -148,7 +149,7 @@ impl Executor<'_> {
         for signer in self.signers(update.signers) {
             let signed = ConfigSignature::new(&update.bytes, signer)
                 .map_err(|error| failure_of(update.channel, error.into()))?;
-            own.push(Signature {
+            own.push(PublishedSignature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
                 checksum: desired.limits.checksum.clone(),
@@ -171,7 +172,7 @@ impl Executor<'_> {
         let of_others = self.published(update).filter(|signature| {
             signature.edit == *update.edit && !update.signers.contains(&signature.msp_id)
         });
-        signatures.extend(of_others.map(Signature::decoded));
+        signatures.extend(of_others.map(PublishedSignature::decoded));
 
         let signed = ConfigUpdateEnvelope {
             config_update: update.bytes.clone(),
@@ -198,8 +199,12 @@ impl Executor<'_> {
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
         let submit = async |sender| {
             let signatures = update.signatures.clone();
-            let transaction =
-                Transaction::config_update(channel, &update.config_update, signatures, sender);
+            let transaction = EndorsedTransaction::config_update(
+                channel,
+                &update.config_update,
+                signatures,
+                sender,
+            );
             self.submit(&transaction.map_err(|error| failure_of(channel, error))?)
                 .await
         };
@@ -211,9 +216,9 @@ impl Executor<'_> {
     /// A change of the leader can lose an update that an orderer has accepted.
     async fn wait_for_config(
         &self,
-        node: &Node,
+        node: &DesiredNode,
         channel: &str,
-        has_update: impl Fn(Result<Config, Failure>) -> bool,
+        has_update: impl Fn(Result<Config, NodeFailure>) -> bool,
     ) -> Result<(), Error> {
         let backoff = Backoff::new(REQUEST_DEADLINE);
         while !has_update(self.config(node, channel).await) {
@@ -227,7 +232,11 @@ impl Executor<'_> {
         Ok(())
     }
 
-    pub(super) async fn config(&self, node: &Node, channel: &str) -> Result<Config, Failure> {
+    pub(super) async fn config(
+        &self,
+        node: &DesiredNode,
+        channel: &str,
+    ) -> Result<Config, NodeFailure> {
         self.live.config(node, channel).await.map_err(at(node))
     }
 

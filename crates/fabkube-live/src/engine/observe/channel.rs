@@ -1,13 +1,15 @@
 //! The questions about one channel, which any of its nodes can answer.
 
-use super::node::{Client, Probe};
+use super::node::{Client, NodeProbe};
 use crate::cluster::concurrently;
-use crate::reconcile::observed::{Approved, Chaincode, Channel, Compared, Definition, Fact};
-use fabkube_generate::channel::{Current, Membership, Wanted};
+use crate::reconcile::observed::{
+    Approved, Compared, Definition, Fact, ObservedChaincode, ObservedChannel,
+};
+use fabkube_generate::channel::{Membership, RunningConfig, WantedConfig};
 use fabkube_generate::desired;
 use fabkube_model::network::Lifecycle;
 use fabric_client::Error;
-use fabric_client::peer::{Approvals, Peer};
+use fabric_client::peer::{Approvals, PeerClient};
 use fabric_proto::configtx::Config;
 use fabric_proto::rpc::lifecycle;
 use std::cmp::Reverse;
@@ -17,9 +19,9 @@ use std::collections::BTreeMap;
 struct QueriedPeers<'a> {
     channel: &'a str,
     /// The one with the highest ledger.
-    first: &'a Peer,
+    first: &'a PeerClient,
     /// Those with all blocks, by MSP ID. Only its own peers can read an org's approval.
-    orgs: BTreeMap<&'a str, Vec<&'a Peer>>,
+    orgs: BTreeMap<&'a str, Vec<&'a PeerClient>>,
     /// Whether other companies, or agents of other namespaces, approve too.
     has_partners: bool,
     /// Whether they can still show the chaincodes that Fabric 1.4 has instantiated.
@@ -28,11 +30,11 @@ struct QueriedPeers<'a> {
 
 /// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
 pub(super) async fn observe(
-    probes: &[Probe<'_>],
-    desired: &desired::Channel,
-    wanted: Option<&Wanted>,
+    probes: &[NodeProbe<'_>],
+    desired: &desired::DesiredChannel,
+    wanted: Option<&WantedConfig>,
     height: u64,
-) -> Channel {
+) -> ObservedChannel {
     let name = &desired.name;
     let mut members: Vec<_> = probes
         .iter()
@@ -44,7 +46,7 @@ pub(super) async fn observe(
     let config = config(&members, name).await;
     let comparison = match (&config, wanted) {
         (Some(Ok(config)), Some(wanted)) => {
-            let current = Current::new(name, config.clone());
+            let current = RunningConfig::new(name, config.clone());
             Some(current.compare(wanted).map(|comparison| Compared {
                 sequence: config.sequence,
                 current,
@@ -78,7 +80,7 @@ pub(super) async fn observe(
             .map(|wanted| async { (wanted.name.clone(), chaincode(&witnesses, wanted).await) });
         chaincodes.extend(concurrently(answers).await);
     }
-    Channel {
+    ObservedChannel {
         height,
         config: config.map(|answer| answer.map(|config| Membership::of(&config))),
         comparison,
@@ -87,7 +89,7 @@ pub(super) async fn observe(
 }
 
 /// The configuration, from the first of the `members` that may read it.
-async fn config(members: &[&Probe<'_>], channel: &str) -> Option<Fact<Config>> {
+async fn config(members: &[&NodeProbe<'_>], channel: &str) -> Option<Fact<Config>> {
     let mut config = None;
     for probe in members {
         if !matches!(probe.client, Ok(Client::Peer(_) | Client::Orderer(..))) {
@@ -104,9 +106,9 @@ async fn config(members: &[&Probe<'_>], channel: &str) -> Option<Fact<Config>> {
 
 /// What Fabric 1.4 has instantiated, as a definition.
 async fn instantiation(
-    peer: &Peer,
+    peer: &PeerClient,
     channel: &str,
-    desired: &desired::Chaincode,
+    desired: &desired::DesiredChaincode,
 ) -> Fact<Option<Definition>> {
     let wanted = &desired.definition;
     let mut content = match peer.instantiation(channel, &desired.name).await {
@@ -122,10 +124,13 @@ async fn instantiation(
     Ok(Some(Definition::new(content, Approvals::new())))
 }
 
-async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -> Fact<Chaincode> {
+async fn chaincode(
+    witnesses: &QueriedPeers<'_>,
+    desired: &desired::DesiredChaincode,
+) -> Fact<ObservedChaincode> {
     let channel = witnesses.channel;
     let peer = witnesses.first;
-    let mut found = Chaincode::default();
+    let mut found = ObservedChaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
         found.committed = instantiation(peer, channel, desired).await?;
         return Ok(found);
@@ -187,9 +192,9 @@ async fn chaincode(witnesses: &QueriedPeers<'_>, desired: &desired::Chaincode) -
 /// Adds the approvals of the definition in the files, which would get the sequence `next`.
 async fn add_pending(
     witnesses: &QueriedPeers<'_>,
-    desired: &desired::Chaincode,
+    desired: &desired::DesiredChaincode,
     next: i64,
-    found: &mut Chaincode,
+    found: &mut ObservedChaincode,
 ) {
     let channel = witnesses.channel;
     let approvals = found.approved.iter_mut().map(|(org, found)| async move {
@@ -213,7 +218,7 @@ async fn add_pending(
 
 /// What an org has approved for a sequence, from the first of its peers that has the private data.
 async fn approved(
-    peers: &[&Peer],
+    peers: &[&PeerClient],
     channel: &str,
     name: &str,
     sequence: i64,

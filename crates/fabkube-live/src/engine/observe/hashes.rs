@@ -1,11 +1,11 @@
 //! Fetches the hashes by which [`crate::reconcile::damage`] compares ledgers.
 
-use super::node::Probe;
+use super::node::NodeProbe;
 use crate::cluster::concurrently;
 use crate::engine::is_unanswered;
 use fabkube_model::network::Role;
 use fabric_client::Error;
-use fabric_client::deliver::Blocks;
+use fabric_client::deliver::BlockStream;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Numbers of blocks, by channel.
@@ -13,9 +13,9 @@ type Numbers = BTreeMap<String, BTreeSet<u64>>;
 
 /// Fills in [`crate::reconcile::observed::Ledger::blocks`]. A hash covers all earlier blocks, so if
 /// every node has reached `heights`, one block of each channel is enough.
-pub(super) async fn compare(probes: &mut [Probe<'_>], heights: &BTreeMap<String, u64>) {
+pub(super) async fn compare(probes: &mut [NodeProbe<'_>], heights: &BTreeMap<String, u64>) {
     let mut last = Numbers::new();
-    for (channel, ledger) in probes.iter().flat_map(Probe::ledgers) {
+    for (channel, ledger) in probes.iter().flat_map(NodeProbe::ledgers) {
         let height = heights
             .get(channel)
             .map_or(0, |height| ledger.height.min(*height));
@@ -39,7 +39,7 @@ pub(super) async fn compare(probes: &mut [Probe<'_>], heights: &BTreeMap<String,
     concurrently(probes.iter_mut().map(|probe| fetch(probe, &first))).await;
 }
 
-async fn fetch(probe: &mut Probe<'_>, numbers: &Numbers) {
+async fn fetch(probe: &mut NodeProbe<'_>, numbers: &Numbers) {
     let wanted = probe.ledgers().filter_map(|(channel, ledger)| {
         let numbers = numbers.get(channel)?.range(..ledger.height);
         let blocks = probe.blocks(channel)?;
@@ -75,7 +75,7 @@ async fn fetch(probe: &mut Probe<'_>, numbers: &Numbers) {
 }
 
 /// One peer for each commit hash of a block.
-fn disagreeing(probes: &[Probe<'_>], channel: &str, number: u64) -> Vec<Blocks> {
+fn disagreeing(probes: &[NodeProbe<'_>], channel: &str, number: u64) -> Vec<BlockStream> {
     let peers = probes.iter().filter(|probe| probe.node.role == Role::Peer);
     let by_hash = peers.filter_map(|probe| {
         let (_, ledger) = probe.ledgers().find(|(name, _)| *name == channel)?;
@@ -88,7 +88,7 @@ fn disagreeing(probes: &[Probe<'_>], channel: &str, number: u64) -> Vec<Blocks> 
 
 /// The first block that two peers have, and for which their commit hashes differ. They differ for
 /// the block `last`.
-async fn first_difference(peers: [&Blocks; 2], mut last: u64) -> u64 {
+async fn first_difference(peers: [&BlockStream; 2], mut last: u64) -> u64 {
     let mut first = 0;
     while first < last {
         let middle = first.midpoint(last);

@@ -3,7 +3,7 @@
 use crate::cluster::{self, concurrently};
 use crate::engine::{Deployment, Live, Objects};
 use crate::reconcile::Observed;
-use crate::reconcile::observed::{Inventory, Object};
+use crate::reconcile::observed::{Inventory, ObjectState};
 use crate::reconcile::record::Record;
 use fabkube_generate::crypto::key_fingerprint;
 use fabkube_generate::desired::{Desired, Key, ObjectKey};
@@ -194,8 +194,8 @@ impl Live {
 }
 
 /// Whether an object without a manifest is one that `render` or `flow` prints for Jobs.
-fn is_for_jobs(desired: &Desired, object: &ObjectKey, state: &Object) -> bool {
-    let Object::Extra { component, .. } = state else {
+fn is_for_jobs(desired: &Desired, object: &ObjectKey, state: &ObjectState) -> bool {
+    let ObjectState::Extra { component, .. } = state else {
         return false;
     };
     let secrets = &desired.local.job_secrets;

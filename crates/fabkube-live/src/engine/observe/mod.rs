@@ -9,13 +9,13 @@ mod status;
 use super::Live;
 use crate::cluster::{self, CONCURRENCY, concurrently};
 use crate::reconcile::Observed;
-use crate::reconcile::observed::Pod;
-use fabkube_generate::channel::Wanted;
+use crate::reconcile::observed::ObservedPod;
+use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::{Revocations, key_fingerprint};
 use fabkube_generate::desired::{Key, digest};
 use fabkube_model::network::Role;
 use futures_util::{StreamExt, stream};
-use node::Probe;
+use node::NodeProbe;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -28,7 +28,7 @@ impl Live {
     /// of the observation.
     pub(super) async fn observe(
         &self,
-        configs: &BTreeMap<String, Wanted>,
+        configs: &BTreeMap<String, WantedConfig>,
     ) -> Result<Observed, cluster::Error> {
         let mut observed = objects(self).await?;
         self.nodes.observe(self, configs, &mut observed).await;
@@ -39,13 +39,13 @@ impl Live {
 /// See [`super::Nodes::observe`].
 pub(super) async fn ask_nodes(
     live: &Live,
-    configs: &BTreeMap<String, Wanted>,
+    configs: &BTreeMap<String, WantedConfig>,
     observed: &mut Observed,
 ) {
     let desired = &live.desired;
     let running = desired.nodes.iter().filter_map(|node| {
         let pod = observed.pod(node)?;
-        pod.is_running.then(|| Probe::new(live, node, pod))
+        pod.is_running.then(|| NodeProbe::new(live, node, pod))
     });
     let channels = &desired
         .managed_nodes()
@@ -55,11 +55,15 @@ pub(super) async fn ask_nodes(
         .nodes
         .iter()
         .filter(|node| node.role == Role::Orderer && desired.is_partner(&node.key.namespace))
-        .map(|node| Probe::of_partner(live, node, channels));
+        .map(|node| NodeProbe::of_partner(live, node, channels));
     let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
 
     let mut heights = BTreeMap::new();
-    for (channel, ledger) in probes.iter().chain(&of_partners).flat_map(Probe::ledgers) {
+    for (channel, ledger) in probes
+        .iter()
+        .chain(&of_partners)
+        .flat_map(NodeProbe::ledgers)
+    {
         let highest = heights.entry(channel.clone()).or_default();
         *highest = ledger.height.max(*highest);
     }
@@ -142,7 +146,10 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
 /// matter for nodes that are about to restart.
 async fn find_other_secrets(live: &Live, observed: &mut Observed) -> Result<(), cluster::Error> {
     for node in live.desired.managed_nodes() {
-        if !observed.pod(node).is_some_and(Pod::may_have_other_secrets) {
+        if !observed
+            .pod(node)
+            .is_some_and(ObservedPod::may_have_other_secrets)
+        {
             continue;
         }
         for (name, wanted) in &node.secrets {

@@ -3,45 +3,49 @@
 use crate::cluster::concurrently;
 use crate::engine::{Live, Session};
 use crate::reconcile::observed::{
-    Fact, Ledger, Node, PackageUse, Packages, Pod, PodState, Runnable,
+    Fact, ObservedLedger, ObservedNode, ObservedPod, PackageUse, Packages, PodState, Runnable,
 };
 use crate::reconcile::retry;
 use fabkube_generate::crypto::key_fingerprint;
 use fabkube_generate::desired::{self, Desired};
 use fabkube_model::network::{FabricVersion, Listener, Role};
 use fabric_client::Error;
-use fabric_client::deliver::{Blocks, Position};
-use fabric_client::operations::{Metrics, Operations};
-use fabric_client::orderer::Orderer;
-use fabric_client::participation::{Participation, Relation, State};
-use fabric_client::peer::Peer;
+use fabric_client::deliver::{BlockPosition, BlockStream};
+use fabric_client::operations::{NodeMetrics, OperationsClient};
+use fabric_client::orderer::OrdererClient;
+use fabric_client::participation::{Participation, ParticipationState, Relation};
+use fabric_client::peer::PeerClient;
 use fabric_client::symptom::{has_started_without, is_shut_out, unloaded_channels};
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::time::Duration;
 use tokio::time::Instant;
 
-type Ledgers = BTreeMap<String, Fact<Ledger>>;
+type Ledgers = BTreeMap<String, Fact<ObservedLedger>>;
 
 /// A running node, with its open connections and its answers so far.
-pub(super) struct Probe<'a> {
+pub(super) struct NodeProbe<'a> {
     pub live: &'a Live,
-    pub node: &'a desired::Node,
+    pub node: &'a desired::DesiredNode,
     pub client: Fact<Client>,
-    pub found: Node,
+    pub found: ObservedNode,
 }
 
 /// How a node is asked about its channels.
 pub(super) enum Client {
-    Peer(Peer),
-    Orderer(Orderer, Option<Box<Participation>>),
+    Peer(PeerClient),
+    Orderer(OrdererClient, Option<Box<Participation>>),
     /// Without an administrator.
-    Anonymous(Operations),
+    Anonymous(OperationsClient),
 }
 
-impl<'a> Probe<'a> {
+impl<'a> NodeProbe<'a> {
     /// Asks for the node's version, health and ledgers.
-    pub(super) async fn new(live: &'a Live, node: &'a desired::Node, pod: &Pod) -> Self {
+    pub(super) async fn new(
+        live: &'a Live,
+        node: &'a desired::DesiredNode,
+        pod: &ObservedPod,
+    ) -> Self {
         let process = (pod.uid.clone(), pod.restarts);
         let mut version = live.session(node, |session| {
             if session.process != process {
@@ -60,7 +64,7 @@ impl<'a> Probe<'a> {
         // These answers are optional: users can disable metrics, or reserve them for Prometheus.
         let operations = async {
             let endpoint = live.endpoint(node, Listener::Operations, admin.clone().ok())?;
-            let mut operations = Operations::new(endpoint);
+            let mut operations = OperationsClient::new(endpoint);
             if version.is_none() {
                 version = Some(operations.version().await?);
                 live.session(node, |session| session.version.clone_from(&version));
@@ -81,12 +85,12 @@ impl<'a> Probe<'a> {
         let (ledgers, _, has_other_key) =
             tokio::join!(ledgers, operations, has_other_key(live, node, pod));
 
-        let found = Node {
+        let found = ObservedNode {
             version,
             anonymous: admin.err(),
             details,
             has_other_key,
-            ..Node::new(ledgers)
+            ..ObservedNode::new(ledgers)
         };
         let mut probe = Self {
             live,
@@ -102,7 +106,7 @@ impl<'a> Probe<'a> {
     }
 
     /// Asks an orderer for its blocks instead, if its admin port cannot list its channels.
-    async fn bypass_admin_port(&mut self, pod: &Pod) {
+    async fn bypass_admin_port(&mut self, pod: &ObservedPod) {
         let Ok(Client::Orderer(orderer, Some(_))) = &self.client else {
             return;
         };
@@ -137,7 +141,7 @@ impl<'a> Probe<'a> {
     /// notice when all its own peers lag.
     pub(super) async fn of_partner(
         live: &'a Live,
-        node: &'a desired::Node,
+        node: &'a desired::DesiredNode,
         channels: &BTreeSet<&String>,
     ) -> Self {
         let mut client = Err(Error::NotFound("it has none of these channels".to_owned()));
@@ -157,12 +161,12 @@ impl<'a> Probe<'a> {
             live,
             node,
             client,
-            found: Node::new(Ok(ledgers)),
+            found: ObservedNode::new(Ok(ledgers)),
         }
     }
 
     /// The ledgers that were seen, by channel.
-    pub(super) fn ledgers(&self) -> impl Iterator<Item = (&String, &Ledger)> {
+    pub(super) fn ledgers(&self) -> impl Iterator<Item = (&String, &ObservedLedger)> {
         let all = self.found.ledgers.iter().flatten();
         all.filter_map(|(channel, ledger)| Some((channel, ledger.as_ref().ok()?)))
     }
@@ -213,7 +217,7 @@ impl<'a> Probe<'a> {
     }
 
     /// The blocks of a channel, unless no administrator can ask for them.
-    pub(super) fn blocks(&self, channel: &str) -> Option<Blocks> {
+    pub(super) fn blocks(&self, channel: &str) -> Option<BlockStream> {
         match self.client.as_ref().ok()? {
             Client::Peer(peer) => Some(peer.blocks(channel)),
             // The orderer of a partner can need another caller for each channel.
@@ -296,7 +300,7 @@ impl<'a> Probe<'a> {
             };
             // A peer from a snapshot lacks the block, and one that has left the channel may not
             // read it.
-            let block = blocks.get(Position::Number(0)).await;
+            let block = blocks.get(BlockPosition::Number(0)).await;
             if !block.as_ref().is_err_and(Error::is_transient) {
                 ledger.genesis = block.ok().map(|block| block.data_hash());
                 let known = ledger.genesis.clone();
@@ -337,7 +341,7 @@ impl<'a> Probe<'a> {
 }
 
 impl Client {
-    fn new(live: &Live, node: &desired::Node) -> Fact<Self> {
+    fn new(live: &Live, node: &desired::DesiredNode) -> Fact<Self> {
         Ok(match (live.admin(&node.org), node.role) {
             (Ok(_), Role::Peer) => Self::Peer(live.own_peer(node)?),
             (Ok(admin), Role::Orderer) => {
@@ -351,7 +355,7 @@ impl Client {
             }
             (Err(_), _) => {
                 let endpoint = live.endpoint(node, Listener::Operations, None)?;
-                Self::Anonymous(Operations::new(endpoint))
+                Self::Anonymous(OperationsClient::new(endpoint))
             }
         })
     }
@@ -376,13 +380,13 @@ impl Client {
                         Relation::Consenter | Relation::Other
                     );
                     let mut ledger = ledger_at(found.height);
-                    ledger.is_passive = !orders || found.status != State::Active;
+                    ledger.is_passive = !orders || found.status != ParticipationState::Active;
                     ledgers.insert(channel, Ok(ledger));
                 }
             }
             Self::Orderer(orderer, None) => {
                 for channel in wanted {
-                    let height = match orderer.blocks(channel).get(Position::Newest).await {
+                    let height = match orderer.blocks(channel).get(BlockPosition::Newest).await {
                         Err(Error::NotFound(_)) => continue,
                         block => block?.number().saturating_add(1),
                     };
@@ -406,7 +410,7 @@ impl Client {
 }
 
 /// See [`Node::has_other_key`].
-async fn has_other_key(live: &Live, node: &desired::Node, pod: &Pod) -> bool {
+async fn has_other_key(live: &Live, node: &desired::DesiredNode, pod: &ObservedPod) -> bool {
     if !pod.may_have_other_secrets() || node.tls_key.is_none() {
         return false;
     }
@@ -436,16 +440,18 @@ async fn has_other_key(live: &Live, node: &desired::Node, pod: &Pod) -> bool {
     is_other
 }
 
-fn ledger_at(height: u64) -> Ledger {
-    Ledger {
+fn ledger_at(height: u64) -> ObservedLedger {
+    ObservedLedger {
         height,
-        ..Ledger::default()
+        ..ObservedLedger::default()
     }
 }
 
-async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&Metrics>) {
-    let leadership = &metrics.map(Metrics::leadership).unwrap_or_default();
-    let active = &metrics.map(Metrics::active_consenters).unwrap_or_default();
+async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&NodeMetrics>) {
+    let leadership = &metrics.map(NodeMetrics::leadership).unwrap_or_default();
+    let active = &metrics
+        .map(NodeMetrics::active_consenters)
+        .unwrap_or_default();
     concurrently(ledgers.iter_mut().map(|(channel, ledger)| async move {
         let Ok(ledger) = ledger else { return };
         ledger.is_leader = leadership.get(&**channel).copied();
@@ -461,7 +467,7 @@ async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&
     .await;
 }
 
-async fn packages(peer: &Peer, desired: &Desired) -> Fact<Packages> {
+async fn packages(peer: &PeerClient, desired: &Desired) -> Fact<Packages> {
     if !desired.version.features().lifecycle {
         let all = peer.installed_legacy().await?.into_iter();
         return Ok(all
@@ -486,10 +492,10 @@ async fn packages(peer: &Peer, desired: &Desired) -> Fact<Packages> {
 }
 
 async fn runnable(
-    peer: &Peer,
+    peer: &PeerClient,
     packages: &Fact<Packages>,
     channel: &str,
-    chaincode: &desired::Chaincode,
+    chaincode: &desired::DesiredChaincode,
 ) -> Fact<Runnable> {
     let packages = packages.as_ref().map_err(Clone::clone)?;
     let name = &chaincode.name;

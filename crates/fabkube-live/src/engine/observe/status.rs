@@ -3,9 +3,9 @@
 use crate::cluster::{self, concurrently};
 use crate::engine::{Live, is_unanswered};
 use crate::reconcile::Observed;
-use crate::reconcile::history::Command;
+use crate::reconcile::history::RunKind;
 use fabkube_generate::crypto::Certificate;
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabric_client::Error;
 use std::collections::BTreeMap;
 
@@ -108,7 +108,7 @@ impl Live {
     }
 
     /// Fails with [`Error::NoRoute`] unless the API server forwards a port of a node now.
-    async fn check_route(&self, node: &Node) -> Result<(), Error> {
+    async fn check_route(&self, node: &DesiredNode) -> Result<(), Error> {
         let Key { namespace, name } = node.pod();
         let port = node.ports.first().map_or(0, |port| port.of_pod);
         let dialer = self.cluster.forward(&namespace, name, port);
@@ -148,7 +148,7 @@ impl Live {
             }
             let last = optional(history)?
                 .into_iter()
-                .rfind(|entry| entry.command == Command::Operator);
+                .rfind(|entry| entry.command == RunKind::Operator);
             if let Some(entry) = last {
                 activity.operators.insert(namespace, entry);
             }

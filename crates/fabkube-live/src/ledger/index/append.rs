@@ -1,24 +1,24 @@
 //! Adds blocks to an index.
 
 use super::keys::{checksum, searchable};
-use super::{BLOCK, Index, integer, position};
+use super::{BLOCK, LedgerIndex, integer, position};
 use crate::ledger::source::Error;
 use crate::ledger::transaction::Summary;
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::common::Block;
-use fabric_proto::effects::{Height, Update, Write};
+use fabric_proto::effects::{Height, ValueUpdate, Write};
 use rusqlite::{OptionalExtension, Statement, Transaction, TransactionBehavior, params};
 
 /// The statements that add rows, prepared once for many blocks.
 struct Inserts<'a> {
-    index: &'a Index,
+    index: &'a LedgerIndex,
     block: Statement<'a>,
     transaction: Statement<'a>,
     write: Statement<'a>,
     counts: Statement<'a>,
 }
 
-impl Index {
+impl LedgerIndex {
     /// Adds all of these consecutive blocks, or none. An empty index begins with block `first`.
     /// Blocks that another process has added meanwhile are skipped.
     pub(in crate::ledger) fn append(&self, blocks: &[Block], first: u64) -> Result<(), Error> {
@@ -47,7 +47,7 @@ impl Index {
 }
 
 impl<'a> Inserts<'a> {
-    fn new(index: &'a Index) -> Result<Self, Error> {
+    fn new(index: &'a LedgerIndex) -> Result<Self, Error> {
         let prepare = |query| index.database.prepare(query);
         Ok(Self {
             index,
@@ -101,9 +101,9 @@ impl<'a> Inserts<'a> {
     fn add_write(&mut self, write: &Write, height: Height) -> Result<(), Error> {
         let kept;
         let value = match &write.update {
-            Update::Put(value) => Some(&**value),
-            Update::Delete => None,
-            Update::Keep => {
+            ValueUpdate::Put(value) => Some(&**value),
+            ValueUpdate::Delete => None,
+            ValueUpdate::Keep => {
                 kept = self.index.value_before(&write.key, height)?;
                 if kept.is_none() {
                     return Ok(());
@@ -117,7 +117,7 @@ impl<'a> Inserts<'a> {
             write.key.collection,
             key,
             position(height),
-            write.update == Update::Keep,
+            write.update == ValueUpdate::Keep,
             checksum(&write.key.key, position(height), value),
             (key != write.key.key).then_some(&write.key.key),
             value.and(write.policy.as_ref()),

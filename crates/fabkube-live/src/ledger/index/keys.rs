@@ -1,7 +1,7 @@
 //! The state, and the history of keys.
 
-use super::{Index, height, position};
-use crate::ledger::key::{Key, Selection};
+use super::{LedgerIndex, height, position};
+use crate::ledger::key::{KeySelection, LedgerKey};
 use crate::ledger::source::Error;
 use crate::ledger::transaction::{Summary, policy_text};
 use crate::ledger::value::Value;
@@ -23,9 +23,9 @@ const OF_KEY: &str =
 
 /// A key with its current value.
 #[derive(Clone, Debug, Serialize)]
-pub struct Entry {
+pub struct StateEntry {
     #[serde(flatten)]
-    pub key: Key,
+    pub key: LedgerKey,
     pub value: Value,
     /// The transaction that has written it.
     pub version: Height,
@@ -33,7 +33,7 @@ pub struct Entry {
 
 /// One write in the history of a key.
 #[derive(Clone, Debug, Serialize)]
-pub struct Change {
+pub struct KeyChange {
     pub transaction: Summary,
     /// `None` for a deletion.
     pub value: Option<Value>,
@@ -98,7 +98,7 @@ impl Stored {
     }
 }
 
-impl Index {
+impl LedgerIndex {
     /// The transaction that would come next.
     fn now(&self) -> Height {
         height(self.end())
@@ -135,16 +135,16 @@ impl Index {
     /// a collection, the keys of all collections follow the public ones.
     pub fn state(
         &self,
-        selection: &Selection,
-        after: Option<&Key>,
+        selection: &KeySelection,
+        after: Option<&LedgerKey>,
         most: usize,
-    ) -> Result<Vec<Entry>, Error> {
+    ) -> Result<Vec<StateEntry>, Error> {
         let chaincode = &selection.chaincode;
         let mut collections = vec![selection.collection.clone().unwrap_or_default()];
         if selection.collection.is_none() && selection.text.is_empty() {
             collections.extend(self.collections(chaincode)?);
         }
-        let after = after.map(Key::stored).unwrap_or_default();
+        let after = after.map(LedgerKey::stored).unwrap_or_default();
         collections.retain(|collection| *collection >= after.collection);
         let definition = self.definition(chaincode, self.now())?;
 
@@ -179,8 +179,8 @@ impl Index {
                         collection: collection.clone(),
                         key,
                     };
-                    entries.push(Entry {
-                        key: Key::new(&key),
+                    entries.push(StateEntry {
+                        key: LedgerKey::new(&key),
                         value: Value::of(&key, &value),
                         version: height,
                     });
@@ -191,7 +191,7 @@ impl Index {
     }
 
     /// The whole key that a user means, if it was ever written.
-    pub fn key(&self, selection: &Selection) -> Result<Option<Key>, Error> {
+    pub fn key(&self, selection: &KeySelection) -> Result<Option<LedgerKey>, Error> {
         let (candidates, padding) = match selection.collection {
             Some(_) => (selection.prefixes(), &[0xff; 33][..]),
             None => (selection.public_keys().into(), &[][..]),
@@ -206,7 +206,7 @@ impl Index {
             let found = self.database.query_row(query, values, |row| row.get(0));
             if let Some(key) = found.optional()? {
                 let chaincode = selection.chaincode.clone();
-                return Ok(Some(Key::new(&StateKey {
+                return Ok(Some(LedgerKey::new(&StateKey {
                     chaincode,
                     collection,
                     key,
@@ -220,10 +220,10 @@ impl Index {
     /// that change only the policy.
     pub fn history(
         &self,
-        key: &Key,
+        key: &LedgerKey,
         before: Option<Height>,
         most: u32,
-    ) -> Result<Vec<Change>, Error> {
+    ) -> Result<Vec<KeyChange>, Error> {
         let key = key.stored();
         let end = before.map_or(i64::MAX, position).min(self.end());
         let mut statement = self.database.prepare(&format!(
@@ -239,7 +239,7 @@ impl Index {
         ];
         let changes = statement.query_and_then(values, |row| {
             let Stored { height, value, .. } = Stored::read(row)?;
-            Ok(Change {
+            Ok(KeyChange {
                 transaction: self.summary(height)?,
                 value: value.map(|value| Value::of(&key, &value)),
             })
@@ -248,7 +248,7 @@ impl Index {
     }
 
     /// The endorsement policy that a key has now, if it has its own.
-    pub fn policy(&self, key: &Key) -> Result<Option<String>, Error> {
+    pub fn policy(&self, key: &LedgerKey) -> Result<Option<String>, Error> {
         let own = self.policy_before(&key.stored(), self.now())?;
         let text = own.map(|own| policy_text(&own.policy));
         Ok(text.filter(|text| !text.is_empty()))

@@ -6,11 +6,11 @@
 mod append;
 mod keys;
 
-pub use keys::{Change, Entry};
+pub use keys::{KeyChange, StateEntry};
 
-use super::activity::{Activity, BlockCount, Count, Group};
+use super::activity::{BlockCount, ChannelActivity, Count, Group};
 use super::source::Error;
-use super::transaction::{Identity, Summary, rfc3339, verdict_on_sender};
+use super::transaction::{LedgerIdentity, Summary, rfc3339, verdict_on_sender};
 use fabkube_model::words::first_few;
 use fabric_proto::block::ValidationCode;
 use fabric_proto::common::Block;
@@ -45,7 +45,7 @@ const SUMMARIES: &str = "SELECT position, id, time, msp_id, sender, code, is_con
 const BLOCK: i64 = 1 << 24;
 
 /// An index, as of one height.
-pub struct Index {
+pub struct LedgerIndex {
     database: Connection,
     /// The number of blocks that answers cover.
     pub(super) height: u64,
@@ -87,7 +87,7 @@ fn summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
         height: height(row.get(0)?),
         id: row.get(1)?,
         time: rfc3339(row.get(2)?),
-        sender: Identity {
+        sender: LedgerIdentity {
             msp_id: row.get(3)?,
             name: row.get(4)?,
             signature: verdict_on_sender(ValidationCode(row.get(5)?), height(row.get(0)?)),
@@ -100,7 +100,7 @@ fn summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
     })
 }
 
-impl Index {
+impl LedgerIndex {
     /// Opens or creates the file.
     pub(super) fn open(file: &Path, height: u64) -> Result<Self, Error> {
         let database = Connection::open(file)?;
@@ -206,7 +206,7 @@ impl Index {
     }
 
     /// Counts all transactions. `now` is in seconds since 1970.
-    pub fn activity(&self, now: i64) -> Result<Activity, Error> {
+    pub fn activity(&self, now: i64) -> Result<ChannelActivity, Error> {
         let query = "SELECT time, msp_id, chaincode, valid, invalid FROM counts WHERE block < ?
                      ORDER BY rowid";
         let mut statement = self.database.prepare(query)?;
@@ -218,6 +218,9 @@ impl Index {
                 count: count(row, 3)?,
             })
         })?;
-        Ok(Activity::new(&groups.collect::<Result<Vec<_>, _>>()?, now))
+        Ok(ChannelActivity::new(
+            &groups.collect::<Result<Vec<_>, _>>()?,
+            now,
+        ))
     }
 }

@@ -1,30 +1,30 @@
 //! Whether the nodes in the files can run with the data in a backup.
 
-use super::Index;
+use super::BackupIndex;
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::RetiredKeys;
-use fabkube_generate::desired::{Channel, Desired, Node, Org, digest};
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, DesiredOrg, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::FabricVersion;
 use std::collections::BTreeSet;
 
 /// What a restore has to do besides replacing data.
 #[derive(Default)]
-pub struct Fit<'a> {
+pub struct RestoreAdjustments<'a> {
     /// The orderers that have to start with keys that were replaced since.
-    pub former_keys: Vec<(&'a Node, &'a RetiredKeys)>,
+    pub former_keys: Vec<(&'a DesiredNode, &'a RetiredKeys)>,
     /// Whether its channels accept keys that were replaced or revoked since.
     pub accepts_old_keys: bool,
 }
 
-impl Index {
+impl BackupIndex {
     /// Compares the backup with the files. Fails if the nodes could not use it. `former` are the
     /// keys that the project has replaced.
     pub fn fit<'a>(
         &self,
         desired: &'a Desired,
         former: &'a [RetiredKeys],
-    ) -> Result<Fit<'a>, Problem> {
+    ) -> Result<RestoreAdjustments<'a>, Problem> {
         self.check_network(desired)?;
         let goes_back = super::has_orderers(desired, self);
         // Only peers of Fabric 2 can skip the stages of an upgrade.
@@ -38,7 +38,7 @@ impl Index {
             )));
         }
 
-        let mut fit = Fit::default();
+        let mut fit = RestoreAdjustments::default();
         if !goes_back {
             return Ok(fit);
         }
@@ -51,7 +51,7 @@ impl Index {
         Ok(fit)
     }
 
-    fn has_revocations_of(&self, org: &Org) -> bool {
+    fn has_revocations_of(&self, org: &DesiredOrg) -> bool {
         let saved: BTreeSet<_> = self
             .records
             .iter()
@@ -70,7 +70,7 @@ impl Index {
         })
     }
 
-    fn check_consensus(&self, channel: &Channel) -> Result<(), Problem> {
+    fn check_consensus(&self, channel: &DesiredChannel) -> Result<(), Problem> {
         let Some(saved) = self.membership(&channel.name) else {
             return Ok(());
         };
@@ -108,9 +108,9 @@ impl Index {
     fn add_former_keys<'a>(
         &self,
         desired: &'a Desired,
-        channel: &'a Channel,
+        channel: &'a DesiredChannel,
         former: &'a [RetiredKeys],
-        fit: &mut Fit<'a>,
+        fit: &mut RestoreAdjustments<'a>,
     ) -> Result<(), Problem> {
         let Some((keys, needed)) = self.consenters(&channel.name) else {
             return Ok(());

@@ -19,7 +19,7 @@ const FORMAT: u32 = 2;
 /// The content of a backup.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Index {
+pub struct BackupIndex {
     /// That of its folder.
     #[serde(skip)]
     pub name: String,
@@ -37,7 +37,7 @@ pub struct Index {
     /// By name. A channel is missing if its configuration could not be read.
     pub channels: BTreeMap<String, SavedChannel>,
     pub records: Vec<Record>,
-    pub volumes: Vec<Volume>,
+    pub volumes: Vec<VolumeArchive>,
 }
 
 /// A channel, as the saved orderer had it.
@@ -53,19 +53,19 @@ pub struct SavedChannel {
 
 /// A tar archive of one volume, in parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Volume {
+pub struct VolumeArchive {
     /// See [`fabkube_generate::desired::Workload::owner`].
     pub owner: String,
     /// Of its claim template: `data` or `couchdb`.
     pub name: String,
     /// The folder of its parts, below that of the backup.
     pub folder: String,
-    pub parts: Vec<Part>,
+    pub parts: Vec<BackupPart>,
 }
 
 /// A gzip file, encrypted with age. The decrypted parts of a volume together are a gzip file, too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Part {
+pub struct BackupPart {
     /// In bytes, before compression.
     pub size: u64,
     /// Of the file, in hex.
@@ -91,8 +91,11 @@ impl IndexFile {
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         match serde_json::from_slice::<Self>(bytes) {
             Ok(file) if file.format == FORMAT => Ok(file),
-            Ok(_) => Err(Index::unusable(name, "is from another version of fabkube")),
-            Err(_) => Err(Index::unusable(name, "has a damaged index")),
+            Ok(_) => Err(BackupIndex::unusable(
+                name,
+                "is from another version of fabkube",
+            )),
+            Err(_) => Err(BackupIndex::unusable(name, "has a damaged index")),
         }
     }
 
@@ -104,30 +107,31 @@ impl IndexFile {
     /// Fails unless somebody with this key has written it for the backup with this name.
     pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
         let Some(key) = key.filter(|key| key.recipient() == self.key) else {
-            let problem = Index::unusable(name, "is not encrypted for the key of this project");
+            let problem =
+                BackupIndex::unusable(name, "is not encrypted for the key of this project");
             return Err(problem.help(
                 "if it is a backup of this network, use the `crypto-config` of that time, with \
                  its `backup.key` and `backup.pub`",
             ));
         };
         if !key.has_tagged(&self.authenticated(), &self.checksum) {
-            return Err(Index::unusable(name, "has a damaged or forged index"));
+            return Err(BackupIndex::unusable(name, "has a damaged or forged index"));
         }
         if self.name != name {
-            let problem = Index::unusable(name, &format!("was saved as `{}`", self.name));
+            let problem = BackupIndex::unusable(name, &format!("was saved as `{}`", self.name));
             return Err(problem.help("if you have renamed it, give it its old name again"));
         }
         Ok(())
     }
 
     /// Its content. Nothing is decrypted before it is authenticated.
-    pub fn open(&self, name: &str, key: Option<&BackupKey>) -> Result<Index, Problem> {
+    pub fn open(&self, name: &str, key: Option<&BackupKey>) -> Result<BackupIndex, Problem> {
         self.authenticate(name, key)?;
         let json = self.decrypt(key);
         let index = json.and_then(|json| serde_json::from_slice(&json).ok());
-        Ok(Index {
+        Ok(BackupIndex {
             name: name.to_owned(),
-            ..index.ok_or_else(|| Index::unusable(name, "has a damaged index"))?
+            ..index.ok_or_else(|| BackupIndex::unusable(name, "has a damaged index"))?
         })
     }
 
@@ -139,7 +143,7 @@ impl IndexFile {
     }
 }
 
-impl Volume {
+impl VolumeArchive {
     /// In bytes, before compression.
     pub fn size(&self) -> u64 {
         self.parts
@@ -148,7 +152,7 @@ impl Volume {
     }
 }
 
-impl Index {
+impl BackupIndex {
     /// When it was saved, for messages.
     pub fn time(&self) -> String {
         let time = OffsetDateTime::from_unix_timestamp(self.created);

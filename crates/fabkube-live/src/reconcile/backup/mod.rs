@@ -10,12 +10,12 @@ mod index;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use index::Part;
-pub use index::{Index, IndexFile, Volume};
+pub(crate) use index::BackupPart;
+pub use index::{BackupIndex, IndexFile, VolumeArchive};
 
 use super::Observed;
-use super::observed::{Ledger, PodState, Runnable};
-use fabkube_generate::desired::{Desired, Node, Workload};
+use super::observed::{ObservedLedger, PodState, Runnable};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
 use fabkube_model::words::first_few;
@@ -49,7 +49,7 @@ pub(crate) fn check_orderers(desired: &Desired) -> Result<(), Problem> {
 }
 
 /// The orderers that are consenters of all their channels.
-fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
+fn candidates(desired: &Desired) -> impl Iterator<Item = &DesiredNode> {
     desired.orderers().filter(|orderer| {
         let mut own = desired
             .channels
@@ -60,7 +60,7 @@ fn candidates(desired: &Desired) -> impl Iterator<Item = &Node> {
 }
 
 /// Peers and Fabric CAs, which are saved first and one at a time.
-pub(crate) fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> {
+pub(crate) fn saved_first(desired: &Desired) -> impl Iterator<Item = &DesiredWorkload> {
     desired
         .stateful_sets()
         .filter(|set| !set.is_orderer() && !set.is_broker())
@@ -68,7 +68,7 @@ pub(crate) fn saved_first(desired: &Desired) -> impl Iterator<Item = &Workload> 
 
 /// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages
 /// that the orderer has read.
-pub(crate) fn saved_last(desired: &Desired) -> Vec<&Workload> {
+pub(crate) fn saved_last(desired: &Desired) -> Vec<&DesiredWorkload> {
     desired
         .stateful_sets()
         .filter(|set| set.is_broker())
@@ -90,7 +90,7 @@ pub(crate) fn saved_orderer<'a>(
     desired: &'a Desired,
     observed: &Observed,
     goal: &Heights,
-) -> Result<Option<&'a Workload>, String> {
+) -> Result<Option<&'a DesiredWorkload>, String> {
     if candidates(desired).next().is_none() {
         return Ok(None);
     }
@@ -141,7 +141,7 @@ pub(crate) fn wait_to_stop(
 }
 
 /// Whether a node serves a channel as well as it did before it stopped.
-fn has_recovered(old: &Ledger, new: &Ledger) -> bool {
+fn has_recovered(old: &ObservedLedger, new: &ObservedLedger) -> bool {
     let runs_chaincodes = old
         .chaincodes
         .iter()
@@ -174,28 +174,32 @@ pub(crate) fn log_users(
 
 /// A StatefulSet whose volumes a restore replaces.
 #[derive(Debug)]
-pub struct Target<'a> {
-    pub set: &'a Workload,
+pub struct RestoreTarget<'a> {
+    pub set: &'a DesiredWorkload,
     /// The channels whose consensus logs it must not get.
     pub without_logs: Vec<&'a str>,
 }
 
-impl Index {
-    fn has(&self, set: &Workload) -> bool {
+impl BackupIndex {
+    fn has(&self, set: &DesiredWorkload) -> bool {
         let owner = set.owner(0);
         self.volumes.iter().any(|volume| volume.owner == owner)
     }
 }
 
 /// Whether this run would restore orderers from a backup.
-fn has_orderers(desired: &Desired, index: &Index) -> bool {
+fn has_orderers(desired: &Desired, index: &BackupIndex) -> bool {
     desired
         .stateful_sets()
         .any(|set| set.is_orderer() && index.has(set))
 }
 
 /// The nodes that were added after a backup, and that the files lack because they are of its time.
-pub(crate) fn later_nodes(desired: &Desired, observed: &Observed, index: &Index) -> Vec<Workload> {
+pub(crate) fn later_nodes(
+    desired: &Desired,
+    observed: &Observed,
+    index: &BackupIndex,
+) -> Vec<DesiredWorkload> {
     if index.records.is_empty() {
         return Vec::new();
     }
@@ -207,10 +211,10 @@ pub(crate) fn later_nodes(desired: &Desired, observed: &Observed, index: &Index)
     observed
         .removed_nodes(desired)
         .filter(|key| !saved.contains(&key.name))
-        .map(|key| Workload {
+        .map(|key| DesiredWorkload {
             key: key.clone(),
             stateful_pods: 1,
-            ..Workload::default()
+            ..DesiredWorkload::default()
         })
         .collect()
 }
@@ -219,9 +223,9 @@ pub(crate) fn later_nodes(desired: &Desired, observed: &Observed, index: &Index)
 /// lacks start empty, because they would be ahead. `later` are the [`later_nodes`].
 pub fn targets<'a>(
     desired: &'a Desired,
-    index: &'a Index,
-    later: &'a [Workload],
-) -> Result<Vec<Target<'a>>, Problem> {
+    index: &'a BackupIndex,
+    later: &'a [DesiredWorkload],
+) -> Result<Vec<RestoreTarget<'a>>, Problem> {
     index.check_network(desired)?;
     let goes_back = has_orderers(desired, index);
     if goes_back {
@@ -256,14 +260,17 @@ pub fn targets<'a>(
                 .log_users
                 .iter()
                 .filter(|(_, users)| set.is_orderer() && !users.contains(&set.key.name));
-            Target {
+            RestoreTarget {
                 set,
                 without_logs: logs.map(|(channel, _)| &**channel).collect(),
             }
         })
         .collect();
     if targets.is_empty() {
-        return Err(Index::unusable(&index.name, "has none of these nodes"));
+        return Err(BackupIndex::unusable(
+            &index.name,
+            "has none of these nodes",
+        ));
     }
     Ok(targets)
 }
@@ -272,7 +279,7 @@ pub fn targets<'a>(
 pub(crate) fn check_other_nodes(
     desired: &Desired,
     observed: &Observed,
-    targets: &[Target<'_>],
+    targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
     let others: Vec<_> = observed
         .removed_nodes(desired)
@@ -293,6 +300,6 @@ pub(crate) fn check_other_nodes(
 }
 
 /// Whether a restore replaces the ledgers of orderers.
-pub(crate) fn goes_back(targets: &[Target<'_>]) -> bool {
+pub(crate) fn goes_back(targets: &[RestoreTarget<'_>]) -> bool {
     targets.iter().any(|target| target.set.is_orderer())
 }

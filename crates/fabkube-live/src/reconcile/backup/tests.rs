@@ -5,11 +5,11 @@ use crate::reconcile::plan::tests::Case;
 use crate::reconcile::record::Record;
 
 /// A running network, and a backup of all its nodes.
-fn saved() -> (Case, Index) {
+fn saved() -> (Case, BackupIndex) {
     let mut case = Case::running();
     case.desired.workloads.truncate(case.desired.nodes.len());
 
-    let mut index = Index::new("monday", &case.desired, 0);
+    let mut index = BackupIndex::new("monday", &case.desired, 0);
     index.log_users = log_users(&case.desired, &case.observed);
     let owners: BTreeSet<_> = case
         .desired
@@ -17,10 +17,12 @@ fn saved() -> (Case, Index) {
         .iter()
         .map(|workload| workload.owner(0))
         .collect();
-    index.volumes.extend(owners.into_iter().map(|owner| Volume {
-        owner,
-        ..Volume::default()
-    }));
+    index
+        .volumes
+        .extend(owners.into_iter().map(|owner| VolumeArchive {
+            owner,
+            ..VolumeArchive::default()
+        }));
     (case, index)
 }
 

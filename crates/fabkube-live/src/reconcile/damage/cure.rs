@@ -1,12 +1,12 @@
 //! Chooses the cure that destroys least.
 
-use super::{Damage, Fault, is_empty};
+use super::{Damage, NodeFault, is_empty};
 use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::quorum::Quorum;
 use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{Channel, CouchDb, Desired, Node};
+use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
 use fabkube_model::words::first_few;
@@ -17,9 +17,9 @@ use fabkube_model::{advice, command};
 #[derive(Clone, Debug)]
 pub(crate) enum Cure<'a> {
     /// Deletes the databases that a node can rebuild from its own blocks.
-    Rebuild(&'a Node),
+    Rebuild(&'a DesiredNode),
     /// Deletes all ledgers of a node, unless it has the last copy of a block.
-    Empty(&'a Node),
+    Empty(&'a DesiredNode),
     QuorumRecovery(QuorumRecovery<'a>),
 }
 
@@ -28,8 +28,8 @@ pub(crate) enum Cure<'a> {
 #[derive(Clone, Debug)]
 pub(crate) struct QuorumRecovery<'a> {
     pub channel: &'a str,
-    pub survivor: &'a Node,
-    pub others: Vec<&'a Node>,
+    pub survivor: &'a DesiredNode,
+    pub others: Vec<&'a DesiredNode>,
     /// A BFT log belongs to one node, and all start without one.
     pub is_raft: bool,
 }
@@ -41,7 +41,7 @@ enum Depth {
     Ledgers,
 }
 
-impl Fault {
+impl NodeFault {
     /// `None` if the node has blocks that no other has, so that every cure would lose them.
     fn depth(&self) -> Option<Depth> {
         match self {
@@ -125,7 +125,7 @@ pub(crate) fn cures<'a>(
 }
 
 /// An orderer's own files may be too damaged to show which blocks only it has. The peers show it.
-fn check_spare(desired: &Desired, observed: &Observed, node: &Node) -> Result<(), Problem> {
+fn check_spare(desired: &Desired, observed: &Observed, node: &DesiredNode) -> Result<(), Problem> {
     if node.role != Role::Orderer {
         return Ok(());
     }
@@ -156,8 +156,8 @@ fn check_spare(desired: &Desired, observed: &Observed, node: &Node) -> Result<()
 fn rescue<'a>(
     desired: &'a Desired,
     observed: &Observed,
-    channel: &'a Channel,
-    survivor: &'a Node,
+    channel: &'a DesiredChannel,
+    survivor: &'a DesiredNode,
 ) -> Result<QuorumRecovery<'a>, Problem> {
     let name = &channel.name;
     let unknown: Vec<_> = desired
@@ -196,7 +196,7 @@ fn rescue<'a>(
 
 impl<'a> Cure<'a> {
     /// The nodes that stop for it.
-    pub(crate) fn nodes(&self) -> Vec<&'a Node> {
+    pub(crate) fn nodes(&self) -> Vec<&'a DesiredNode> {
         match self {
             Self::Rebuild(node) | Self::Empty(node) => vec![node],
             Self::QuorumRecovery(rescue) => [&[rescue.survivor], &rescue.others[..]].concat(),
@@ -245,13 +245,13 @@ impl<'a> Cure<'a> {
                 .push("it has to assume that for the orderers of other companies".to_owned());
         }
         match (node.couchdb, desired.version.features().empties_couchdb) {
-            (Some(CouchDb::External), true) => step
+            (Some(CouchDbLocation::External), true) => step
                 .details
                 .push("deletes all databases in its external CouchDB".to_owned()),
-            (Some(CouchDb::External), false) => step
+            (Some(CouchDbLocation::External), false) => step
                 .hazards
                 .push(Harm::KeepsState.of(&[&node.key.qualified()])),
-            (Some(CouchDb::InPod) | None, _) => {}
+            (Some(CouchDbLocation::InPod) | None, _) => {}
         }
         step
     }

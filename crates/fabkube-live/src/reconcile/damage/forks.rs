@@ -1,15 +1,15 @@
 //! Compares the hashes of all nodes of a channel, and decides which nodes are wrong.
 
-use super::{Damage, Fault};
+use super::{Damage, NodeFault};
 use crate::reconcile::Observed;
-use crate::reconcile::observed::Ledger;
-use fabkube_generate::desired::{Channel, Desired, Node};
+use crate::reconcile::observed::ObservedLedger;
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode};
 use fabkube_model::network::Role;
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A node with its ledger.
-type Witness<'a> = (&'a Node, &'a Ledger);
+type Witness<'a> = (&'a DesiredNode, &'a ObservedLedger);
 
 /// A comparison of the ledgers of one channel.
 struct Forks<'a> {
@@ -21,7 +21,11 @@ struct Forks<'a> {
     other_values: Option<u64>,
 }
 
-pub(super) fn find(desired: &Desired, observed: &Observed, channel: &Channel) -> Vec<Damage> {
+pub(super) fn find(
+    desired: &Desired,
+    observed: &Observed,
+    channel: &DesiredChannel,
+) -> Vec<Damage> {
     compare(desired, observed, channel).damage
 }
 
@@ -32,12 +36,16 @@ pub(super) fn find(desired: &Desired, observed: &Observed, channel: &Channel) ->
 pub(crate) fn has_other_values(
     desired: &Desired,
     observed: &Observed,
-    channel: &Channel,
+    channel: &DesiredChannel,
 ) -> Option<u64> {
     compare(desired, observed, channel).other_values
 }
 
-fn compare<'a>(desired: &'a Desired, observed: &'a Observed, channel: &'a Channel) -> Forks<'a> {
+fn compare<'a>(
+    desired: &'a Desired,
+    observed: &'a Observed,
+    channel: &'a DesiredChannel,
+) -> Forks<'a> {
     let trusted: Vec<_> = desired
         .members(channel)
         .filter_map(|node| Some((node, observed.ledger(node, &channel.name)?)))
@@ -70,7 +78,7 @@ fn compare<'a>(desired: &'a Desired, observed: &'a Observed, channel: &'a Channe
             });
             return forks;
         }
-        forks.blame(&wrong, &Fault::OtherBlocks { channel, block });
+        forks.blame(&wrong, &NodeFault::OtherBlocks { channel, block });
     }
 
     forks.trusted.retain(|(node, _)| node.role == Role::Peer);
@@ -81,7 +89,7 @@ fn compare<'a>(desired: &'a Desired, observed: &'a Observed, channel: &'a Channe
     forks
 }
 
-fn has(side: &[&Node], role: Role) -> bool {
+fn has(side: &[&DesiredNode], role: Role) -> bool {
     side.iter().any(|node| node.role == role)
 }
 
@@ -106,10 +114,10 @@ impl<'a> Forks<'a> {
         );
         let channel = self.channel.to_owned();
         if lenient.first().map(|node| &node.key) == majority.first().map(|node| &node.key) {
-            self.blame(&others, &Fault::OtherState { channel, block });
+            self.blame(&others, &NodeFault::OtherState { channel, block });
         } else {
             let all = [majority, others].concat();
-            self.blame(&all, &Fault::Disputed { channel, block });
+            self.blame(&all, &NodeFault::Disputed { channel, block });
         }
     }
 
@@ -126,11 +134,11 @@ impl<'a> Forks<'a> {
             self.other_values = Some(block);
         } else {
             let channel = self.channel.to_owned();
-            self.blame(&wrong, &Fault::OtherState { channel, block });
+            self.blame(&wrong, &NodeFault::OtherState { channel, block });
         }
     }
 
-    fn blame(&mut self, wrong: &[&Node], fault: &Fault) {
+    fn blame(&mut self, wrong: &[&DesiredNode], fault: &NodeFault) {
         for node in wrong {
             self.trusted.retain(|(other, _)| other.key != node.key);
             self.damage.push(Damage::Node {
@@ -147,8 +155,8 @@ impl<'a> Forks<'a> {
         &self,
         block: u64,
         part: impl Fn(&BlockHashes) -> &Vec<u8>,
-        rank: impl Fn(&[u8], &[&Node]) -> R,
-    ) -> (Vec<&'a Node>, Vec<&'a Node>) {
+        rank: impl Fn(&[u8], &[&DesiredNode]) -> R,
+    ) -> (Vec<&'a DesiredNode>, Vec<&'a DesiredNode>) {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for (node, ledger) in &self.trusted {
             if let Some(part) = ledger.blocks.get(&block).map(&part)

@@ -12,7 +12,7 @@ pub(crate) use forks::has_other_values;
 use super::Observed;
 use super::observed::PodState;
 use super::quorum::Quorum;
-use fabkube_generate::desired::{Channel, Desired, Key, Node};
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
@@ -25,7 +25,7 @@ use fabric_client::symptom::Symptom;
 pub enum Damage {
     Node {
         node: Key,
-        fault: Fault,
+        fault: NodeFault,
         /// What the node says about it.
         details: Vec<String>,
     },
@@ -48,7 +48,7 @@ pub enum Damage {
 
 /// What is wrong with a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fault {
+pub enum NodeFault {
     Database,
     ConsensusLog,
     /// A peer runs without this channel.
@@ -95,7 +95,7 @@ pub(crate) fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
     all
 }
 
-fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage> {
+fn of_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> Option<Damage> {
     let damage = |fault, details: &[String]| Damage::Node {
         node: node.key.clone(),
         fault,
@@ -107,9 +107,9 @@ fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage
     {
         // Without a panic, the details are any last lines.
         let fault = match Symptom::of(pod.details.last()?)? {
-            Symptom::Database => Fault::Database,
-            Symptom::ConsensusLog => Fault::ConsensusLog,
-            Symptom::OtherBlocks => Fault::RejectsBlocks,
+            Symptom::Database => NodeFault::Database,
+            Symptom::ConsensusLog => NodeFault::ConsensusLog,
+            Symptom::OtherBlocks => NodeFault::RejectsBlocks,
         };
         return Some(damage(fault, &pod.details));
     }
@@ -118,7 +118,7 @@ fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage
     if let Some((channel, line)) = found.unloaded.first_key_value() {
         let channel = channel.clone();
         return Some(damage(
-            Fault::Unloaded { channel },
+            NodeFault::Unloaded { channel },
             std::slice::from_ref(line),
         ));
     }
@@ -130,7 +130,7 @@ fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage
         .flat_map(|ledger| ledger.chaincodes.values());
     let mut errors = of_ledgers.chain(chaincodes.filter_map(|fact| fact.as_ref().err()));
     if let Some(error) = errors.find(|error| error.symptom().is_some()) {
-        return Some(damage(Fault::Database, &[error.to_string()]));
+        return Some(damage(NodeFault::Database, &[error.to_string()]));
     }
 
     let channel = node
@@ -146,11 +146,11 @@ fn of_node(desired: &Desired, observed: &Observed, node: &Node) -> Option<Damage
     let is_stale = desired.keeps_state(node)
         || !ledgers.is_empty() && observed.channels.contains_key(&channel);
     (is_stale && !desired.limits.emptied.contains(&node.key))
-        .then(|| damage(Fault::StaleState { channel }, &[]))
+        .then(|| damage(NodeFault::StaleState { channel }, &[]))
 }
 
 /// Whether it is certain that an orderer has no ledger of a channel.
-fn is_empty(desired: &Desired, observed: &Observed, orderer: &Node, channel: &str) -> bool {
+fn is_empty(desired: &Desired, observed: &Observed, orderer: &DesiredNode, channel: &str) -> bool {
     let found = observed
         .nodes
         .get(&orderer.key)
@@ -161,7 +161,7 @@ fn is_empty(desired: &Desired, observed: &Observed, orderer: &Node, channel: &st
         && ledgers.is_some_and(|ledgers| !ledgers.contains_key(channel))
 }
 
-fn of_ordering(desired: &Desired, observed: &Observed, channel: &Channel) -> Option<Damage> {
+fn of_ordering(desired: &Desired, observed: &Observed, channel: &DesiredChannel) -> Option<Damage> {
     let name = &channel.name;
     // A channel with only its genesis block has nothing to lose.
     let found = observed
@@ -174,8 +174,8 @@ fn of_ordering(desired: &Desired, observed: &Observed, channel: &Channel) -> Opt
         return None;
     }
     let quorum = Quorum::new(desired, observed, channel, Some(membership));
-    let height = |node: &Node| observed.ledger(node, name).map(|ledger| ledger.height);
-    let is_empty = |node: &Node| is_empty(desired, observed, node, name);
+    let height = |node: &DesiredNode| observed.ledger(node, name).map(|ledger| ledger.height);
+    let is_empty = |node: &DesiredNode| is_empty(desired, observed, node, name);
     let highest = quorum.own.iter().max_by_key(|node| height(node))?;
     let is_all_known = quorum.own.len() == quorum.size
         && quorum
@@ -229,7 +229,7 @@ impl Damage {
         }
     }
 
-    fn fault(&self) -> Option<&Fault> {
+    fn fault(&self) -> Option<&NodeFault> {
         match self {
             Self::Node { fault, .. } => Some(fault),
             Self::LostBlocks { .. } | Self::LostQuorum { .. } => None,
@@ -240,7 +240,7 @@ impl Damage {
     fn is_only_of_state(&self) -> bool {
         matches!(
             self.fault(),
-            Some(Fault::OtherState { .. } | Fault::Disputed { .. })
+            Some(NodeFault::OtherState { .. } | NodeFault::Disputed { .. })
         )
     }
 
@@ -251,7 +251,7 @@ impl Damage {
 
     /// Whether a cure needs no decision on who is right.
     pub fn is_certain(&self) -> bool {
-        !matches!(self.fault(), Some(Fault::Disputed { .. }))
+        !matches!(self.fault(), Some(NodeFault::Disputed { .. }))
     }
 
     /// Whether it is the damage of this node, or has this node among its causes.
@@ -268,25 +268,25 @@ impl Damage {
     pub fn message(&self) -> String {
         match self {
             Self::Node { fault, .. } => match fault {
-                Fault::Database => "a database or a block file is damaged".to_owned(),
-                Fault::ConsensusLog => "its consensus log is damaged or outdated".to_owned(),
-                Fault::Unloaded { channel } => format!("cannot load its ledger of `{channel}`"),
-                Fault::StaleState { channel } => format!(
+                NodeFault::Database => "a database or a block file is damaged".to_owned(),
+                NodeFault::ConsensusLog => "its consensus log is damaged or outdated".to_owned(),
+                NodeFault::Unloaded { channel } => format!("cannot load its ledger of `{channel}`"),
+                NodeFault::StaleState { channel } => format!(
                     "has lost its ledger of `{channel}`, and would fork with the old state in its \
                      CouchDB"
                 ),
-                Fault::OtherState { channel, block } => format!(
+                NodeFault::OtherState { channel, block } => format!(
                     "has forked: its state of `{channel}` differs from that of other peers since \
                      block {block}"
                 ),
-                Fault::OtherBlocks { channel, block } => format!(
+                NodeFault::OtherBlocks { channel, block } => format!(
                     "has forked: its block {block} of `{channel}` is not that of the other nodes"
                 ),
-                Fault::Disputed { channel, block } => format!(
+                NodeFault::Disputed { channel, block } => format!(
                     "some of these peers have forked: they disagree on the valid transactions in \
                      block {block} of `{channel}`"
                 ),
-                Fault::RejectsBlocks => {
+                NodeFault::RejectsBlocks => {
                     "has forked: the orderers' next block does not follow its last one".to_owned()
                 }
             },
@@ -322,7 +322,7 @@ impl Damage {
         );
         match self {
             Self::Node {
-                fault: Fault::OtherBlocks { .. } | Fault::RejectsBlocks,
+                fault: NodeFault::OtherBlocks { .. } | NodeFault::RejectsBlocks,
                 ..
             } => advice!(
                 "stop all clients, and decide what to lose, because this node may have the only \
@@ -330,7 +330,7 @@ impl Damage {
                 restore
             ),
             Self::Node {
-                fault: Fault::Disputed { .. },
+                fault: NodeFault::Disputed { .. },
                 ..
             } => advice!(
                 "compare {} for each organization, and run {} for each peer that is wrong",

@@ -1,11 +1,11 @@
 //! Tests of how damaged ledgers are found.
 
 use super::*;
-use crate::reconcile::observed::Ledger;
+use crate::reconcile::observed::ObservedLedger;
 use crate::reconcile::plan::tests::Case;
 use crate::reconcile::status::{Health, Status};
 use crate::simulation::files::key;
-use fabkube_generate::desired::CouchDb;
+use fabkube_generate::desired::CouchDbLocation;
 use fabric_proto::block::BlockHashes;
 use std::collections::BTreeMap;
 
@@ -127,11 +127,11 @@ fn a_peer_with_an_older_volume_does_not_join_with_its_newer_couchdb() {
     case.desired
         .nodes
         .iter_mut()
-        .for_each(|node| node.couchdb = Some(CouchDb::InPod));
+        .for_each(|node| node.couchdb = Some(CouchDbLocation::InPod));
     case.ready();
     case.lose_ledger("a0");
     assert_eq!(case.damaged(), [""; 0]);
-    let other = [("two".to_owned(), Ok(Ledger::default()))];
+    let other = [("two".to_owned(), Ok(ObservedLedger::default()))];
     case.observed.nodes.get_mut(&key("a0")).unwrap().ledgers = Ok(other.into());
     assert_eq!(case.labels(&[]), ["rebuild databases: a0"]);
 }
@@ -230,7 +230,7 @@ fn a_peer_does_not_join_again_until_its_external_couchdb_is_empty() {
     case.desired
         .nodes
         .iter_mut()
-        .for_each(|node| node.couchdb = Some(CouchDb::External));
+        .for_each(|node| node.couchdb = Some(CouchDbLocation::External));
     case.ready();
     case.lose_ledger("a0");
     assert_eq!(

@@ -8,17 +8,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// What else happens in the network's namespaces. Only the status needs it.
 #[derive(Clone, Debug, Default)]
-pub struct Activity {
+pub struct ClusterActivity {
     /// The entries of [`super::Workload::mounts`] that are known not to exist.
     pub missing: BTreeSet<(&'static str, Key)>,
     /// The run that holds the Lease, by namespace.
     pub holders: BTreeMap<String, String>,
     /// What the operator has last written into the history, by namespace.
-    pub operators: BTreeMap<String, history::Entry>,
+    pub operators: BTreeMap<String, history::HistoryEntry>,
     /// The pods with the network's labels, each with the name of its workload.
     pub pods: BTreeMap<Key, Option<String>>,
     /// By namespace.
-    pub jobs: BTreeMap<String, Job>,
+    pub jobs: BTreeMap<String, ObservedJob>,
     /// Why the records or the volume claims of a namespace cannot be read, and the remedy.
     pub unread: BTreeMap<String, (String, Advice)>,
     /// If a record has revocations: those in the network's Secrets, by namespace and common name.
@@ -27,7 +27,7 @@ pub struct Activity {
 
 /// The Job of the manifests that were applied last.
 #[derive(Clone, Debug)]
-pub struct Job {
+pub struct ObservedJob {
     pub name: String,
     pub state: JobState,
 }

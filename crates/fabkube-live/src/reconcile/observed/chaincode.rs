@@ -21,7 +21,7 @@ pub struct Approved {
 
 /// The definitions of a chaincode in a channel.
 #[derive(Clone, Debug, Default)]
-pub struct Chaincode {
+pub struct ObservedChaincode {
     pub committed: Option<Definition>,
     /// The next one, if the files want another definition and an org of theirs has approved it.
     pub pending: Option<Definition>,
@@ -34,7 +34,7 @@ pub struct Chaincode {
     pub is_instantiated: bool,
 }
 
-impl Chaincode {
+impl ObservedChaincode {
     /// Whether no other version has run before the committed one, so that it started without data.
     pub fn is_first(&self) -> bool {
         let sequence = self.committed.as_ref().and_then(|found| found.sequence);
@@ -87,7 +87,7 @@ impl Definition {
     }
 
     /// The first key of network.yaml in which it differs from the files.
-    pub fn difference(&self, desired: &desired::Chaincode) -> Option<&'static str> {
+    pub fn difference(&self, desired: &desired::DesiredChaincode) -> Option<&'static str> {
         let wanted = &desired.definition;
         if self.version != wanted.version {
             return Some("version");
@@ -126,12 +126,12 @@ impl Definition {
     }
 
     /// Whether it is the definition in the files.
-    pub fn is(&self, desired: &desired::Chaincode) -> bool {
+    pub fn is(&self, desired: &desired::DesiredChaincode) -> bool {
         self.difference(desired).is_none()
     }
 
     /// Whether it is the definition in the files, possibly with a lower sequence.
-    pub fn has_content_of(&self, desired: &desired::Chaincode) -> bool {
+    pub fn has_content_of(&self, desired: &desired::DesiredChaincode) -> bool {
         matches!(self.difference(desired), None | Some("sequence"))
     }
 }

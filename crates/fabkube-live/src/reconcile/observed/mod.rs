@@ -3,11 +3,11 @@
 mod activity;
 mod chaincode;
 
-pub use activity::{Activity, Job, JobState};
-pub use chaincode::{Approved, Chaincode, Definition, collections};
+pub use activity::{ClusterActivity, JobState, ObservedJob};
+pub use chaincode::{Approved, Definition, ObservedChaincode, collections};
 
-use super::record::{Record, Signature};
-use fabkube_generate::channel::{Comparison, Current, Membership};
+use super::record::{PublishedSignature, Record};
+use fabkube_generate::channel::{Comparison, Membership, RunningConfig};
 use fabkube_generate::desired::{self, Key, ObjectKey};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::{FabricVersion, names, quantity};
@@ -21,7 +21,7 @@ pub type Fact<T> = Result<T, fabric_client::Error>;
 #[derive(Clone, Debug, Default)]
 pub struct Observed {
     /// All workloads that fabkube has rendered into the network's namespaces, for any network.
-    pub workloads: BTreeMap<Key, Workload>,
+    pub workloads: BTreeMap<Key, ObservedWorkload>,
     /// Namespaces whose workloads could not be read, each with the reason.
     pub hidden: BTreeMap<String, String>,
     /// Fingerprints of the CAs' keys in each org's Secret, if it exists and can be read.
@@ -29,22 +29,22 @@ pub struct Observed {
     /// The revocations in the same Secrets.
     pub revoked: BTreeMap<Key, BTreeSet<String>>,
     /// The nodes whose main container runs.
-    pub nodes: BTreeMap<Key, Node>,
+    pub nodes: BTreeMap<Key, ObservedNode>,
     /// The channels that at least one node has.
-    pub channels: BTreeMap<String, Channel>,
+    pub channels: BTreeMap<String, ObservedChannel>,
     /// The nodes that may restart, and whose Secrets are not known to match the files.
     pub other_secrets: BTreeSet<Key>,
     /// For the status, it has only [`Inventory::stopped`], the records, digests and claims.
     pub inventory: Inventory,
     /// Empty for a plan.
-    pub activity: Activity,
+    pub activity: ClusterActivity,
 }
 
 /// What only a plan needs of Kubernetes.
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
     /// The desired objects, and all others with the network's labels.
-    pub objects: BTreeMap<ObjectKey, Object>,
+    pub objects: BTreeMap<ObjectKey, ObjectState>,
     /// All volume claims in the network's namespaces.
     pub claims: BTreeMap<Key, Claim>,
     /// By channel.
@@ -55,8 +55,8 @@ pub struct Inventory {
     pub other_records: Vec<Record>,
     /// The namespaces in which the network has records or other notes.
     pub noted: BTreeSet<String>,
-    /// What agents have signed. See [`Signature::is_genuine`].
-    pub signatures: Vec<Signature>,
+    /// What agents have signed. See [`PublishedSignature::is_genuine`].
+    pub signatures: Vec<PublishedSignature>,
     /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.
     pub bundles: BTreeMap<Key, String>,
     /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
@@ -86,7 +86,7 @@ impl Inventory {
         channel: &str,
         sequence: u64,
         checksum: &str,
-    ) -> impl Iterator<Item = &Signature> {
+    ) -> impl Iterator<Item = &PublishedSignature> {
         self.signatures.iter().filter(move |signature| {
             signature.channel == channel
                 && signature.sequence == sequence
@@ -97,7 +97,7 @@ impl Inventory {
 
 /// An object, compared with its manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Object {
+pub enum ObjectState {
     Missing,
     Same,
     /// It looks the same, but does not say which fields its last manifest had.
@@ -155,36 +155,36 @@ pub struct Claim {
 
 impl Observed {
     /// The only pod of a node.
-    pub fn pod(&self, node: &desired::Node) -> Option<&Pod> {
+    pub fn pod(&self, node: &desired::DesiredNode) -> Option<&ObservedPod> {
         self.workloads.get(&node.key)?.pods.first()
     }
 
     /// The version of Fabric that a node reports.
-    pub fn version(&self, node: &desired::Node) -> Option<FabricVersion> {
+    pub fn version(&self, node: &desired::DesiredNode) -> Option<FabricVersion> {
         FabricVersion::observed(self.nodes.get(&node.key)?.version.as_ref()?)
     }
 
     /// A node's ledger of a channel, if it was seen.
-    pub fn ledger(&self, node: &desired::Node, channel: &str) -> Option<&Ledger> {
+    pub fn ledger(&self, node: &desired::DesiredNode, channel: &str) -> Option<&ObservedLedger> {
         let ledgers = self.nodes.get(&node.key)?.ledgers.as_ref().ok()?;
         ledgers.get(channel)?.as_ref().ok()
     }
 
     /// Whether a node has answered that it has no channel at all.
-    pub fn has_no_ledgers(&self, node: &desired::Node) -> bool {
+    pub fn has_no_ledgers(&self, node: &desired::DesiredNode) -> bool {
         self.nodes
             .get(&node.key)
             .is_some_and(|found| found.ledgers.as_ref().is_ok_and(BTreeMap::is_empty))
     }
 
     /// Whether an orderer says that it does not order a channel.
-    pub fn is_passive(&self, node: &desired::Node, channel: &str) -> bool {
+    pub fn is_passive(&self, node: &desired::DesiredNode, channel: &str) -> bool {
         self.ledger(node, channel)
             .is_some_and(|ledger| ledger.is_passive)
     }
 
     /// Whether an orderer says that it leads a channel.
-    pub fn leads(&self, node: &desired::Node, channel: &str) -> bool {
+    pub fn leads(&self, node: &desired::DesiredNode, channel: &str) -> bool {
         self.ledger(node, channel)
             .is_some_and(|ledger| ledger.is_leader == Some(true))
     }
@@ -208,7 +208,7 @@ impl Observed {
     pub fn changed_volumes<'a>(
         &'a self,
         desired: &'a desired::Desired,
-    ) -> impl Iterator<Item = &'a desired::Volume> {
+    ) -> impl Iterator<Item = &'a desired::DesiredVolume> {
         desired.local.volumes.iter().filter(|volume| {
             let wanted = &volume.storage;
             let claim = self
@@ -230,14 +230,14 @@ impl Observed {
     }
 
     /// Whether the Secret of an org has only CAs that the project has never had.
-    pub fn is_foreign(&self, org: &desired::Org) -> bool {
+    pub fn is_foreign(&self, org: &desired::DesiredOrg) -> bool {
         let found = self.authorities.get(&org.secret);
         let mut own = org.authorities.iter().chain(org.former.keys());
         found.is_some_and(|found| !found.is_empty() && !own.any(|ca| found.contains(ca)))
     }
 
     /// See [`Node::has_other_key`].
-    pub fn has_other_key(&self, node: &desired::Node) -> bool {
+    pub fn has_other_key(&self, node: &desired::DesiredNode) -> bool {
         let found = self.nodes.get(&node.key);
         found.is_some_and(|found| found.has_other_key)
     }
@@ -252,7 +252,7 @@ pub struct Revision {
 
 /// A StatefulSet or a Deployment.
 #[derive(Clone, Debug, Default)]
-pub struct Workload {
+pub struct ObservedWorkload {
     /// The name of the network that it belongs to.
     pub network: String,
     /// Whether it is a peer or an orderer.
@@ -271,12 +271,12 @@ pub struct Workload {
     pub revision: Revision,
     /// Whether Kubernetes has not processed its last change yet, or still replaces its pods.
     pub is_changing: bool,
-    pub pods: Vec<Pod>,
+    pub pods: Vec<ObservedPod>,
     /// If it has no pods, why Kubernetes cannot create them.
     pub failure: Option<String>,
 }
 
-impl Workload {
+impl ObservedWorkload {
     /// Whether a pod is ready, and is not being deleted.
     pub fn is_ready(&self) -> bool {
         self.pods.iter().any(|pod| pod.state == PodState::Ready)
@@ -285,7 +285,7 @@ impl Workload {
 
 /// A pod.
 #[derive(Clone, Debug, Default)]
-pub struct Pod {
+pub struct ObservedPod {
     pub name: String,
     pub uid: String,
     pub state: PodState,
@@ -299,7 +299,7 @@ pub struct Pod {
     pub details: Vec<String>,
 }
 
-impl Pod {
+impl ObservedPod {
     /// Whether its details contain one of these phrases.
     pub fn mentions(&self, phrases: &[&str]) -> bool {
         let details = self.details.concat();
@@ -347,11 +347,11 @@ pub enum PodState {
 
 /// The answers of a peer or an orderer.
 #[derive(Clone, Debug)]
-pub struct Node {
+pub struct ObservedNode {
     /// Of Fabric.
     pub version: Option<String>,
     /// The channels that it has joined.
-    pub ledgers: Fact<BTreeMap<String, Fact<Ledger>>>,
+    pub ledgers: Fact<BTreeMap<String, Fact<ObservedLedger>>>,
     /// The packages of a peer that an administrator could ask.
     pub packages: Option<Fact<Packages>>,
     /// Why no administrator could ask it. Its ledgers are then those in its metrics.
@@ -367,9 +367,9 @@ pub struct Node {
     pub details: Vec<String>,
 }
 
-impl Node {
+impl ObservedNode {
     /// A node that has only been asked for its ledgers.
-    pub fn new(ledgers: Fact<BTreeMap<String, Fact<Ledger>>>) -> Self {
+    pub fn new(ledgers: Fact<BTreeMap<String, Fact<ObservedLedger>>>) -> Self {
         Self {
             version: None,
             ledgers,
@@ -416,7 +416,7 @@ pub struct PackageUse {
 
 /// One channel at one node.
 #[derive(Clone, Debug, Default)]
-pub struct Ledger {
+pub struct ObservedLedger {
     /// The number of its blocks.
     pub height: u64,
     /// `None` without metrics, and for nodes that take no part in Raft or BFT.
@@ -457,7 +457,7 @@ pub enum Runnable {
 
 /// A channel, as its most advanced nodes have it.
 #[derive(Clone, Debug, Default)]
-pub struct Channel {
+pub struct ObservedChannel {
     /// The highest ledger when the observation began. Nodes had some seconds to reach it.
     pub height: u64,
     /// `None` if no node could be asked.
@@ -465,7 +465,7 @@ pub struct Channel {
     /// For a plan: its configuration beside that in the files, or why no update can lead there.
     pub comparison: Option<Result<Compared, Vec<Problem>>>,
     /// The desired chaincodes by name, if a peer could be asked.
-    pub chaincodes: BTreeMap<String, Fact<Chaincode>>,
+    pub chaincodes: BTreeMap<String, Fact<ObservedChaincode>>,
 }
 
 /// One version of a channel's configuration.
@@ -473,6 +473,6 @@ pub struct Channel {
 pub struct Compared {
     /// It grows with each update.
     pub sequence: u64,
-    pub current: Current,
+    pub current: RunningConfig,
     pub comparison: Comparison,
 }

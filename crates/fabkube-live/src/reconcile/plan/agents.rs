@@ -3,7 +3,7 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::Observed;
-use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
+use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
@@ -98,7 +98,7 @@ impl Planner<'_> {
 
         plan.steps.retain(|step| {
             step.action.is_repair()
-                && step.action.kind() != Kind::Restart
+                && step.action.kind() != ActionKind::Restart
                 && step
                     .explains
                     .as_ref()
@@ -119,7 +119,7 @@ impl Planner<'_> {
     /// Why an agent may not take a step. `ids` is the list for `operator.allow`.
     fn objection(&self, step: &Step, ids: &str) -> Option<Problem> {
         let label = step.label();
-        if step.action.kind() == Kind::Snapshot {
+        if step.action.kind() == ActionKind::Snapshot {
             let problem = Problem::new(Code::NoConsent, format!("{label}: this copies a snapshot"));
             return Some(problem.help(advice!("run {}", command::apply())));
         }

@@ -4,10 +4,10 @@ use super::definitions::{Replacement, check_definition, missing_arguments, recor
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
-use crate::reconcile::action::{Action, Call, Effect, Step, Wait};
+use crate::reconcile::action::{Action, Effect, LifecycleCall, Step, Wait};
 use crate::reconcile::observed::{self, Runnable};
 use fabkube_generate::channel::definition_digest;
-use fabkube_generate::desired::{Chaincode, Node};
+use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Lifecycle, Rule};
 use fabric_proto::common::Empty;
@@ -17,10 +17,10 @@ use std::collections::{BTreeMap, BTreeSet};
 /// One chaincode in one channel.
 struct Rollout<'v, 'a> {
     view: &'v View<'a>,
-    chaincode: &'a Chaincode,
-    found: &'v observed::Chaincode,
+    chaincode: &'a DesiredChaincode,
+    found: &'v observed::ObservedChaincode,
     /// The project's peers in the channel, by MSP ID.
-    orgs: &'v BTreeMap<&'a str, Vec<&'a Node>>,
+    orgs: &'v BTreeMap<&'a str, Vec<&'a DesiredNode>>,
     /// See [`Draft::is_changing`].
     is_changing: bool,
 }
@@ -31,7 +31,7 @@ impl<'a> Planner<'a> {
         for &peer in &view.peers {
             orgs.entry(&*peer.msp_id).or_default().push(peer);
         }
-        let undefined = observed::Chaincode::default();
+        let undefined = observed::ObservedChaincode::default();
         let has_peers = self.manages_any(&view.peers);
         let is_visible = view
             .peers
@@ -156,7 +156,7 @@ impl<'a> Planner<'a> {
         is_lost_here || is_lost_by_partner
     }
 
-    pub(super) fn is_selected(&self, chaincode: &Chaincode) -> bool {
+    pub(super) fn is_selected(&self, chaincode: &DesiredChaincode) -> bool {
         let selected = self.desired.limits.chaincodes.as_ref();
         selected.is_none_or(|names| names.contains(&chaincode.name))
     }
@@ -294,16 +294,16 @@ impl<'a> Planner<'a> {
 
     /// The first call of a chaincode, through a peer that has found enough endorsers.
     fn initialize(&self, rollout: &Rollout<'_, 'a>) -> Step {
-        let Chaincode {
+        let DesiredChaincode {
             name, definition, ..
         } = rollout.chaincode;
         let peer = self
             .managed(&rollout.view.peers)
             .find(|peer| self.runnable(rollout, peer) == Some(Runnable::Yes));
         let call = if rollout.found.is_first() {
-            Call::Init
+            LifecycleCall::Init
         } else {
-            Call::Reinit
+            LifecycleCall::Reinit
         };
         let mut step = rollout.call(call, definition.clone(), peer.as_slice());
         if peer.is_none() {
@@ -316,7 +316,7 @@ impl<'a> Planner<'a> {
     /// All peers of the org endorse, so that each has the approval's private data without gossip.
     fn approve(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
         let peers = self.endorsing(rollout, org);
-        let mut step = rollout.call(Call::Approve, definition, &peers);
+        let mut step = rollout.call(LifecycleCall::Approve, definition, &peers);
         let comparison = rollout.view.comparison;
         if !peers.is_empty() && comparison.is_some_and(|found| !found.can_approve(org, peers.len()))
         {
@@ -353,9 +353,9 @@ impl<'a> Planner<'a> {
         let with_late_peers = reached.iter().flat_map(|org| &orgs[org]).copied().collect();
         let awaits_peers = enough.is_none() && choose(with_late_peers).is_some();
         let call = if enough.is_some() || awaits_peers {
-            Call::Commit
+            LifecycleCall::Commit
         } else {
-            Call::CommitWithOthers
+            LifecycleCall::CommitWithOthers
         };
         let definition = Definition {
             sequence,
@@ -398,16 +398,16 @@ impl<'a> Planner<'a> {
         let mut peers = self.endorsing(rollout, orgs.clone().next()?);
         peers.truncate(1);
         let call = if found.committed.is_some() {
-            Call::Upgrade
+            LifecycleCall::Upgrade
         } else {
-            Call::Instantiate
+            LifecycleCall::Instantiate
         };
         let step = rollout.call(call, chaincode.definition.clone(), &peers);
         Some(step.later_if(orgs.any(|org| self.awaits_package(rollout, org))))
     }
 
     /// The peers of an org that have all blocks, and are not about to restart.
-    fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a Node> {
+    fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a DesiredNode> {
         let peers = rollout.orgs.get(org).into_iter().flatten().copied();
         peers
             .filter(|peer| self.synced(peer, rollout.view).is_some())
@@ -428,7 +428,7 @@ impl<'a> Planner<'a> {
             || starting.any(|workload| chaincode.servers.contains(workload))
     }
 
-    fn runnable(&self, rollout: &Rollout<'_, 'a>, peer: &Node) -> Option<Runnable> {
+    fn runnable(&self, rollout: &Rollout<'_, 'a>, peer: &DesiredNode) -> Option<Runnable> {
         let ledger = self.synced(peer, rollout.view)?;
         ledger.chaincodes.get(&rollout.chaincode.name)?.clone().ok()
     }
@@ -475,24 +475,31 @@ fn remember_approvals<'a>(rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) {
 
 impl Rollout<'_, '_> {
     /// A transaction that these peers endorse.
-    fn call(&self, call: Call, definition: Definition, peers: &[&Node]) -> Step {
+    fn call(&self, call: LifecycleCall, definition: Definition, peers: &[&DesiredNode]) -> Step {
         let (verb, effect) = match (call, &self.found.committed) {
-            (Call::Approve, None) => ("approve", Effect::Add),
-            (Call::Approve, Some(_)) => ("approve", Effect::Change),
-            (Call::Commit | Call::CommitWithOthers, None) => ("commit", Effect::Add),
-            (Call::Commit | Call::CommitWithOthers, Some(_)) => ("commit", Effect::Change),
-            (Call::Init, _) => ("initialize", Effect::Change),
-            (Call::Reinit, _) => ("send `upgradeArguments` to", Effect::Change),
-            (Call::Instantiate, _) => ("instantiate", Effect::Add),
-            (Call::Upgrade, _) => ("upgrade to", Effect::Change),
+            (LifecycleCall::Approve, None) => ("approve", Effect::Add),
+            (LifecycleCall::Approve, Some(_)) => ("approve", Effect::Change),
+            (LifecycleCall::Commit | LifecycleCall::CommitWithOthers, None) => {
+                ("commit", Effect::Add)
+            }
+            (LifecycleCall::Commit | LifecycleCall::CommitWithOthers, Some(_)) => {
+                ("commit", Effect::Change)
+            }
+            (LifecycleCall::Init, _) => ("initialize", Effect::Change),
+            (LifecycleCall::Reinit, _) => ("send `upgradeArguments` to", Effect::Change),
+            (LifecycleCall::Instantiate, _) => ("instantiate", Effect::Add),
+            (LifecycleCall::Upgrade, _) => ("upgrade to", Effect::Change),
         };
         let name = &definition.name;
         let channel = self.view.name();
         let mut title = format!("{verb} `{name}` {}", definition.version);
-        if call == Call::Approve {
+        if call == LifecycleCall::Approve {
             title += &format!(" in `{channel}`");
         }
-        if matches!(call, Call::Approve | Call::Commit | Call::CommitWithOthers) {
+        if matches!(
+            call,
+            LifecycleCall::Approve | LifecycleCall::Commit | LifecycleCall::CommitWithOthers
+        ) {
             title += &format!(" as sequence {}", definition.sequence);
         }
         let action = Action::Chaincode {
@@ -506,7 +513,10 @@ impl Rollout<'_, '_> {
 }
 
 /// All `peers` if they satisfy the policy, or else some of them that do.
-fn choose_endorsers<'a>(policy: Option<&Rule>, peers: Vec<&'a Node>) -> Option<Vec<&'a Node>> {
+fn choose_endorsers<'a>(
+    policy: Option<&Rule>,
+    peers: Vec<&'a DesiredNode>,
+) -> Option<Vec<&'a DesiredNode>> {
     let msp_ids: Vec<_> = peers.iter().map(|peer| &*peer.msp_id).collect();
     let Some(rule) = policy.filter(|rule| !rule.is_endorsed_by(&msp_ids)) else {
         return Some(peers);
@@ -525,7 +535,7 @@ fn choose_endorsers<'a>(policy: Option<&Rule>, peers: Vec<&'a Node>) -> Option<V
 
 /// The definition that an org approves. Members that do not run the chaincode approve it too,
 /// because the channel's policy may need them.
-fn approval(chaincode: &Chaincode, org: &str, sequence: i64) -> Definition {
+fn approval(chaincode: &DesiredChaincode, org: &str, sequence: i64) -> Definition {
     let package = chaincode.packages.get(org).cloned();
     Definition {
         sequence,

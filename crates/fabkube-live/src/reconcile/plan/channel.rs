@@ -3,10 +3,10 @@
 use super::draft::{Draft, Plan};
 use super::planner::Planner;
 use super::view::View;
-use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
-use crate::reconcile::observed::{Ledger, Object};
+use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::reconcile::observed::{ObjectState, ObservedLedger};
 use crate::reconcile::record::Record;
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::network::{CreatedBy, Role};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ pub(super) struct Channels<'a> {
     pub plan: Plan,
     /// See [`Draft`].
     pub stale_gateways: BTreeMap<&'a Key, bool>,
-    pub migrating: Vec<&'a Node>,
+    pub migrating: Vec<&'a DesiredNode>,
     /// Whether the files lack a revocation that a record has.
     pub undoes_revocations: bool,
 }
@@ -72,7 +72,7 @@ impl<'a> Planner<'a> {
                 view.desired.created_by == CreatedBy::SystemBlock && out.is_changing;
             has_snapshot |= plan
                 .ready()
-                .any(|step| step.action.kind() == Kind::Snapshot);
+                .any(|step| step.action.kind() == ActionKind::Snapshot);
             for (peer, is_due) in &out.stale_gateways {
                 *all.stale_gateways.entry(peer).or_default() |= is_due;
             }
@@ -102,7 +102,7 @@ impl<'a> Planner<'a> {
             .collect();
         // A namespace stays until its last object is deleted.
         let objects = self.observed.inventory.objects.iter();
-        let extra = objects.filter(|(_, state)| matches!(state, Object::Extra { .. }));
+        let extra = objects.filter(|(_, state)| matches!(state, ObjectState::Extra { .. }));
         let namespaces = self
             .desired
             .namespaces()
@@ -124,7 +124,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a peer's CouchDB has the state of a channel. See `Fault::StaleState`.
-    fn has_couchdb_state(&self, peer: &Node, view: &View<'a>, record: &Record) -> bool {
+    fn has_couchdb_state(&self, peer: &DesiredNode, view: &View<'a>, record: &Record) -> bool {
         let is_empty = self.observed.has_no_ledgers(peer) || view.is_new;
         let has_forgotten = is_empty && !self.desired.keeps_state(peer);
         let has_ledger = self.observed.ledger(peer, view.name()).is_some();
@@ -134,7 +134,7 @@ impl<'a> Planner<'a> {
 
     /// Each approval of a chaincode is private data of its org. A peer asks the others for it until
     /// `peer.gossip.pvtData.pullRetryThreshold` has passed.
-    fn why_it_lags(&self, node: &Node, view: &View<'a>) -> String {
+    fn why_it_lags(&self, node: &DesiredNode, view: &View<'a>) -> String {
         let mut reason = format!("is fetching the blocks of `{}`", view.name());
         let mut siblings = view.peers.iter().filter(|peer| peer.org == node.org);
         if node.role == Role::Peer && !siblings.any(|peer| self.synced(peer, view).is_some()) {
@@ -180,7 +180,7 @@ impl<'a> Planner<'a> {
 
             let reason = match ledger {
                 Some(Err(error)) => format!("cannot read `{name}`: {error}"),
-                Some(Ok(Ledger {
+                Some(Ok(ObservedLedger {
                     refusal: Some(error),
                     ..
                 })) => format!("does not deliver the blocks of `{name}`: {error}"),

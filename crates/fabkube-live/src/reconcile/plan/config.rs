@@ -7,9 +7,9 @@ use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::Origin;
-use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, UpdateGroup};
-use fabkube_generate::desired::Node;
+use crate::reconcile::record::DifferenceOrigin;
+use fabkube_generate::channel::{Comparison, ConsensusState, Edit, SettingPart, UpdateGroup};
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
@@ -18,14 +18,14 @@ use std::collections::BTreeSet;
 impl<'a> Planner<'a> {
     /// Plans the updates of a channel, in the order of their groups. `lost` is the result of
     /// [`Self::lost_orderers`].
-    pub(super) fn config(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
+    pub(super) fn config(&self, view: &View<'a>, lost: &[&'a DesiredNode], out: &mut Draft<'a>) {
         let Some(comparison) = view.comparison else {
             return;
         };
         let all = self.differences(view, comparison, lost, out);
         let (theirs, mut to_apply): (Vec<_>, Vec<_>) = all
             .iter()
-            .partition(|difference| difference.origin == Origin::Channel);
+            .partition(|difference| difference.origin == DifferenceOrigin::Channel);
         if !theirs.is_empty() {
             out.plan.obstacles.push(changed_by_others(view, &theirs));
         }
@@ -77,7 +77,7 @@ impl<'a> Planner<'a> {
         &self,
         view: &View<'a>,
         groups: Groups<'_, 'a>,
-        lost: &[&'a Node],
+        lost: &[&'a DesiredNode],
         out: &mut Draft<'a>,
     ) -> Vec<Step> {
         let mut steps = Vec::new();
@@ -113,7 +113,7 @@ impl<'a> Planner<'a> {
         &self,
         view: &View<'a>,
         comparison: &'a Comparison,
-        lost: &[&'a Node],
+        lost: &[&'a DesiredNode],
         out: &mut Draft<'a>,
     ) -> Vec<Difference<'a>> {
         // A new channel starts from its genesis block, so an older record does not count.
@@ -142,18 +142,18 @@ impl<'a> Planner<'a> {
             // If the files drop a consenter before the channel has its new key, the record lists
             // that consenter under the new key.
             let has_new_key = match &key.part {
-                Part::Consenter(key) if comparison.replaced.contains(key) => true,
-                Part::Consenter(_) if wanted.is_none() => recorded
+                SettingPart::Consenter(key) if comparison.replaced.contains(key) => true,
+                SettingPart::Consenter(_) if wanted.is_none() => recorded
                     .zip(old)
                     .is_some_and(|(record, old)| record.has_digest(old)),
                 _ => false,
             };
             if view.is_new || is_lost || has_new_key || is_added_again {
-                origin = Origin::Files;
+                origin = DifferenceOrigin::Files;
             }
-            if origin == Origin::Files {
+            if origin == DifferenceOrigin::Files {
                 out.record.announce(key.to_string(), old, new);
-            } else if origin == Origin::Channel {
+            } else if origin == DifferenceOrigin::Channel {
                 out.record.disown(&key.to_string(), old);
             }
 
@@ -165,7 +165,7 @@ impl<'a> Planner<'a> {
             };
             // The parent's policy decides on additions and removals, except for consenters.
             let owner = match key.part {
-                Part::Consenter(_) => running.or(wanted),
+                SettingPart::Consenter(_) => running.or(wanted),
                 _ if wanted.is_some() => running,
                 _ => None,
             };
@@ -195,7 +195,7 @@ impl<'a> Planner<'a> {
     /// One update with all these differences.
     pub(super) fn update(&self, view: &View<'a>, differences: &[&Difference<'a>]) -> Step {
         let edit = if let [only] = differences
-            && let Part::Consenter(key) = &only.key.part
+            && let SettingPart::Consenter(key) = &only.key.part
             && only.wanted.is_none()
         {
             Edit::RemoveConsenter(key.clone())

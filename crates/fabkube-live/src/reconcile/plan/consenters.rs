@@ -16,7 +16,7 @@ use super::view::View;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::quorum::Vote;
 use fabkube_generate::channel::Operation;
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::first_few;
 
@@ -32,12 +32,12 @@ struct Turn {
 }
 
 impl<'a> Planner<'a> {
-    fn has_ledger(&self, node: &Node, view: &View<'_>) -> bool {
+    fn has_ledger(&self, node: &DesiredNode, view: &View<'_>) -> bool {
         matches!(self.presence(node, view.name()), Presence::Has(_))
     }
 
     /// Whether a node that this run manages does not answer.
-    fn is_away(&self, node: &Node, view: &View<'_>) -> bool {
+    fn is_away(&self, node: &DesiredNode, view: &View<'_>) -> bool {
         let presence = self.presence(node, view.name());
         self.desired.manages(&node.org) && matches!(presence, Presence::Unknown | Presence::New)
     }
@@ -45,7 +45,11 @@ impl<'a> Planner<'a> {
     /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes
     /// in the record which consenters have ever taken part: only that tells a lost ledger from one
     /// that has not been created yet.
-    pub(super) fn lost_orderers(&self, view: &View<'a>, out: &mut Draft<'a>) -> Vec<&'a Node> {
+    pub(super) fn lost_orderers(
+        &self,
+        view: &View<'a>,
+        out: &mut Draft<'a>,
+    ) -> Vec<&'a DesiredNode> {
         if view.membership().is_none() {
             return Vec::new();
         }
@@ -107,7 +111,7 @@ impl<'a> Planner<'a> {
     /// blocks, they form a quorum of their own, and create other blocks with the same numbers.
     pub(super) fn wait_to_rejoin(
         &self,
-        node: &Node,
+        node: &DesiredNode,
         view: &View<'a>,
         out: &mut Draft<'a>,
     ) -> Option<Wait> {
@@ -141,7 +145,7 @@ impl<'a> Planner<'a> {
     fn wait_without_quorum(
         &self,
         view: &View<'a>,
-        empty: &[&Node],
+        empty: &[&DesiredNode],
         out: &mut Draft<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
@@ -185,7 +189,7 @@ impl<'a> Planner<'a> {
         &self,
         view: &View<'a>,
         differences: &[&Difference<'a>],
-        lost: &[&'a Node],
+        lost: &[&'a DesiredNode],
         out: &Draft<'a>,
     ) -> Vec<Step> {
         let quorum = &view.quorum;
@@ -252,7 +256,12 @@ impl<'a> Planner<'a> {
         steps.into_iter().map(|(_, step)| step).collect()
     }
 
-    fn turn(&self, difference: &Difference<'a>, node: Option<&Node>, view: &View<'a>) -> Turn {
+    fn turn(
+        &self,
+        difference: &Difference<'a>,
+        node: Option<&DesiredNode>,
+        view: &View<'a>,
+    ) -> Turn {
         let ledger = node.and_then(|node| self.ordering(node, view));
         Turn {
             is_working: node.is_none() || ledger.is_some(),
@@ -275,7 +284,12 @@ impl<'a> Planner<'a> {
 
     /// A new consenter raises the quorum at once, but votes only when it has all blocks. So the
     /// present ones must be able to reach the new quorum without it.
-    fn wait_to_add(&self, node: Option<&Node>, view: &View<'a>, out: &Draft<'a>) -> Option<Wait> {
+    fn wait_to_add(
+        &self,
+        node: Option<&DesiredNode>,
+        view: &View<'a>,
+        out: &Draft<'a>,
+    ) -> Option<Wait> {
         if let Some(node) = node {
             let goal = out.record.goals.get(&node.key.name);
             let ledger = self.observed.ledger(node, view.name());
@@ -299,7 +313,7 @@ impl<'a> Planner<'a> {
 
     /// Those that stay must be a quorum of the smaller channel. If `node` is unknown, it is
     /// assumed to be one that works.
-    fn wait_to_remove(&self, node: Option<&Node>, view: &View<'a>) -> Option<Wait> {
+    fn wait_to_remove(&self, node: Option<&DesiredNode>, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let own = quorum
             .with(Vote::Reliable)

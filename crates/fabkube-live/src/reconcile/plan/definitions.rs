@@ -5,16 +5,16 @@ use super::draft::Draft;
 use super::view::View;
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::observed::{self, Definition, collections};
-use crate::reconcile::record::Origin;
+use crate::reconcile::record::DifferenceOrigin;
 use fabkube_generate::channel::{definition_digest, msp_ids};
-use fabkube_generate::desired::Chaincode;
+use fabkube_generate::desired::DesiredChaincode;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Lifecycle;
 use fabric_proto::rpc::lifecycle::StaticCollectionConfig;
 use std::collections::BTreeSet;
 
 /// The key of a chaincode in the record.
-pub(super) fn record_key(chaincode: &Chaincode) -> String {
+pub(super) fn record_key(chaincode: &DesiredChaincode) -> String {
     format!("chaincode {}", chaincode.name)
 }
 
@@ -30,7 +30,7 @@ pub(super) struct Replacement {
 /// which is then reported.
 pub(super) fn check_definition(
     view: &View<'_>,
-    chaincode: &Chaincode,
+    chaincode: &DesiredChaincode,
     committed: Option<&Definition>,
     out: &mut Draft<'_>,
 ) -> Option<Replacement> {
@@ -64,15 +64,15 @@ pub(super) fn check_definition(
     let written = wanted.sequence.unsigned_abs();
     if committed.sequence.is_some() && written >= next {
         // A user who writes the next sequence knows the committed definition.
-        origin = Origin::Files;
+        origin = DifferenceOrigin::Files;
     }
-    if origin == Origin::Files {
+    if origin == DifferenceOrigin::Files {
         out.record
             .announce(record_key(chaincode), Some(&old), Some(&new));
     }
     let key = committed.difference(chaincode).unwrap_or("version");
     let what = format!("`{name}` in `{}`", view.name());
-    if origin == Origin::Channel {
+    if origin == DifferenceOrigin::Channel {
         out.record.disown(&record_key(chaincode), Some(&old));
         let message =
             format!("somebody else has changed `{key}` of {what}, and fabkube keeps that");
@@ -112,7 +112,7 @@ pub(super) fn check_definition(
 }
 
 /// Whether Fabric calls `Init` for each new version.
-fn requires_init(chaincode: &Chaincode) -> bool {
+fn requires_init(chaincode: &DesiredChaincode) -> bool {
     chaincode.definition.init_required || chaincode.lifecycle == Lifecycle::Instantiation
 }
 
@@ -121,8 +121,8 @@ fn requires_init(chaincode: &Chaincode) -> bool {
 /// CheckInit), so the same version needs no second call.
 pub(super) fn missing_arguments(
     view: &View<'_>,
-    chaincode: &Chaincode,
-    found: &observed::Chaincode,
+    chaincode: &DesiredChaincode,
+    found: &observed::ObservedChaincode,
 ) -> Option<Problem> {
     let wanted = &chaincode.definition;
     if !requires_init(chaincode) || chaincode.upgrade_arguments.is_some() {
@@ -155,7 +155,7 @@ pub(super) fn missing_arguments(
 /// which differs in `key`.
 fn unusable_number(
     view: &View<'_>,
-    chaincode: &Chaincode,
+    chaincode: &DesiredChaincode,
     committed: &Definition,
     key: &str,
 ) -> Option<Problem> {
@@ -189,7 +189,7 @@ fn unusable_number(
 /// Refuses what peers would refuse (fabric `core/chaincode/lifecycle/scc.go`,
 /// validateCollConfigsAgainstCommittedDef), and returns the harm of new members.
 fn check_collections(
-    chaincode: &Chaincode,
+    chaincode: &DesiredChaincode,
     committed: &Definition,
     out: &mut Draft<'_>,
 ) -> Vec<Harm> {

@@ -1,9 +1,9 @@
 //! One setting that differs between a channel and the files.
 
 use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::Origin;
-use fabkube_generate::channel::{Operation, Part, Setting, SettingHazard, SettingKey};
-use fabkube_generate::desired::{Node, Org};
+use crate::reconcile::record::DifferenceOrigin;
+use fabkube_generate::channel::{Operation, Setting, SettingHazard, SettingKey, SettingPart};
+use fabkube_generate::desired::{DesiredNode, DesiredOrg};
 use fabkube_model::network::Rule;
 use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
@@ -13,7 +13,7 @@ pub(super) struct Difference<'a> {
     pub key: &'a SettingKey,
     pub running: Option<&'a Setting>,
     pub wanted: Option<&'a Setting>,
-    pub origin: Origin,
+    pub origin: DifferenceOrigin,
     /// Who must sign its change.
     pub guard: &'a Rule,
 }
@@ -37,8 +37,12 @@ impl<'a> Difference<'a> {
             self.key.to_string()
         };
         match (&self.key.part, self.running, self.wanted) {
-            (Part::Group | Part::Consenter(_), None, _) => return vec![format!("+ {key}")],
-            (Part::Group, ..) | (Part::Consenter(_), _, None) => return vec![format!("- {key}")],
+            (SettingPart::Group | SettingPart::Consenter(_), None, _) => {
+                return vec![format!("+ {key}")];
+            }
+            (SettingPart::Group, ..) | (SettingPart::Consenter(_), _, None) => {
+                return vec![format!("- {key}")];
+            }
             _ => {}
         }
 
@@ -67,7 +71,10 @@ impl<'a> Difference<'a> {
     }
 
     /// The project's org whose MSP this is, with the root CAs that it has and those that it gets.
-    fn roots<'o>(&self, orgs: &'o [Org]) -> Option<(&'o Org, [&BTreeSet<String>; 2])> {
+    fn roots<'o>(
+        &self,
+        orgs: &'o [DesiredOrg],
+    ) -> Option<(&'o DesiredOrg, [&BTreeSet<String>; 2])> {
         let (old, new) = self.running.zip(self.wanted)?;
         if !self.key.is_value("MSP") {
             return None;
@@ -77,7 +84,7 @@ impl<'a> Difference<'a> {
     }
 
     /// A line with the users that it locks out, if it drops a CA.
-    pub(super) fn locked_out(&self, orgs: &[Org]) -> Option<String> {
+    pub(super) fn locked_out(&self, orgs: &[DesiredOrg]) -> Option<String> {
         let (org, [old, new]) = self.roots(orgs)?;
         let users = first_few(20, org.users.iter());
         (!old.is_subset(new) && !org.users.is_empty())
@@ -85,7 +92,7 @@ impl<'a> Difference<'a> {
     }
 
     /// Why its change in this channel needs consent.
-    pub(super) fn hazards(&self, channel: &str, orgs: &[Org]) -> Vec<Hazard> {
+    pub(super) fn hazards(&self, channel: &str, orgs: &[DesiredOrg]) -> Vec<Hazard> {
         let key = self.key.to_string();
         let mut harms = Setting::hazards(self.key, self.running, self.wanted);
         // A root that a trusted CA has certified as its successor gives nobody new rights.
@@ -115,16 +122,16 @@ impl<'a> Difference<'a> {
 }
 
 /// Whether a setting is the entry of this node in the list of consenters.
-pub(super) fn is_consenter_of(key: &SettingKey, node: &Node) -> bool {
-    matches!(&key.part, Part::Consenter(key) if node.tls_key.as_ref() == Some(key))
+pub(super) fn is_consenter_of(key: &SettingKey, node: &DesiredNode) -> bool {
+    matches!(&key.part, SettingPart::Consenter(key) if node.tls_key.as_ref() == Some(key))
 }
 
 /// Why the origin of a value makes its change destructive.
-pub(super) fn overwrites(origin: Origin, what: &str) -> Option<Harm> {
+pub(super) fn overwrites(origin: DifferenceOrigin, what: &str) -> Option<Harm> {
     let what = what.to_owned();
     match origin {
-        Origin::Files | Origin::Channel => None,
-        Origin::Both => Some(Harm::OverwritesChange { what }),
-        Origin::Unknown => Some(Harm::OverwritesUnknown { what }),
+        DifferenceOrigin::Files | DifferenceOrigin::Channel => None,
+        DifferenceOrigin::Both => Some(Harm::OverwritesChange { what }),
+        DifferenceOrigin::Unknown => Some(Harm::OverwritesUnknown { what }),
     }
 }

@@ -2,7 +2,7 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, Effect, Kind, Step, Wait};
+use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
 use fabkube_generate::desired::{Digests, Key};
 use fabkube_model::network::names;
 use std::collections::BTreeMap;
@@ -97,7 +97,7 @@ impl<'a> Planner<'a> {
 fn changes_network(step: &Step) -> bool {
     matches!(
         step.action.kind(),
-        Kind::Update | Kind::Definition | Kind::Restart | Kind::Departure
+        ActionKind::Update | ActionKind::Definition | ActionKind::Restart | ActionKind::Departure
     )
 }
 

@@ -4,7 +4,7 @@ use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::damage::Damage;
 use crate::reconcile::hazard::HazardId;
 use crate::reconcile::record::Record;
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::Problem;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,7 +76,7 @@ impl Plan {
     }
 
     /// Adds a step that a node needs before it works.
-    pub(super) fn add_for(&mut self, node: &Node, step: Step) {
+    pub(super) fn add_for(&mut self, node: &DesiredNode, step: Step) {
         let explains = Some(node.key.clone());
         self.add(Step { explains, ..step });
     }
@@ -95,5 +95,5 @@ pub(super) struct Draft<'a> {
     /// The peers that have to restart for that reason, and whether they can do so now.
     pub stale_gateways: BTreeMap<&'a Key, bool>,
     /// The orderers that have to restart for a new consensus type.
-    pub migrating: Vec<&'a Node>,
+    pub migrating: Vec<&'a DesiredNode>,
 }

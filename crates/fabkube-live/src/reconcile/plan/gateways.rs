@@ -5,11 +5,11 @@
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
-use fabkube_generate::channel::Settings;
+use fabkube_generate::channel::ChannelSettings;
 use std::collections::BTreeSet;
 
 /// The orderers' addresses, each with the value that lists it.
-fn endpoints(settings: &Settings) -> BTreeSet<String> {
+fn endpoints(settings: &ChannelSettings) -> BTreeSet<String> {
     let mut endpoints = BTreeSet::new();
     for (key, setting) in settings.iter().filter(|(key, _)| key.lists_orderers()) {
         for address in setting.facts.keys() {

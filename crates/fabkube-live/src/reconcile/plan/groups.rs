@@ -4,7 +4,7 @@ use super::difference::Difference;
 use super::planner::Planner;
 use super::view::View;
 use fabkube_generate::channel::{UpdateGroup, UpdateOrder};
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeMap;
 
 /// The groups that have at least one difference.
@@ -17,7 +17,7 @@ impl<'a> Planner<'a> {
         &self,
         view: &View<'a>,
         differences: &[&'d Difference<'a>],
-        lost: &[&Node],
+        lost: &[&DesiredNode],
     ) -> Groups<'d, 'a> {
         let order = UpdateOrder {
             differences: differences

@@ -2,9 +2,9 @@
 
 use super::planner::Planner;
 use crate::reconcile::Observed;
-use crate::reconcile::observed::Object;
+use crate::reconcile::observed::ObjectState;
 use crate::reconcile::owner::{Owner, remedy};
-use fabkube_generate::desired::{Desired, Node};
+use fabkube_generate::desired::{Desired, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{FabricVersion, Role};
 use fabkube_model::{advice, command};
@@ -72,7 +72,7 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
 
 fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
     for (object, found) in &observed.inventory.objects {
-        if let Object::Foreign(network) = found {
+        if let ObjectState::Foreign(network) = found {
             return Some(format!(
                 "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your \
                  files is `{}`",
@@ -192,7 +192,7 @@ impl Planner<'_> {
         })
     }
 
-    fn stage_before_fabric_3(&self, node: &Node) -> Option<&'static str> {
+    fn stage_before_fabric_3(&self, node: &DesiredNode) -> Option<&'static str> {
         if node.role == Role::Peer {
             return None;
         }
@@ -209,7 +209,7 @@ impl Planner<'_> {
     }
 
     /// Whether an orderer still has the system channel that the files no longer have.
-    pub(super) fn has_former_system_channel(&self, orderer: &Node) -> bool {
+    pub(super) fn has_former_system_channel(&self, orderer: &DesiredNode) -> bool {
         let name = self.desired.former_system_channel.as_ref();
         name.is_some_and(|name| self.observed.ledger(orderer, name).is_some())
     }

@@ -3,11 +3,11 @@
 use super::draft::{Draft, Plan};
 use super::planner::{Planner, Presence};
 use super::view::View;
-use crate::reconcile::action::{Action, Effect, Source, Step, Wait};
+use crate::reconcile::action::{Action, Effect, JoinSource, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::owner::new_volumes_and_blocks;
-use fabkube_generate::channel::{Comparison, Part};
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::channel::{Comparison, SettingPart};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{CreatedBy, JoinBy, Role};
 use fabkube_model::{advice, command};
@@ -82,7 +82,7 @@ impl<'a> Planner<'a> {
         let staying = comparison
             .running
             .keys()
-            .filter(|key| matches!(key.part, Part::Consenter(_)))
+            .filter(|key| matches!(key.part, SettingPart::Consenter(_)))
             .filter(|key| comparison.wanted.contains_key(key))
             .count();
         let needed = comparison.membership.quorum();
@@ -133,7 +133,12 @@ impl<'a> Planner<'a> {
     }
 
     /// `lost` are the consenters that must leave the configuration before they join again.
-    pub(super) fn join_orderers(&self, view: &View<'a>, lost: &[&'a Node], out: &mut Draft<'a>) {
+    pub(super) fn join_orderers(
+        &self,
+        view: &View<'a>,
+        lost: &[&'a DesiredNode],
+        out: &mut Draft<'a>,
+    ) {
         let name = view.name();
         let quorum = &view.quorum;
         for node in self.managed(&view.orderers) {
@@ -162,8 +167,8 @@ impl<'a> Planner<'a> {
                 continue;
             }
 
-            let from = view.source.map_or(Source::Genesis, |source| {
-                Source::ConfigBlock(source.key.clone())
+            let from = view.source.map_or(JoinSource::Genesis, |source| {
+                JoinSource::ConfigBlock(source.key.clone())
             });
             let mut step = self.join(node, view, from);
             // Blocks that only an unreachable node has must not be created a second time.
@@ -249,23 +254,27 @@ impl<'a> Planner<'a> {
         }
     }
 
-    fn join_by_snapshot(&self, peer: &Node, view: &View<'a>, source: &Key) -> Step {
+    fn join_by_snapshot(&self, peer: &DesiredNode, view: &View<'a>, source: &Key) -> Step {
         let reason = format!("from a snapshot of {source}, which commits no blocks meanwhile");
-        let mut step = self.join(peer, view, Source::Snapshot(source.clone()));
+        let mut step = self.join(peer, view, JoinSource::Snapshot(source.clone()));
         step.interrupts = true;
         step.because(reason)
     }
 
-    fn join_by_first_block(&self, peer: &Node, view: &View<'a>) -> Step {
+    fn join_by_first_block(&self, peer: &DesiredNode, view: &View<'a>) -> Step {
         if view.desired.genesis.is_some() {
-            return self.join(peer, view, Source::Genesis);
+            return self.join(peer, view, JoinSource::Genesis);
         }
         let source = view.source.map(|source| source.key.clone());
-        self.join(peer, view, Source::FirstBlock(source.unwrap_or_default()))
-            .later_if(view.source.is_none())
+        self.join(
+            peer,
+            view,
+            JoinSource::FirstBlock(source.unwrap_or_default()),
+        )
+        .later_if(view.source.is_none())
     }
 
-    fn join(&self, node: &Node, view: &View<'a>, from: Source) -> Step {
+    fn join(&self, node: &DesiredNode, view: &View<'a>, from: JoinSource) -> Step {
         let name = view.name();
         let action = Action::Join {
             node: node.key.clone(),
@@ -335,7 +344,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Other companies keep a channel that the files no longer have, and need its consenters.
-    fn needed_by_others(&self, orderer: &Node, channel: &str) -> Option<Problem> {
+    fn needed_by_others(&self, orderer: &DesiredNode, channel: &str) -> Option<Problem> {
         let record = self.observed.inventory.records.get(channel)?;
         let ledger = self.observed.ledger(orderer, channel)?;
         (record.is_shared && !ledger.is_passive).then(|| {
@@ -349,7 +358,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-fn leave(orderer: &Node, channel: &str) -> Step {
+fn leave(orderer: &DesiredNode, channel: &str) -> Step {
     let action = Action::Leave {
         node: orderer.key.clone(),
         channel: channel.to_owned(),

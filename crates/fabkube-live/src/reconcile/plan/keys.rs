@@ -9,14 +9,17 @@ use super::planner::{Planner, Rotation};
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
-use crate::reconcile::observed::Object;
+use crate::reconcile::observed::ObjectState;
 use crate::reconcile::record::{Record, Retirement, key_digest};
-use fabkube_generate::desired::{Node, ObjectKey};
+use fabkube_generate::desired::{DesiredNode, ObjectKey};
 use fabkube_model::network::Role;
 use std::collections::BTreeSet;
 
 /// The running channels in which the files make an orderer a consenter.
-fn ordered_by<'v, 'a>(node: &Node, views: &'v [View<'a>]) -> impl Iterator<Item = &'v View<'a>> {
+fn ordered_by<'v, 'a>(
+    node: &DesiredNode,
+    views: &'v [View<'a>],
+) -> impl Iterator<Item = &'v View<'a>> {
     views
         .iter()
         .filter(|view| !view.is_new && view.desired.consenters.contains(&node.key))
@@ -25,7 +28,7 @@ fn ordered_by<'v, 'a>(node: &Node, views: &'v [View<'a>]) -> impl Iterator<Item 
 impl View<'_> {
     /// Whether a consenter has a former key in this channel. If the configuration is unknown, the
     /// record says so.
-    pub(super) fn has_old_key(&self, node: &Node) -> bool {
+    pub(super) fn has_old_key(&self, node: &DesiredNode) -> bool {
         match (self.comparison, self.recorded) {
             (Some(comparison), _) => node
                 .tls_key
@@ -133,7 +136,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a consenter's pod, or one of its channels, already has its new key.
-    fn has_begun_rotation(&self, node: &Node, views: &[View<'a>]) -> bool {
+    fn has_begun_rotation(&self, node: &DesiredNode, views: &[View<'a>]) -> bool {
         self.is_current(node)
             || ordered_by(node, views).any(|view| {
                 let is_consenter = view.comparison.is_some() && view.has_consenter(node);
@@ -142,16 +145,16 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node's next pod would have the new key. Its present pod still votes.
-    fn has_new_secret(&self, node: &Node) -> bool {
+    fn has_new_secret(&self, node: &DesiredNode) -> bool {
         node.secrets.keys().any(|name| {
             let secret = ObjectKey::new("Secret", &node.key.namespace, name);
-            self.observed.inventory.objects.get(&secret) == Some(&Object::Same)
+            self.observed.inventory.objects.get(&secret) == Some(&ObjectState::Same)
         })
     }
 
     /// After a restore, channels accept the keys that were replaced or revoked since the backup.
     /// Peers start only when that has ended, so that these keys cannot be used.
-    fn stays_stopped(&self, node: &Node, views: &[View<'a>]) -> bool {
+    fn stays_stopped(&self, node: &DesiredNode, views: &[View<'a>]) -> bool {
         node.role == Role::Peer
             && self.observed.is_stopped_by_backup(&node.key)
             && views
@@ -177,7 +180,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a consenter has no vote left to lose, usually because it already runs with its new
     /// key.
-    fn is_evicted(&self, node: &Node, view: &View<'a>) -> bool {
+    fn is_evicted(&self, node: &DesiredNode, view: &View<'a>) -> bool {
         view.has_old_key(node) && self.observed.is_passive(node, view.name())
     }
 
@@ -197,7 +200,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Why a channel cannot get the new key of a consenter now.
-    pub(super) fn wait_to_replace(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
+    pub(super) fn wait_to_replace(&self, node: &DesiredNode, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let is_early = self.rotation.turn != Some(&node.key)
             || self.unapplied.contains(&node.key)
@@ -213,7 +216,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a node has shown a key that its channels no longer accept. It cannot work until it
     /// restarts, so it waits for no other node. One that does not answer shows no key.
-    pub(super) fn is_shut_out(&self, node: &Node, views: &[View<'a>]) -> bool {
+    pub(super) fn is_shut_out(&self, node: &DesiredNode, views: &[View<'a>]) -> bool {
         if self.observed.has_foreign_key(self.desired, node) {
             return true;
         }
@@ -227,7 +230,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node can still sign with a key that the files have replaced.
-    pub(super) fn may_use_old_key(&self, node: &Node, view: &View<'a>) -> bool {
+    pub(super) fn may_use_old_key(&self, node: &DesiredNode, view: &View<'a>) -> bool {
         let recorded = view
             .recorded
             .and_then(|record| record.keys.get(&node.key.name));

@@ -3,7 +3,7 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
@@ -41,7 +41,7 @@ impl Planner<'_> {
         plan
     }
 
-    fn has_shown_blocks(&self, node: &Node) -> bool {
+    fn has_shown_blocks(&self, node: &DesiredNode) -> bool {
         let channels = node.channels.iter();
         let mut ledgers = channels.filter_map(|channel| self.observed.ledger(node, channel));
         !self.is_damaged(node)

@@ -8,19 +8,21 @@ use super::view::View;
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::record::Migration;
-use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey, Settings};
+use fabkube_generate::channel::{
+    ChannelSettings, Comparison, ConsensusState, Edit, SettingKey, SettingPart,
+};
 use fabkube_model::diag::{Code, Problem};
 use std::collections::BTreeSet;
 
 fn type_key() -> SettingKey {
-    SettingKey::new(&["Orderer"], Part::Value("ConsensusType".to_owned()))
+    SettingKey::new(&["Orderer"], SettingPart::Value("ConsensusType".to_owned()))
 }
 
-fn consensus(settings: &Settings) -> Option<&str> {
+fn consensus(settings: &ChannelSettings) -> Option<&str> {
     Some(settings.get(&type_key())?.fact("type"))
 }
 
-fn consenters(settings: &Settings) -> Vec<&SettingKey> {
+fn consenters(settings: &ChannelSettings) -> Vec<&SettingKey> {
     settings.keys().filter(|key| key.is_consenter()).collect()
 }
 

@@ -6,8 +6,8 @@ use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
-use crate::reconcile::observed::{Changed, Object, PackageUse};
-use fabkube_generate::desired::{CouchDb, Key, ObjectKey};
+use crate::reconcile::observed::{Changed, ObjectState, PackageUse};
+use fabkube_generate::desired::{CouchDbLocation, Key, ObjectKey};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{JoinBy, Role, names, quantity};
 use fabkube_model::{advice, command};
@@ -59,7 +59,7 @@ impl<'a> Planner<'a> {
                 .inventory
                 .objects
                 .get(object)
-                .unwrap_or(&Object::Missing);
+                .unwrap_or(&ObjectState::Missing);
             plan.refusals.extend(refusal(object, found));
             match apply(object, found, advice) {
                 Some(step) if self.rotation.holds_object(object) => plan.add(step.later()),
@@ -101,7 +101,7 @@ impl<'a> Planner<'a> {
     fn rebuilds_state(&self, peer: &Key) -> bool {
         self.desired.version.features().empties_couchdb
             && self.desired.node(peer).is_some_and(|peer| {
-                peer.join_by != JoinBy::Snapshot && peer.couchdb != Some(CouchDb::External)
+                peer.join_by != JoinBy::Snapshot && peer.couchdb != Some(CouchDbLocation::External)
             })
     }
 
@@ -115,14 +115,14 @@ impl<'a> Planner<'a> {
         let has_claim = |of: &Key, name| inventory.claims.contains_key(&of.claim(name));
         for (ObjectKey { kind, key }, found) in &inventory.objects {
             let has_couchdb = match found {
-                Object::Changed(Changed {
+                ObjectState::Changed(Changed {
                     claims: Some(names),
                     ..
                 }) => names.iter().any(|name| name == "couchdb"),
-                Object::Missing if kind == "StatefulSet" => has_claim(key, "couchdb"),
+                ObjectState::Missing if kind == "StatefulSet" => has_claim(key, "couchdb"),
                 _ => continue,
             };
-            if *found != Object::Missing && !wanted.contains(&(key, "data")) {
+            if *found != ObjectState::Missing && !wanted.contains(&(key, "data")) {
                 let message = format!("the volumes of `{key}` cannot change");
                 refuse_volume(message, "restore its `storage`", plan);
             } else if has_claim(key, "data")
@@ -184,7 +184,7 @@ impl<'a> Planner<'a> {
         let objects = self.observed.inventory.objects.iter();
         let extra: Vec<_> = objects
             .filter_map(|(object, found)| match found {
-                Object::Extra { org, component }
+                ObjectState::Extra { org, component }
                     if self.desired.manages(org)
                         && self.desired.can_own(&object.key.namespace, component) =>
                 {
@@ -263,26 +263,26 @@ fn refuse_volume(message: String, remedy: &str, plan: &mut Plan) {
 }
 
 /// The step that makes an object equal to its manifest. `advice` is for objects of other tools.
-fn apply(object: &ObjectKey, found: &Object, advice: fn(&str) -> String) -> Option<Step> {
+fn apply(object: &ObjectKey, found: &ObjectState, advice: fn(&str) -> String) -> Option<Step> {
     let ObjectKey { kind, key } = object;
     let (effect, verb) = match found {
-        Object::Missing => (Effect::Add, "create"),
-        Object::Unadopted => (Effect::None, "adopt"),
-        Object::Changed(_) => (Effect::Change, "update"),
-        Object::Deleting => {
+        ObjectState::Missing => (Effect::Add, "create"),
+        ObjectState::Unadopted => (Effect::None, "adopt"),
+        ObjectState::Changed(_) => (Effect::Change, "update"),
+        ObjectState::Deleting => {
             let reason = format!("Kubernetes is deleting this {kind}");
             return Some(Step::waiting(key, reason));
         }
-        Object::Same
-        | Object::Foreign(_)
-        | Object::Extra { .. }
-        | Object::Rejected { .. }
-        | Object::PodRefused(_)
-        | Object::Occupied => return None,
+        ObjectState::Same
+        | ObjectState::Foreign(_)
+        | ObjectState::Extra { .. }
+        | ObjectState::Rejected { .. }
+        | ObjectState::PodRefused(_)
+        | ObjectState::Occupied => return None,
     };
     let title = format!("{verb} {kind}");
     let mut step = Step::new(Action::Apply(object.clone()), effect, title, key);
-    if let Object::Changed(changed) = found {
+    if let ObjectState::Changed(changed) = found {
         step.details.clone_from(&changed.fields);
         step.details.extend(changed.applier.map(advice));
         if changed.claims.is_some() {
@@ -297,10 +297,10 @@ fn apply(object: &ObjectKey, found: &Object, advice: fn(&str) -> String) -> Opti
 }
 
 /// Why the manifest of an object cannot be applied.
-fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
+fn refusal(object: &ObjectKey, found: &ObjectState) -> Option<Problem> {
     let ObjectKey { kind, key } = object;
     match found {
-        Object::Rejected { reason, applier } => {
+        ObjectState::Rejected { reason, applier } => {
             let message = format!("the cluster rejects the {kind} `{key}`: {reason}");
             let help = match (&**kind, applier) {
                 (_, Some(tool)) => applied_by(tool).into(),
@@ -322,14 +322,14 @@ fn refusal(object: &ObjectKey, found: &Object) -> Option<Problem> {
             };
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
-        Object::PodRefused(reason) => {
+        ObjectState::PodRefused(reason) => {
             let message = format!("the cluster would refuse the pods of `{key}`: {reason}");
             let help = "correct the section of each container in values.yaml (`peer`, `couchdb`, \
                         `orderer`, `chaincode`, …), such as with `resources: {limits: {cpu: 1, \
                         memory: 1Gi}}`, or ask the cluster's administrator";
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
-        Object::Occupied => {
+        ObjectState::Occupied => {
             let namespace = &key.namespace;
             let message = format!(
                 "the address of another company's node would replace the {kind} \

@@ -3,7 +3,7 @@
 use super::draft::Plan;
 use super::planner::Planner;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
-use fabkube_generate::desired::Node;
+use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
@@ -47,7 +47,7 @@ impl Planner<'_> {
         plan
     }
 
-    pub(super) fn has_package(&self, peer: &Node, package: &str) -> bool {
+    pub(super) fn has_package(&self, peer: &DesiredNode, package: &str) -> bool {
         self.observed
             .nodes
             .get(&peer.key)

@@ -2,8 +2,8 @@
 
 use crate::reconcile::Observed;
 use crate::reconcile::damage::{Damage, diagnose};
-use crate::reconcile::observed::{Changed, Ledger, Object, Pod, PodState};
-use fabkube_generate::desired::{Desired, Key, Node, ObjectKey, Workload};
+use crate::reconcile::observed::{Changed, ObjectState, ObservedLedger, ObservedPod, PodState};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Labels and annotations of a workload do not affect its pods.
@@ -30,11 +30,11 @@ pub(super) struct Rotation<'a> {
     /// Whether that has begun, so that waiting helps nobody.
     pub has_begun: bool,
     /// Those that must keep their old keys for now, and the peers that stay stopped.
-    pub held: Vec<&'a Node>,
+    pub held: Vec<&'a DesiredNode>,
 }
 
 impl Rotation<'_> {
-    pub(super) fn holds(&self, node: &Node) -> bool {
+    pub(super) fn holds(&self, node: &DesiredNode) -> bool {
         self.held.iter().any(|other| other.key == node.key)
     }
 
@@ -53,7 +53,7 @@ impl Rotation<'_> {
 /// Whether a node has a channel.
 #[derive(Clone, Copy)]
 pub(super) enum Presence<'a> {
-    Has(&'a Ledger),
+    Has(&'a ObservedLedger),
     Lacks,
     /// It does not run, and has no volume yet.
     New,
@@ -73,7 +73,7 @@ impl<'a> Planner<'a> {
         };
 
         for object in desired.objects() {
-            if let Some(Object::Changed(Changed { fields, .. })) =
+            if let Some(ObjectState::Changed(Changed { fields, .. })) =
                 observed.inventory.objects.get(object)
                 && object.is_workload()
                 && fields.iter().any(|field| field.starts_with(POD_TEMPLATE))
@@ -95,33 +95,36 @@ impl<'a> Planner<'a> {
         planner
     }
 
-    pub(super) fn managed_nodes(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
+    pub(super) fn managed_nodes(&self) -> impl Iterator<Item = &'a DesiredNode> + use<'a> {
         self.desired.managed_nodes()
     }
 
     /// Those of `nodes` that this run may change.
-    pub(super) fn managed(&self, nodes: &[&'a Node]) -> impl Iterator<Item = &'a Node> {
+    pub(super) fn managed(
+        &self,
+        nodes: &[&'a DesiredNode],
+    ) -> impl Iterator<Item = &'a DesiredNode> {
         nodes
             .iter()
             .copied()
             .filter(|node| self.desired.manages(&node.org))
     }
 
-    pub(super) fn manages_any(&self, nodes: &[&'a Node]) -> bool {
+    pub(super) fn manages_any(&self, nodes: &[&'a DesiredNode]) -> bool {
         self.managed(nodes).next().is_some()
     }
 
-    pub(super) fn pod(&self, node: &Node) -> Option<&'a Pod> {
+    pub(super) fn pod(&self, node: &DesiredNode) -> Option<&'a ObservedPod> {
         self.observed.pod(node)
     }
 
-    pub(super) fn is_ready(&self, node: &Node) -> bool {
+    pub(super) fn is_ready(&self, node: &DesiredNode) -> bool {
         self.pod(node)
             .is_some_and(|pod| pod.state == PodState::Ready)
     }
 
     /// Whether a node has to restart for the settings or the keys in the files.
-    pub(super) fn is_outdated(&self, node: &Node) -> bool {
+    pub(super) fn is_outdated(&self, node: &DesiredNode) -> bool {
         let has_other_key =
             self.observed.has_other_key(node) || self.observed.has_foreign_key(self.desired, node);
         self.pod(node).is_some_and(|pod| {
@@ -133,22 +136,22 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node has a pod with the settings and the keys in the files.
-    pub(super) fn is_current(&self, node: &Node) -> bool {
+    pub(super) fn is_current(&self, node: &DesiredNode) -> bool {
         self.pod(node).is_some() && !self.is_outdated(node) && !self.unapplied.contains(&node.key)
     }
 
-    pub(super) fn is_damaged(&self, node: &Node) -> bool {
+    pub(super) fn is_damaged(&self, node: &DesiredNode) -> bool {
         self.damage.iter().any(|damage| damage.is_of(&node.key))
     }
 
-    pub(super) fn is_new(&self, node: &Node) -> bool {
+    pub(super) fn is_new(&self, node: &DesiredNode) -> bool {
         let claims = &self.observed.inventory.claims;
         !self.observed.nodes.contains_key(&node.key)
             && !self.observed.hidden.contains_key(&node.key.namespace)
             && !claims.contains_key(&node.key.claim("data"))
     }
 
-    pub(super) fn presence(&self, node: &Node, channel: &str) -> Presence<'a> {
+    pub(super) fn presence(&self, node: &DesiredNode, channel: &str) -> Presence<'a> {
         let found = self.observed.nodes.get(&node.key);
         let found = found.filter(|found| found.anonymous.is_none());
         match found.and_then(|found| Some(found.ledgers.as_ref().ok()?.get(channel))) {
@@ -163,7 +166,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether it is certain that a node has no ledger of a channel.
-    pub(super) fn lacks_ledger(&self, node: &Node, channel: &str) -> bool {
+    pub(super) fn lacks_ledger(&self, node: &DesiredNode, channel: &str) -> bool {
         matches!(
             self.presence(node, channel),
             Presence::Lacks | Presence::New
@@ -171,7 +174,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Why a workload does not work.
-    pub(super) fn fault(&self, workload: &Workload) -> Option<&'static str> {
+    pub(super) fn fault(&self, workload: &DesiredWorkload) -> Option<&'static str> {
         match self.observed.workloads.get(&workload.key) {
             None => Some("not deployed"),
             Some(_) if self.unapplied.contains(&workload.key) => {

@@ -6,16 +6,16 @@ use super::planner::{Planner, Presence};
 use super::view::View;
 use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
-use crate::reconcile::observed::{Ledger, PodState, Runnable};
+use crate::reconcile::observed::{ObservedLedger, PodState, Runnable};
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::desired::{Key, Node};
+use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Why nodes restart, besides old settings.
 pub(super) struct Reasons<'a> {
     /// The orderers that get a new consensus type. They restart together, whatever the quorum.
-    pub migrating: Vec<&'a Node>,
+    pub migrating: Vec<&'a DesiredNode>,
     /// The peers whose gateways know removed orderers, and whether they can restart now.
     pub stale_gateways: BTreeMap<&'a Key, bool>,
     /// The channels that each peer has to leave.
@@ -82,7 +82,7 @@ impl<'a> Planner<'a> {
     /// Orderers that do not work restart first, because that costs no vote. Leaders come last.
     fn restart_orderers(
         &self,
-        mut orderers: Vec<&'a Node>,
+        mut orderers: Vec<&'a DesiredNode>,
         mut wait: Option<Wait>,
         views: &[View<'a>],
         reasons: &Reasons<'a>,
@@ -117,12 +117,13 @@ impl<'a> Planner<'a> {
     /// restart one at a time, even in different orgs. Those with revoked keys go first.
     fn restart_peers(
         &self,
-        mut peers: Vec<&'a Node>,
+        mut peers: Vec<&'a DesiredNode>,
         wait: Option<&Wait>,
         views: &[View<'a>],
         reasons: &Reasons<'a>,
     ) -> Plan {
-        let is_revoked = |node: &Node| views.iter().any(|view| self.hides_endorsers(node, view));
+        let is_revoked =
+            |node: &DesiredNode| views.iter().any(|view| self.hides_endorsers(node, view));
         peers.sort_by_key(|node| !is_revoked(node));
 
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
@@ -168,7 +169,7 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    fn restart(&self, node: &Node, reasons: &Reasons<'_>) -> Step {
+    fn restart(&self, node: &DesiredNode, reasons: &Reasons<'_>) -> Step {
         let pod = self.pod(node);
         let unjoin = reasons.unjoins.get(&node.key).cloned().unwrap_or_default();
         let action = Action::Restart {
@@ -209,7 +210,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether an orderer leads any channel.
-    pub(super) fn leads(&self, node: &Node) -> bool {
+    pub(super) fn leads(&self, node: &DesiredNode) -> bool {
         let found = self.observed.nodes.get(&node.key);
         let Some(Ok(ledgers)) = found.map(|found| &found.ledgers) else {
             return false;
@@ -218,7 +219,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Why a channel cannot do without an orderer now.
-    fn wait_for_orderers(&self, node: &Node, view: &View<'a>) -> Option<Wait> {
+    fn wait_for_orderers(&self, node: &DesiredNode, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let has_no_vote = match self.presence(node, view.name()) {
             Presence::Has(ledger) => ledger.is_passive,
@@ -250,7 +251,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a consenter does not work now, but may do so without a restart.
-    fn is_worth_waiting_for(&self, node: &Node, view: &View<'a>) -> bool {
+    fn is_worth_waiting_for(&self, node: &DesiredNode, view: &View<'a>) -> bool {
         let quorum = &view.quorum;
         // An outdated pod can have a wrong setting or an expired certificate, or not know the
         // administrator yet. It may still vote, and gets its own turn.
@@ -279,7 +280,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node answers, but gives this run no blocks.
-    fn refuses(&self, node: &Node) -> bool {
+    fn refuses(&self, node: &DesiredNode) -> bool {
         let found = self.observed.nodes.get(&node.key);
         match found.map(|found| &found.ledgers) {
             None => false,
@@ -292,7 +293,12 @@ impl<'a> Planner<'a> {
     }
 
     /// Why another peer of its org cannot serve the clients of a peer now.
-    fn wait_for_peer(&self, node: &Node, other: &Node, views: &[View<'a>]) -> Option<Wait> {
+    fn wait_for_peer(
+        &self,
+        node: &DesiredNode,
+        other: &DesiredNode,
+        views: &[View<'a>],
+    ) -> Option<Wait> {
         // An outdated peer joins nothing, so waiting for that would never end.
         let works = self.is_ready(other)
             && (self.is_outdated(other)
@@ -306,7 +312,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether `other` would serve the clients of a channel worse than `node` does.
-    fn is_behind(&self, other: &Node, node: &Node, view: &View<'a>) -> bool {
+    fn is_behind(&self, other: &DesiredNode, node: &DesiredNode, view: &View<'a>) -> bool {
         let Some(own) = self.observed.ledger(node, view.name()) else {
             return false;
         };
@@ -323,14 +329,14 @@ impl<'a> Planner<'a> {
     /// Whether a peer may still run with a revoked key. A peer that has restarted with the
     /// revocation stops reading gossip's list of peers at that key (`handleStateInfSnapshot` in
     /// Fabric), so in an idle channel it may never find the endorsers.
-    fn hides_endorsers(&self, node: &Node, view: &View<'a>) -> bool {
+    fn hides_endorsers(&self, node: &DesiredNode, view: &View<'a>) -> bool {
         node.has_revoked_key
             && self.observed.ledger(node, view.name()).is_some()
             && self.may_use_old_key(node, view)
     }
 }
 
-fn lacks_endorsers(ledger: &Ledger) -> bool {
+fn lacks_endorsers(ledger: &ObservedLedger) -> bool {
     ledger
         .chaincodes
         .values()

@@ -5,10 +5,10 @@ use super::difference::{Difference, is_consenter_of};
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::View;
-use crate::reconcile::action::{Action, Delivery, Effect, Step, Wait};
-use crate::reconcile::record::{Origin, Signature};
-use fabkube_generate::channel::{Edit, Part, SettingKey};
-use fabkube_generate::desired::Node;
+use crate::reconcile::action::{Action, Effect, Step, UpdateDelivery, Wait};
+use crate::reconcile::record::{DifferenceOrigin, PublishedSignature};
+use fabkube_generate::channel::{Edit, SettingKey, SettingPart};
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::Rule;
 use std::collections::BTreeSet;
 
@@ -86,9 +86,9 @@ impl<'a> Planner<'a> {
                 .map(|source| source.key.clone())
                 .unwrap_or_default(),
             delivery: if asks_partners {
-                Delivery::Publish
+                UpdateDelivery::Publish
             } else {
-                Delivery::Submit
+                UpdateDelivery::Submit
             },
         };
 
@@ -101,7 +101,7 @@ impl<'a> Planner<'a> {
     }
 
     /// The signatures that fit these files and the running configuration. Only agents use them.
-    fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a Signature> {
+    fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a PublishedSignature> {
         let checksum = &self.desired.limits.checksum;
         let inventory = &self.observed.inventory;
         let signatures = self
@@ -112,7 +112,11 @@ impl<'a> Planner<'a> {
     }
 
     /// The orderer of a partner that a setting makes a consenter.
-    pub(super) fn partner_consenter(&self, view: &View<'a>, key: &SettingKey) -> Option<&'a Node> {
+    pub(super) fn partner_consenter(
+        &self,
+        view: &View<'a>,
+        key: &SettingKey,
+    ) -> Option<&'a DesiredNode> {
         view.orderers.iter().copied().find(|orderer| {
             is_consenter_of(key, orderer) && self.desired.is_partner(&orderer.key.namespace)
         })
@@ -136,7 +140,7 @@ impl<'a> Planner<'a> {
             let guards = self.check_request(view, request, differences)?;
             let mut step = self.signed(view, request.edit.clone(), guards.into_iter());
             if let Action::Update { delivery, .. } = &mut step.action {
-                *delivery = Delivery::Publish;
+                *delivery = UpdateDelivery::Publish;
             }
             let step = step.because(format!("{} has signed it", request.msp_id));
             (step.wait.is_none() && !step.signers.is_empty()).then_some(step)
@@ -149,7 +153,7 @@ impl<'a> Planner<'a> {
     fn check_request(
         &self,
         view: &View<'a>,
-        request: &Signature,
+        request: &PublishedSignature,
         differences: &[Difference<'a>],
     ) -> Option<Vec<&'a Rule>> {
         match &request.edit {
@@ -157,7 +161,7 @@ impl<'a> Planner<'a> {
                 let mut guards = Vec::new();
                 for key in keys {
                     let difference = differences.iter().find(|known| known.key == key)?;
-                    if difference.origin == Origin::Channel
+                    if difference.origin == DifferenceOrigin::Channel
                         || self.awaits_restarts(view, difference)
                     {
                         return None;
@@ -167,7 +171,7 @@ impl<'a> Planner<'a> {
                 Some(guards)
             }
             Edit::RemoveConsenter(key) => {
-                let key = SettingKey::new(&["Orderer"], Part::Consenter(key.clone()));
+                let key = SettingKey::new(&["Orderer"], SettingPart::Consenter(key.clone()));
                 let owner = &self.partner_consenter(view, &key)?.key.namespace;
                 let mut orgs = self.desired.partners();
                 orgs.find(|org| org.msp_id == request.msp_id && org.secret.namespace == *owner)?;

@@ -2,25 +2,25 @@
 
 use super::planner::{Planner, Presence};
 use crate::reconcile::action::Wait;
-use crate::reconcile::observed::{self, Ledger, PodState};
+use crate::reconcile::observed::{self, ObservedLedger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
-use crate::reconcile::record::{Origin, Record};
+use crate::reconcile::record::{DifferenceOrigin, Record};
 use fabkube_generate::channel::{Comparison, Membership};
-use fabkube_generate::desired::{Channel, Digests, Node};
+use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests};
 use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
 
 /// One channel with its nodes.
 pub(super) struct View<'a> {
-    pub desired: &'a Channel,
+    pub desired: &'a DesiredChannel,
     /// `None` if no node is known to have the channel.
-    pub found: Option<&'a observed::Channel>,
-    pub orderers: Vec<&'a Node>,
-    pub peers: Vec<&'a Node>,
+    pub found: Option<&'a observed::ObservedChannel>,
+    pub orderers: Vec<&'a DesiredNode>,
+    pub peers: Vec<&'a DesiredNode>,
     /// Of the highest ledger.
     pub height: u64,
     /// The node that can deliver the most blocks.
-    pub source: Option<&'a Node>,
+    pub source: Option<&'a DesiredNode>,
     /// Whether it is certain that none of the project's nodes has the channel.
     pub is_new: bool,
     /// Of the running configuration. For a new channel without other companies: of its genesis
@@ -55,7 +55,7 @@ impl<'a> View<'a> {
     }
 
     /// Whether a node lacks blocks that it will fetch.
-    pub(super) fn lags(&self, node: &Node, ledger: &Ledger) -> bool {
+    pub(super) fn lags(&self, node: &DesiredNode, ledger: &ObservedLedger) -> bool {
         let tolerated = self
             .membership()
             .map_or(0, |membership| membership.tolerated_lag(node.role));
@@ -64,17 +64,17 @@ impl<'a> View<'a> {
 
     /// Whether the running configuration has a node as a consenter. If it is unknown, the files say
     /// so.
-    pub(super) fn has_consenter(&self, node: &Node) -> bool {
+    pub(super) fn has_consenter(&self, node: &DesiredNode) -> bool {
         is_consenter(node, self.desired, self.membership())
     }
 
     /// Whether the files let a node join the channel.
-    pub(super) fn has_member(&self, node: &Node) -> bool {
+    pub(super) fn has_member(&self, node: &DesiredNode) -> bool {
         node.channels.contains(&self.desired.name)
     }
 
     /// Whether the record says that an orderer has taken part in the consensus.
-    pub(super) fn has_recorded_orderer(&self, node: &Node) -> bool {
+    pub(super) fn has_recorded_orderer(&self, node: &DesiredNode) -> bool {
         self.recorded
             .is_some_and(|record| record.orderers.contains(&node.key.name))
     }
@@ -83,11 +83,11 @@ impl<'a> View<'a> {
     /// scripts have changed the channel. `running` and `wanted` are digests of the value.
     pub(super) fn origin(
         &self,
-        origin: Origin,
+        origin: DifferenceOrigin,
         subject: &str,
         running: Option<&str>,
         wanted: Option<&str>,
-    ) -> Origin {
+    ) -> DifferenceOrigin {
         let mut ours = self
             .digests
             .iter()
@@ -95,9 +95,9 @@ impl<'a> View<'a> {
             .peekable();
         if ours.peek().is_some() {
             let is_newer = ours.any(|all| !all.is_unfinished());
-            let is_earlier = origin != Origin::Channel && running.is_some();
+            let is_earlier = origin != DifferenceOrigin::Channel && running.is_some();
             return if is_newer || is_earlier {
-                Origin::Files
+                DifferenceOrigin::Files
             } else {
                 origin
             };
@@ -109,8 +109,8 @@ impl<'a> View<'a> {
             && known.is_some_and(|known| known.iter().map(String::as_str).eq(running))
             && self.digests.iter().all(|all| all.is_editable(subject));
         match self.digests.first() {
-            Some(all) if is_undone && all.has(subject, wanted) => Origin::Channel,
-            Some(_) if is_undone => Origin::Both,
+            Some(all) if is_undone && all.has(subject, wanted) => DifferenceOrigin::Channel,
+            Some(_) if is_undone => DifferenceOrigin::Both,
             _ => origin,
         }
     }
@@ -162,7 +162,7 @@ impl<'a> Planner<'a> {
         views
     }
 
-    fn view(&self, desired: &'a Channel) -> View<'a> {
+    fn view(&self, desired: &'a DesiredChannel) -> View<'a> {
         let name = &desired.name;
         let members = self.desired.members(desired);
         let (orderers, peers): (Vec<_>, Vec<_>) =
@@ -219,7 +219,7 @@ impl<'a> Planner<'a> {
     }
 
     /// A node's ledger, if it has all the right blocks and keeps running.
-    pub(super) fn synced(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
+    pub(super) fn synced(&self, node: &DesiredNode, view: &View<'_>) -> Option<&'a ObservedLedger> {
         let is_unusable = self.pod(node)?.state == PodState::Stopping || self.is_damaged(node);
         match self.presence(node, view.name()) {
             Presence::Has(ledger) if !view.lags(node, ledger) && !is_unusable => Some(ledger),
@@ -228,7 +228,11 @@ impl<'a> Planner<'a> {
     }
 
     /// An orderer's ledger, if it orders the channel, has all blocks, and others can reach it.
-    pub(super) fn ordering(&self, node: &Node, view: &View<'_>) -> Option<&'a Ledger> {
+    pub(super) fn ordering(
+        &self,
+        node: &DesiredNode,
+        view: &View<'_>,
+    ) -> Option<&'a ObservedLedger> {
         self.synced(node, view)
             .filter(|ledger| !ledger.is_passive && self.is_ready(node))
     }
@@ -245,7 +249,10 @@ impl<'a> Planner<'a> {
 
 /// The configuration of a channel that none of its `orderers` has yet. It is unknown if the genesis
 /// block has other consenters too, because these may have run the channel for years.
-fn genesis_comparison<'a>(channel: &'a Channel, orderers: &[&Node]) -> Option<&'a Comparison> {
+fn genesis_comparison<'a>(
+    channel: &'a DesiredChannel,
+    orderers: &[&DesiredNode],
+) -> Option<&'a Comparison> {
     let comparison = channel.genesis.as_ref()?.comparison.as_ref()?;
     let own: Vec<_> = orderers.iter().flat_map(|node| &node.tls_key).collect();
     let consenters = &comparison.membership.consenters;

@@ -3,8 +3,8 @@
 use super::findings::is_about_genesis;
 use super::{Cause, Diagnosis};
 use crate::reconcile::Observed;
-use crate::reconcile::history::{Entry, Outcome};
-use crate::reconcile::observed::{Job, JobState};
+use crate::reconcile::history::{HistoryEntry, RunOutcome};
+use crate::reconcile::observed::{JobState, ObservedJob};
 use crate::reconcile::owner::{Owner, new_volumes_and_blocks};
 use fabkube_generate::desired::{Desired, Digests, Key};
 use fabkube_model::diag::Code;
@@ -81,7 +81,7 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
-    fn job(&mut self, namespace: &str, job: &Job) {
+    fn job(&mut self, namespace: &str, job: &ObservedJob) {
         let logs = command::logs("job");
         let kubectl =
             |verb: &str| command::kubectl_in(namespace, &format!("{verb} job {}", job.name));
@@ -148,7 +148,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// What the operator's present pod has said, unless that is done.
-    pub(super) fn operator_entry(&self, namespace: &str) -> Option<&'a Entry> {
+    pub(super) fn operator_entry(&self, namespace: &str) -> Option<&'a HistoryEntry> {
         let entry = self.observed.activity.operators.get(namespace)?;
         let key = Key::new(namespace, &names::operator(&self.desired.name));
         let mut pods = self.observed.workloads.get(&key)?.pods.iter();
@@ -162,22 +162,22 @@ impl<'a> Diagnosis<'a> {
         let key = Key::new(namespace, &names::operator(&self.desired.name));
         let logs = command::logs("operator");
         let finding = match entry.outcome {
-            Outcome::Blocked => Cause::OperatorBlocked.finding(
+            RunOutcome::Blocked => Cause::OperatorBlocked.finding(
                 "the operator is blocked, and waiting will not help",
                 advice!(
                     "do what it says; {} shows all that is left",
                     command::on_cluster("plan")
                 ),
             ),
-            Outcome::Failed => Cause::OperatorBlocked.finding(
+            RunOutcome::Failed => Cause::OperatorBlocked.finding(
                 "a step of the operator keeps failing",
                 advice!("see {}", logs),
             ),
-            Outcome::Waiting => Cause::NotReady.finding(
+            RunOutcome::Waiting => Cause::NotReady.finding(
                 "the operator waits",
                 advice!("correct the other problems, or see {}", logs),
             ),
-            Outcome::Unfinished | Outcome::Done | Outcome::Interrupted => return,
+            RunOutcome::Unfinished | RunOutcome::Done | RunOutcome::Interrupted => return,
         };
         let lines: Vec<_> = entry
             .reason

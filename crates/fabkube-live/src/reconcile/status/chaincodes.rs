@@ -1,8 +1,8 @@
 //! The definition, the approvals, the packages and the endorsers of a chaincode.
 
 use super::{Cause, Diagnosis};
-use crate::reconcile::observed::{self, Definition, Runnable, Workload};
-use fabkube_generate::desired::{Chaincode, Channel};
+use crate::reconcile::observed::{self, Definition, ObservedWorkload, Runnable};
+use fabkube_generate::desired::{DesiredChaincode, DesiredChannel};
 use fabkube_model::advice::Advice;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
@@ -36,8 +36,8 @@ fn how_to_agree() -> Advice {
 impl Diagnosis<'_> {
     pub(super) fn chaincode(
         &mut self,
-        channel: &Channel,
-        chaincode: &Chaincode,
+        channel: &DesiredChannel,
+        chaincode: &DesiredChaincode,
     ) -> ChaincodeStatus {
         let of_channel = self.observed.channels.get(&channel.name);
         let found = match of_channel.and_then(|found| found.chaincodes.get(&chaincode.name)) {
@@ -47,16 +47,19 @@ impl Diagnosis<'_> {
             }
             Some(Err(error)) => {
                 self.unreadable(&chaincode.name, "the chaincode's definition", error);
-                observed::Chaincode::default()
+                observed::ObservedChaincode::default()
             }
-            None => observed::Chaincode::default(),
+            None => observed::ObservedChaincode::default(),
         };
 
         let mut servers = BTreeMap::new();
         let mut restarts = 0;
         for key in &chaincode.servers {
             let server = self.observed.workloads.get(key);
-            servers.insert(key.name.clone(), server.is_some_and(Workload::is_ready));
+            servers.insert(
+                key.name.clone(),
+                server.is_some_and(ObservedWorkload::is_ready),
+            );
             for pod in server.iter().flat_map(|server| &server.pods) {
                 restarts += pod.restarts;
             }
@@ -73,9 +76,9 @@ impl Diagnosis<'_> {
 
     fn definition(
         &mut self,
-        channel: &Channel,
-        chaincode: &Chaincode,
-        found: &observed::Chaincode,
+        channel: &DesiredChannel,
+        chaincode: &DesiredChaincode,
+        found: &observed::ObservedChaincode,
     ) {
         let committed = found
             .committed
@@ -137,7 +140,12 @@ impl Diagnosis<'_> {
     }
 
     /// Until the definition in the files is committed, clients need the `other` one.
-    fn packages_of_other(&mut self, channel: &Channel, chaincode: &Chaincode, other: &Definition) {
+    fn packages_of_other(
+        &mut self,
+        channel: &DesiredChannel,
+        chaincode: &DesiredChaincode,
+        other: &Definition,
+    ) {
         for node in self.desired.members(channel) {
             let should_run = chaincode.orgs.contains(&node.msp_id)
                 && other.approvals.get(&node.msp_id) == Some(&true)
@@ -182,7 +190,7 @@ impl Diagnosis<'_> {
     }
 
     /// Checks that each peer can serve the clients of a committed chaincode.
-    fn peers(&mut self, channel: &Channel, chaincode: &Chaincode) {
+    fn peers(&mut self, channel: &DesiredChannel, chaincode: &DesiredChaincode) {
         let mut isolated = Vec::new();
         for node in self.desired.members(channel) {
             let ledger = self.observed.ledger(node, &channel.name);

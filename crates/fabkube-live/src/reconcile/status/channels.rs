@@ -3,7 +3,7 @@
 use super::{Cause, Diagnosis};
 use crate::reconcile::quorum::{self, Vote};
 use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{Channel, Node};
+use fabkube_generate::desired::{DesiredChannel, DesiredNode};
 use fabkube_model::words::{count, first_few};
 use fabkube_model::{advice, command};
 use fabric_client::Error;
@@ -18,7 +18,7 @@ pub struct ChannelStatus {
     /// Known if it is an orderer of this project that has metrics.
     pub leader: Option<String>,
     /// Only for Raft and BFT.
-    pub quorum: Option<Quorum>,
+    pub quorum: Option<QuorumStatus>,
     pub height: Option<u64>,
     /// The nodes that should have it.
     pub nodes: Vec<LedgerStatus>,
@@ -26,7 +26,7 @@ pub struct ChannelStatus {
 
 /// Numbers of consenters.
 #[derive(Clone, Copy, Debug, Serialize)]
-pub struct Quorum {
+pub struct QuorumStatus {
     pub consenters: usize,
     pub needed: usize,
     pub up: usize,
@@ -44,7 +44,7 @@ pub struct LedgerStatus {
 }
 
 impl Diagnosis<'_> {
-    pub(super) fn channel(&mut self, channel: &Channel) -> ChannelStatus {
+    pub(super) fn channel(&mut self, channel: &DesiredChannel) -> ChannelStatus {
         let desired = self.desired;
         let observed = self.observed;
         let found = observed.channels.get(&channel.name);
@@ -85,7 +85,7 @@ impl Diagnosis<'_> {
         self.report(subject, finding.with_details(&[error.to_string()]));
     }
 
-    fn ledger(&mut self, node: &Node, channel: &str) -> LedgerStatus {
+    fn ledger(&mut self, node: &DesiredNode, channel: &str) -> LedgerStatus {
         let ledger = self.observed.ledger(node, channel);
         let both = ledger.zip(self.observed.channels.get(channel));
         let lag = both.map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
@@ -118,7 +118,7 @@ impl Diagnosis<'_> {
     }
 
     /// Reports orderers that should be consenters and are not, and consenters that do not order.
-    fn consenters(&mut self, channel: &Channel, quorum: &quorum::Quorum<'_>) {
+    fn consenters(&mut self, channel: &DesiredChannel, quorum: &quorum::Quorum<'_>) {
         for node in self
             .desired
             .members(channel)
@@ -147,7 +147,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn quorum(&mut self, channel: &Channel, config: &Membership) -> Option<Quorum> {
+    fn quorum(&mut self, channel: &DesiredChannel, config: &Membership) -> Option<QuorumStatus> {
         let needed = config.quorum()?;
         let quorum = quorum::Quorum::new(self.desired, self.observed, channel, Some(config));
         self.consenters(channel, &quorum);
@@ -183,7 +183,7 @@ impl Diagnosis<'_> {
                         say which consenters they cannot reach";
             self.report(&channel.name, Cause::NoLeader.finding(message, help));
         }
-        Some(Quorum {
+        Some(QuorumStatus {
             consenters,
             needed,
             up: up.len(),
@@ -191,7 +191,7 @@ impl Diagnosis<'_> {
         })
     }
 
-    fn revocations(&mut self, channel: &Channel, config: &Membership) {
+    fn revocations(&mut self, channel: &DesiredChannel, config: &Membership) {
         for org in &self.desired.orgs {
             let applied = config.revoked.get(&org.msp_id);
             let missing = applied.map_or(0, |applied| org.revoked.difference(applied).count());
@@ -205,7 +205,7 @@ impl Diagnosis<'_> {
     }
 
     /// One anchor peer is enough for all orgs to find each other.
-    fn anchor_peers(&mut self, channel: &Channel, config: &Membership) {
+    fn anchor_peers(&mut self, channel: &DesiredChannel, config: &Membership) {
         let orgs = &config.anchor_peers;
         let mut without: Vec<_> = orgs
             .iter()

@@ -1,6 +1,6 @@
 //! Ledgers that have forked, or have lost data.
 
-use super::{Cause, Diagnosis, Finding, Severity};
+use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::reconcile::damage::{self, Damage};
 use fabkube_model::{advice, command};
 
@@ -41,7 +41,7 @@ impl Diagnosis<'_> {
                     command::on_cluster("repair PEER")
                 );
                 let finding = Finding {
-                    severity: Severity::Unknown,
+                    severity: FindingSeverity::Unknown,
                     ..Cause::Damaged.finding(message, help)
                 };
                 self.report(&channel.name, finding);

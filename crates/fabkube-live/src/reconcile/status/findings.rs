@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 /// One problem, with everything that has it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
-    pub severity: Severity,
+    pub severity: FindingSeverity,
     pub cause: Cause,
     /// Names of workloads, channels, chaincodes, namespaces or holders of certificates.
     pub subjects: Vec<String>,
@@ -21,7 +21,7 @@ pub struct Finding {
 /// What a finding means for the network's health.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Severity {
+pub enum FindingSeverity {
     Error,
     /// Something could not be checked.
     Unknown,
@@ -98,13 +98,13 @@ impl Cause {
     pub(super) fn finding(self, message: impl Into<String>, help: impl Into<Advice>) -> Finding {
         Finding {
             severity: match self {
-                Self::Unreadable | Self::NoAccess | Self::NoCredentials => Severity::Unknown,
+                Self::Unreadable | Self::NoAccess | Self::NoCredentials => FindingSeverity::Unknown,
                 Self::CertificateExpiring
                 | Self::OldKeys
                 | Self::Outdated
                 | Self::NotInFiles
-                | Self::Changing => Severity::Warning,
-                _ => Severity::Error,
+                | Self::Changing => FindingSeverity::Warning,
+                _ => FindingSeverity::Error,
             },
             cause: self,
             subjects: Vec::new(),
@@ -140,7 +140,7 @@ impl Finding {
     /// The same finding, as one that does not affect the health.
     pub fn into_warning(self) -> Self {
         Self {
-            severity: Severity::Warning,
+            severity: FindingSeverity::Warning,
             ..self
         }
     }
@@ -162,7 +162,7 @@ impl Findings {
     /// Findings with the same message become one.
     pub(super) fn add(&mut self, subject: &impl ToString, finding: Finding) {
         let subject = subject.to_string();
-        if finding.severity == Severity::Error && self.damaged.contains(&subject) {
+        if finding.severity == FindingSeverity::Error && self.damaged.contains(&subject) {
             return;
         }
         let same = self.all.iter_mut().find(|other| {
@@ -187,7 +187,7 @@ impl Findings {
         let mut errors = self
             .all
             .iter()
-            .filter(|finding| finding.severity == Severity::Error);
+            .filter(|finding| finding.severity == FindingSeverity::Error);
         self.damaged.contains(subject) || errors.any(|finding| finding.subjects.contains(subject))
     }
 

@@ -16,12 +16,12 @@ mod tests;
 
 pub(crate) use certificates::CertificateStatus;
 pub use chaincodes::ChaincodeStatus;
-pub use channels::{ChannelStatus, LedgerStatus, Quorum};
-pub use findings::{Cause, Finding, Severity};
+pub use channels::{ChannelStatus, LedgerStatus, QuorumStatus};
+pub use findings::{Cause, Finding, FindingSeverity};
 pub use nodes::NodeStatus;
 
 use super::Observed;
-use fabkube_generate::desired::{Desired, Node};
+use fabkube_generate::desired::{Desired, DesiredNode};
 use fabkube_model::command;
 use findings::Findings;
 use serde::Serialize;
@@ -66,7 +66,7 @@ impl Diagnosis<'_> {
     }
 
     /// A command of kubectl for the pod of a node.
-    fn kubectl(verb: &str, node: &Node) -> command::Command {
+    fn kubectl(verb: &str, node: &DesiredNode) -> command::SuggestedCommand {
         let arguments = format!("{verb} {}", node.pod());
         command::kubectl_in(&node.key.namespace, &arguments)
     }
@@ -115,7 +115,7 @@ impl Status {
         status.problems = diagnosis.findings.into_sorted();
         // The usual remedies would deploy these files.
         if let [first, others @ ..] = &mut status.problems[..]
-            && (first.cause, first.severity) == (Cause::OlderFiles, Severity::Error)
+            && (first.cause, first.severity) == (Cause::OlderFiles, FindingSeverity::Error)
         {
             for other in others {
                 other.help.clone_from(&first.help);
@@ -139,9 +139,9 @@ impl Status {
             });
         }
         status.health = match status.problems.first().map(|problem| problem.severity) {
-            Some(Severity::Error) => Health::Unhealthy,
-            Some(Severity::Unknown) => Health::Unknown,
-            Some(Severity::Warning) | None => Health::Healthy,
+            Some(FindingSeverity::Error) => Health::Unhealthy,
+            Some(FindingSeverity::Unknown) => Health::Unknown,
+            Some(FindingSeverity::Warning) | None => Health::Healthy,
         };
         status
     }
@@ -160,7 +160,7 @@ impl Status {
                 finding.cause,
                 Cause::JobHeld | Cause::MissingMount | Cause::NoImage | Cause::NoRecord
             );
-            finding.severity == Severity::Error && is_lasting
+            finding.severity == FindingSeverity::Error && is_lasting
         })
     }
 
@@ -179,7 +179,7 @@ impl Status {
             || self
                 .problems
                 .iter()
-                .any(|finding| finding.severity == Severity::Error && is_final(finding));
+                .any(|finding| finding.severity == FindingSeverity::Error && is_final(finding));
         (!has_ended).then_some(first)
     }
 }

@@ -1,9 +1,9 @@
 //! Nodes that do not answer, or lack their channels.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::history::Outcome;
-use crate::reconcile::observed::{JobState, PodState, Workload};
-use fabkube_generate::desired::Node;
+use crate::reconcile::history::RunOutcome;
+use crate::reconcile::observed::{JobState, ObservedWorkload, PodState};
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::advice::Advice;
 use fabkube_model::network::Role;
 use fabkube_model::words::first_few;
@@ -28,7 +28,7 @@ pub struct NodeStatus {
 }
 
 impl Diagnosis<'_> {
-    pub(super) fn node(&mut self, node: &Node) -> NodeStatus {
+    pub(super) fn node(&mut self, node: &DesiredNode) -> NodeStatus {
         self.answers(node);
 
         let workload = self.observed.workloads.get(&node.key);
@@ -39,7 +39,7 @@ impl Diagnosis<'_> {
             namespace: node.key.namespace.clone(),
             role: node.role,
             msp_id: node.msp_id.clone(),
-            ready: is_visible.then(|| workload.is_some_and(Workload::is_ready)),
+            ready: is_visible.then(|| workload.is_some_and(ObservedWorkload::is_ready)),
             version: self
                 .observed
                 .nodes
@@ -50,7 +50,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn answers(&mut self, node: &Node) {
+    fn answers(&mut self, node: &DesiredNode) {
         let Some(found) = self.observed.nodes.get(&node.key) else {
             return;
         };
@@ -103,7 +103,7 @@ impl Diagnosis<'_> {
         )
     }
 
-    fn no_blocks(&self, node: &Node, error: &Error) -> Finding {
+    fn no_blocks(&self, node: &DesiredNode, error: &Error) -> Finding {
         let help = if self.observed.pod(node).is_some_and(|pod| pod.is_outdated) {
             Self::help_for_outdated_pod()
         } else {
@@ -129,7 +129,7 @@ impl Diagnosis<'_> {
         let mut entries = operated
             .iter()
             .filter_map(|namespace| self.operator_entry(namespace));
-        if entries.any(|entry| entry.outcome == Outcome::Blocked) {
+        if entries.any(|entry| entry.outcome == RunOutcome::Blocked) {
             return advice!("unblock the operator, or run {}", deploy);
         }
         if !operated.is_empty() {
@@ -144,7 +144,7 @@ impl Diagnosis<'_> {
     }
 
     /// Reports a question that a node did not answer.
-    pub(super) fn failure(&mut self, node: &Node, error: &Error) {
+    pub(super) fn failure(&mut self, node: &DesiredNode, error: &Error) {
         let logs = Self::kubectl("logs", node);
         let deploy = command::apply();
         let has_error =

@@ -1,10 +1,10 @@
 //! Why a pod does not run, and what helps.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{Pod, PodState};
+use crate::reconcile::observed::{ObservedPod, PodState};
 use fabkube_generate::desired::Key;
 use fabkube_model::advice::Advice;
-use fabkube_model::network::Build;
+use fabkube_model::network::ImageBuild;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 
@@ -46,7 +46,7 @@ const LOCAL_VOLUME: &[&str] = &[
 
 impl Diagnosis<'_> {
     /// The problem of a pod of the workload `key`, if it has one.
-    pub(super) fn pod(&self, key: &Key, pod: &Pod) -> Option<Finding> {
+    pub(super) fn pod(&self, key: &Key, pod: &ObservedPod) -> Option<Finding> {
         let kubectl =
             |verb: &str| command::kubectl_in(&key.namespace, &format!("{verb} {}", pod.name));
         let deploy = command::apply();
@@ -155,7 +155,7 @@ impl Diagnosis<'_> {
         )
     }
 
-    fn unschedulable(pod: &Pod) -> Finding {
+    fn unschedulable(pod: &ObservedPod) -> Finding {
         if pod.mentions(LOCAL_VOLUME) {
             return Cause::Unschedulable.finding(
                 "the pod's volume is on a machine that cannot run it",
@@ -207,10 +207,10 @@ impl Diagnosis<'_> {
         Cause::UnboundClaim.finding("the pod has no volume yet", help)
     }
 
-    fn not_built(pod: &Pod, image: &str) -> Finding {
+    fn not_built(pod: &ObservedPod, image: &str) -> Finding {
         let build = command::on_cluster("chaincode build");
         // No registry has such an image, so the reason of the failed pull does not matter.
-        if image.starts_with(&format!("{}/", Build::LOCAL_REGISTRY)) {
+        if image.starts_with(&format!("{}/", ImageBuild::LOCAL_REGISTRY)) {
             let message = format!("the image `{image}` has not been built for this cluster");
             return Cause::NoImage.finding(message, advice!("run {}", build));
         }
@@ -225,7 +225,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn no_image(pod: &Pod, image: &str) -> Finding {
+    fn no_image(pod: &ObservedPod, image: &str) -> Finding {
         let help = advice!(
             "push or load this image; or correct its name or `image.pullSecrets` in your files, \
              and run {}",

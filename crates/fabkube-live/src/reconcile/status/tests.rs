@@ -3,7 +3,9 @@
 mod pods;
 
 use super::*;
-use crate::reconcile::observed::{self, Definition, JobState, Ledger, Pod, PodState, Runnable};
+use crate::reconcile::observed::{
+    self, Definition, JobState, ObservedLedger, ObservedPod, PodState, Runnable,
+};
 use crate::simulation::files::{Files, key};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::EntryRole;
@@ -33,14 +35,14 @@ fn definition() -> lifecycle::Definition {
 }
 
 fn desired() -> Desired {
-    let node = |name: &str| desired::Node {
+    let node = |name: &str| desired::DesiredNode {
         org: name.into(),
         msp_id: name.into(),
         common_name: format!("{name}.example.com"),
         channels: vec!["trade".into()],
         ..Files::default().node(name)
     };
-    let chaincode = desired::Chaincode {
+    let chaincode = desired::DesiredChaincode {
         name: "assets".into(),
         definition: definition(),
         lifecycle: Lifecycle::Definition,
@@ -53,20 +55,20 @@ fn desired() -> Desired {
         place: Place::default(),
     };
     let nodes = || ORDERERS.into_iter().chain(PEERS);
-    let workload = |name| desired::Workload {
+    let workload = |name| desired::DesiredWorkload {
         key: key(name),
         ..Default::default()
     };
     Desired {
         name: "sample".into(),
-        orgs: vec![desired::Org {
+        orgs: vec![desired::DesiredOrg {
             secret: key("msp"),
             authorities: ["ours".into()].into(),
             ..Default::default()
         }],
         workloads: nodes().chain(["server"]).map(workload).collect(),
         nodes: nodes().map(node).collect(),
-        channels: vec![desired::Channel {
+        channels: vec![desired::DesiredChannel {
             name: "trade".into(),
             consenters: ORDERERS.map(key).into(),
             chaincodes: vec![chaincode],
@@ -95,21 +97,21 @@ fn healthy() -> Case {
     let desired = desired();
     let mut observed = Observed::default();
     for workload in &desired.workloads {
-        let found = observed::Workload {
+        let found = observed::ObservedWorkload {
             replicas: 1,
-            pods: vec![Pod::default()],
+            pods: vec![ObservedPod::default()],
             ..Default::default()
         };
         observed.workloads.insert(workload.key.clone(), found);
     }
     for node in &desired.nodes {
-        let ledger = Ledger {
+        let ledger = ObservedLedger {
             height: 9,
             is_leader: Some(node.key.name == "o0"),
-            ..Ledger::default()
+            ..ObservedLedger::default()
         };
         let ledgers = Ok([("trade".into(), Ok(ledger))].into());
-        let found = observed::Node::new(ledgers);
+        let found = observed::ObservedNode::new(ledgers);
         observed.nodes.insert(node.key.clone(), found);
     }
 
@@ -129,7 +131,7 @@ fn healthy() -> Case {
     ));
     let chaincodes = [(
         "assets".into(),
-        Ok(observed::Chaincode {
+        Ok(observed::ObservedChaincode {
             committed,
             ..Default::default()
         }),
@@ -137,7 +139,7 @@ fn healthy() -> Case {
     .into();
     observed.channels.insert(
         "trade".into(),
-        observed::Channel {
+        observed::ObservedChannel {
             height: 9,
             config: Some(Ok(config)),
             comparison: None,
@@ -148,20 +150,20 @@ fn healthy() -> Case {
 }
 
 impl Case {
-    fn pod(&mut self, name: &str) -> &mut Pod {
+    fn pod(&mut self, name: &str) -> &mut ObservedPod {
         &mut self.observed.workloads.get_mut(&key(name)).unwrap().pods[0]
     }
 
-    fn node(&mut self, name: &str) -> &mut observed::Node {
+    fn node(&mut self, name: &str) -> &mut observed::ObservedNode {
         self.observed.nodes.get_mut(&key(name)).unwrap()
     }
 
-    fn ledger(&mut self, name: &str) -> &mut Ledger {
+    fn ledger(&mut self, name: &str) -> &mut ObservedLedger {
         let ledgers = self.node(name).ledgers.as_mut().unwrap();
         ledgers.values_mut().flatten().next().unwrap()
     }
 
-    fn channel(&mut self) -> &mut observed::Channel {
+    fn channel(&mut self) -> &mut observed::ObservedChannel {
         self.observed.channels.get_mut("trade").unwrap()
     }
 
@@ -169,7 +171,7 @@ impl Case {
         self.channel().config.iter_mut().flatten().next().unwrap()
     }
 
-    fn chaincode(&mut self) -> &mut observed::Chaincode {
+    fn chaincode(&mut self) -> &mut observed::ObservedChaincode {
         self.channel()
             .chaincodes
             .values_mut()
@@ -354,12 +356,15 @@ fn unreadable_records_are_a_warning() {
 fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;
-    case.desired.local.certificates.push(desired::Certificate {
-        begins: OffsetDateTime::UNIX_EPOCH,
-        holder: "a.example.com".into(),
-        role: EntryRole::Peer,
-        expires,
-    });
+    case.desired
+        .local
+        .certificates
+        .push(desired::CertificateValidity {
+            begins: OffsetDateTime::UNIX_EPOCH,
+            holder: "a.example.com".into(),
+            role: EntryRole::Peer,
+            expires,
+        });
     case.expect("Healthy; CertificateExpiring a.example.com");
 
     case.desired.local.certificates[0].expires = NOW;
@@ -408,7 +413,7 @@ fn a_changed_collection_is_not_committed() {
 fn waiting_lasts_until_the_job_has_ended() {
     let with_job = |state| {
         let mut case = healthy();
-        let job = observed::Job {
+        let job = observed::ObservedJob {
             name: "job".into(),
             state,
         };
@@ -442,7 +447,7 @@ fn the_committed_version_needs_a_server_until_it_is_replaced() {
     case.node("a").packages = Some(Ok([("old".into(), vec![used])].into()));
     case.expect("Unhealthy; NoServer a; NotCommitted assets");
 
-    let server = observed::Workload {
+    let server = observed::ObservedWorkload {
         package: Some("old".into()),
         ..Default::default()
     };
@@ -495,7 +500,7 @@ fn a_pruned_secret_is_an_error_although_the_pods_run() {
 #[test]
 fn apply_is_not_suggested_with_a_wrong_cluster_domain() {
     let mut case = healthy();
-    let job = observed::Job {
+    let job = observed::ObservedJob {
         name: "job".into(),
         state: JobState::Failed("set `clusterDomain: corp.local`".into()),
     };
@@ -508,7 +513,7 @@ fn apply_is_not_suggested_with_a_wrong_cluster_domain() {
 fn a_job_that_refuses_the_genesis_block_leads_to_a_new_network() {
     let mut case = healthy();
     let reason = "since the genesis block: deploy `fabkube render --new-network`";
-    let job = observed::Job {
+    let job = observed::ObservedJob {
         name: "job".into(),
         state: JobState::Failed(reason.into()),
     };
@@ -530,7 +535,7 @@ fn only_the_job_of_these_files_ends_the_wait() {
         (JobState::Complete, "Healthy"),
     ] {
         let mut case = healthy();
-        let job = observed::Job {
+        let job = observed::ObservedJob {
             name: "job".into(),
             state,
         };

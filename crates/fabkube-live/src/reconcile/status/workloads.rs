@@ -1,7 +1,7 @@
 //! Problems that Kubernetes shows: other networks, and missing or outdated workloads.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::{PodState, Workload};
+use crate::reconcile::observed::{ObservedWorkload, PodState};
 use crate::reconcile::owner::{Owner, remedy};
 use fabkube_generate::desired;
 use fabkube_model::advice::Advice;
@@ -179,7 +179,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn workload(&self, desired: &desired::Workload) -> Vec<Finding> {
+    fn workload(&self, desired: &desired::DesiredWorkload) -> Vec<Finding> {
         let key = &desired.key;
         let deploy = || advice!("run {}", command::apply());
         let found = match self.observed.workloads.get(key) {
@@ -228,8 +228,8 @@ impl Diagnosis<'_> {
 
     /// Reports running pods that are not ready, unless another finding says why.
     pub(super) fn unexplained_pods(&mut self) {
-        for desired::Workload { key, .. } in &self.desired.workloads {
-            if let Some(Workload { pods, .. }) = self.observed.workloads.get(key)
+        for desired::DesiredWorkload { key, .. } in &self.desired.workloads {
+            if let Some(ObservedWorkload { pods, .. }) = self.observed.workloads.get(key)
                 && let Some(pod) = pods.iter().find(|pod| pod.state == PodState::NotReady)
                 && !self.findings.has_error(&key.name)
             {

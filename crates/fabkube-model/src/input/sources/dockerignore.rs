@@ -5,14 +5,14 @@ use ignore::gitignore::Gitignore;
 use std::path::{Path, PathBuf};
 
 /// Each has its own matcher: for Docker, a later line about a folder overrides one about a file.
-struct Rule {
+struct IgnoreRule {
     pattern: Gitignore,
     /// The pattern's folders before the first wildcard.
     prefix: PathBuf,
     is_exception: bool,
 }
 
-impl Rule {
+impl IgnoreRule {
     fn parse(line: &str) -> Option<Self> {
         let pattern = line.strip_prefix('!').unwrap_or(line);
         let pattern = pattern.trim().replace("**.", "**/*.");
@@ -44,7 +44,7 @@ impl Rule {
 }
 
 /// Paths are relative to the folder of the file.
-pub(super) struct DockerRules(Vec<Rule>);
+pub(super) struct DockerRules(Vec<IgnoreRule>);
 
 impl DockerRules {
     /// Fails with the number of the first line that is not a supported pattern.
@@ -53,7 +53,7 @@ impl DockerRules {
         (1_u32..)
             .zip(lines)
             .filter(|(_, line)| !line.is_empty() && !line.starts_with('#'))
-            .map(|(number, line)| Rule::parse(line).ok_or(number))
+            .map(|(number, line)| IgnoreRule::parse(line).ok_or(number))
             .collect::<Result<_, _>>()
             .map(Self)
     }

@@ -2,10 +2,10 @@
 //! often secret, and other clones lack them.
 
 use super::dockerignore::DockerRules;
-use super::{DOCKERIGNORE, Folder};
+use super::{DOCKERIGNORE, SourceFolder};
 use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::gitignore::GitRules;
-use crate::fs::{self, Dir, Reason, Refusal};
+use crate::fs::{self, Dir, PathRefusal, RefusalReason};
 use crate::guard;
 use crate::words::count;
 use std::collections::BTreeSet;
@@ -27,12 +27,12 @@ pub struct Filter {
 
 impl Filter {
     /// `dir` is the opened `folder`, or its Go module.
-    pub fn new(dir: &Dir, folder: &Folder) -> Result<Self, fs::Error> {
+    pub fn new(dir: &Dir, folder: &SourceFolder) -> Result<Self, fs::Error> {
         let file = Path::new(DOCKERIGNORE);
         let bytes = dir.read(file)?.unwrap_or_default();
-        let unsupported = |line| Refusal {
+        let unsupported = |line| PathRefusal {
             path: dir.path(file),
-            reason: Reason::Pattern { line },
+            reason: RefusalReason::Pattern { line },
         };
         Ok(Self {
             dir: dir.clone(),
@@ -43,7 +43,7 @@ impl Filter {
     }
 
     /// For `META-INF`, which peers need even if the `.dockerignore` keeps it out of the image.
-    pub fn for_indexes(dir: &Dir, folder: &Folder) -> Result<Self, fs::Error> {
+    pub fn for_indexes(dir: &Dir, folder: &SourceFolder) -> Result<Self, fs::Error> {
         let mut filter = Self::new(dir, folder)?;
         filter.docker.keep_only_exceptions();
         Ok(filter)

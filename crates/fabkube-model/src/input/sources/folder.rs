@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// The folder of a chaincode, before it is opened. It is serialized as its path.
 #[derive(Clone, Debug, Default)]
-pub struct Folder {
+pub struct SourceFolder {
     /// The folder of network.yaml.
     pub base: NamedPath,
     /// Relative to `base`.
@@ -23,13 +23,13 @@ pub struct Folder {
     pub keys: NamedPath,
 }
 
-impl Serialize for Folder {
+impl Serialize for SourceFolder {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.shown().serialize(serializer)
     }
 }
 
-impl Folder {
+impl SourceFolder {
     /// Its path, for messages.
     pub fn shown(&self) -> PathBuf {
         self.base.join(&self.path).to_path_buf()

@@ -1,7 +1,7 @@
 //! Guesses from a chaincode's sources whether it starts no server. Its pods would crash, because it
 //! looks for a peer that has started it.
 
-use super::{Context, DOCKERFILE, Error, PORT};
+use super::{BuildContext, DOCKERFILE, Error, PORT};
 use crate::diag::{Code, Place, Problem, Stop};
 use regex::Regex;
 use std::path::{Path, PathBuf};
@@ -99,7 +99,7 @@ enum Start {
 }
 
 /// The warnings for a chaincode that seems to start no server.
-pub(super) fn warnings(context: &Context) -> Result<Vec<Problem>, Error> {
+pub(super) fn warnings(context: &BuildContext) -> Result<Vec<Problem>, Error> {
     let mut found = Vec::new();
     let mut warn = |reason: &str, place: &Place, help: &'static str| {
         let message = format!("the chaincode seems to start no server: {reason}");
@@ -121,7 +121,7 @@ pub(super) fn warnings(context: &Context) -> Result<Vec<Problem>, Error> {
 }
 
 /// A warning if the chaincode's own Dockerfile exposes only ports that peers do not dial.
-fn other_port(context: &Context) -> Result<Option<Problem>, Error> {
+fn other_port(context: &BuildContext) -> Result<Option<Problem>, Error> {
     let text = context.text(DOCKERFILE)?;
     let mut lines = (1..).zip(text.lines());
     let exposed = lines.find_map(|(number, line)| Some((number, line.strip_prefix("EXPOSE ")?)));
@@ -143,7 +143,7 @@ fn other_port(context: &Context) -> Result<Option<Problem>, Error> {
 }
 
 impl Library {
-    fn start(&self, context: &Context) -> Result<Start, Error> {
+    fn start(&self, context: &BuildContext) -> Result<Start, Error> {
         let is_source = |file: &&PathBuf| {
             let extension = file.extension().unwrap_or_default();
             self.extensions.iter().any(|known| extension == *known) && is_own_code(file)
@@ -168,7 +168,7 @@ impl Library {
     }
 
     /// Where the chaincode demands a version without a server.
-    fn old_version(&self, context: &Context) -> Result<Option<Place>, Error> {
+    fn old_version(&self, context: &BuildContext) -> Result<Option<Place>, Error> {
         for (file, pattern) in self.versions.iter().filter(|(file, _)| context.has(file)) {
             let text = context.text(file)?;
             let pattern = Regex::new(pattern).map_err(|error| Stop::Internal(error.to_string()))?;

@@ -9,7 +9,7 @@ mod listener;
 mod recipe;
 
 pub use filter::Filter;
-pub use folder::{Folder, misplaced};
+pub use folder::{SourceFolder, misplaced};
 pub use recipe::Dockerfile;
 
 use crate::diag::{Problem, Stop};
@@ -80,8 +80,8 @@ impl From<Stop> for Error {
 
 /// The files of a build.
 #[derive(Clone, Debug)]
-pub struct Context {
-    folder: Folder,
+pub struct BuildContext {
+    folder: SourceFolder,
     pub dir: Dir,
     /// Below `dir`, sorted.
     pub files: Vec<PathBuf>,
@@ -92,8 +92,8 @@ pub struct Context {
 
 /// The files of a build, as they were when the project was read.
 #[derive(Clone, Debug)]
-pub struct Sources {
-    pub context: Context,
+pub struct BuildSources {
+    pub context: BuildContext,
     /// `None` if the folder has its own.
     pub dockerfile: Option<Dockerfile>,
     /// Of the names and contents of the files, and of which are executable.
@@ -104,18 +104,18 @@ pub struct Sources {
     pub warnings: Vec<Problem>,
 }
 
-impl Context {
+impl BuildContext {
     /// The file that says how to build the folder, such as its `go.mod`.
     pub fn marker(&self) -> PathBuf {
         self.dir.path(self.recipe.marker.as_ref())
     }
 
     /// Lists the files in a folder, except ignored ones and those of networks.
-    pub fn list(folder: &Folder) -> Result<Self, Error> {
+    pub fn list(folder: &SourceFolder) -> Result<Self, Error> {
         Ok(Self::list_with_filter(folder)?.0)
     }
 
-    fn list_with_filter(folder: &Folder) -> Result<(Self, Filter), Error> {
+    fn list_with_filter(folder: &SourceFolder) -> Result<(Self, Filter), Error> {
         let dir = folder.open()?;
         let project = folder.project()?;
         if !dir.is_dir(Path::new(""))? {
@@ -218,10 +218,10 @@ fn header(mode: u32, size: usize) -> tar::Header {
     header
 }
 
-impl Sources {
-    /// Reads the files of [`Context::list`].
-    pub fn read(folder: &Folder) -> Result<Self, Error> {
-        let (context, filter) = Context::list_with_filter(folder)?;
+impl BuildSources {
+    /// Reads the files of [`BuildContext::list`].
+    pub fn read(folder: &SourceFolder) -> Result<Self, Error> {
+        let (context, filter) = BuildContext::list_with_filter(folder)?;
         let digest = context.archive(Sha256::new())?;
         let mut warnings = listener::warnings(&context)?;
         warnings.extend(filter.warning());

@@ -1,7 +1,7 @@
 //! How a folder becomes an image: the standard Dockerfile for each language, and the lock files of
 //! its package manager.
 
-use super::{Context, DOCKERFILE, Error, Filter, gradle};
+use super::{BuildContext, DOCKERFILE, Error, Filter, gradle};
 use crate::fs::Dir;
 use std::path::Path;
 
@@ -71,7 +71,7 @@ impl Recipe {
     }
 
     /// The standard Dockerfile for these files; `None` if they have their own.
-    pub(super) fn dockerfile(&self, context: &Context) -> Result<Option<Dockerfile>, Error> {
+    pub(super) fn dockerfile(&self, context: &BuildContext) -> Result<Option<Dockerfile>, Error> {
         let text = match self.tool {
             Tool::Docker => return Ok(None),
             Tool::Go => go(context),
@@ -86,7 +86,7 @@ impl Recipe {
     }
 }
 
-fn go(context: &Context) -> String {
+fn go(context: &BuildContext) -> String {
     let text = include_str!("go.Dockerfile");
     // Vendored modules need no checksums, and the option would bypass them.
     if context.ignored_lock_file == Some("go.sum") && !context.has("vendor/modules.txt") {
@@ -96,7 +96,7 @@ fn go(context: &Context) -> String {
     }
 }
 
-fn npm(context: &Context) -> Result<String, Error> {
+fn npm(context: &BuildContext) -> Result<String, Error> {
     let mut text = include_str!("node.Dockerfile").to_owned();
     // Peers decide in the same way (fabric `core/chaincode/platforms/node/platform.go`).
     if !context.has("package-lock.json") && !context.has("npm-shrinkwrap.json") {
@@ -116,7 +116,7 @@ fn npm(context: &Context) -> Result<String, Error> {
 /// The lock file that the build lacks because it is ignored. It need not exist: other clones do not
 /// have it, and must build the same image.
 pub(super) fn ignored_lock_file(
-    context: &Context,
+    context: &BuildContext,
     filter: &mut Filter,
 ) -> Result<Option<&'static str>, Error> {
     for (manifest, names) in LOCK_FILES {

@@ -5,14 +5,14 @@ use super::{
     ExposureSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
 };
 use crate::input::choices::CaLogLevel;
-use crate::yaml::{Choice, FreeMap, Spanned};
+use crate::yaml::{FreeMap, Spanned, VariantName};
 
 pod_section! {
     CaSettings {
         enabled: Spanned<bool>,
         user: Spanned<String>,
         initial_password: Spanned<String>,
-        log_level: Spanned<Choice<CaLogLevel>>,
+        log_level: Spanned<VariantName<CaLogLevel>>,
         image: ImageSettings,
         config: FreeMap,
         expose: ExposureSettings,

@@ -5,24 +5,24 @@ use super::{
     EnvSettings, ImageSettings, ResourceSettings, ServiceAccountSettings, StorageSettings,
 };
 use crate::input::choices::{PodAntiAffinity, RuntimeKind, Sharing};
-use crate::yaml::{Choice, FreeMap, Ordered, Spanned};
+use crate::yaml::{FreeMap, Ordered, Spanned, VariantName};
 use serde::Deserialize;
 
 pod_section! {
     ChaincodeSettings {
-        runtime: Spanned<Choice<RuntimeKind>>,
+        runtime: Spanned<VariantName<RuntimeKind>>,
         registry: Spanned<String>,
         platform: Spanned<String>,
         build_args: Ordered<Spanned<String>>,
         k8s: K8sSettings,
         dind: DindSettings,
         docker_socket: DockerSocketSettings,
-        servers: Spanned<Choice<Sharing>>,
+        servers: Spanned<VariantName<Sharing>>,
         tls: ChaincodeTlsSettings,
         replicas: Spanned<i64>,
         extra_env: Vec<Spanned<EnvSettings>>,
         resources: ResourceSettings,
-        pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
+        pod_anti_affinity: Spanned<VariantName<PodAntiAffinity>>,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,
         service_account: ServiceAccountSettings,
     }
@@ -44,7 +44,7 @@ pub struct K8sSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct DindSettings {
-    pub servers: Spanned<Choice<Sharing>>,
+    pub servers: Spanned<VariantName<Sharing>>,
     pub image: ImageSettings,
     pub storage: StorageSettings,
     pub resources: ResourceSettings,

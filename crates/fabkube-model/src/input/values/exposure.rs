@@ -1,7 +1,7 @@
 //! How nodes and gateways are exposed outside the cluster.
 
 use crate::input::choices::{ExposeType, TrafficPolicy};
-use crate::yaml::{Choice, Ordered, Spanned};
+use crate::yaml::{Ordered, Spanned, VariantName};
 use serde::Deserialize;
 
 /// `expose` of a node, a gateway or a Fabric CA.
@@ -9,7 +9,7 @@ use serde::Deserialize;
 #[serde(default, rename_all = "camelCase")]
 pub struct ExposureSettings {
     #[serde(rename = "type")]
-    pub kind: Spanned<Choice<ExposeType>>,
+    pub kind: Spanned<VariantName<ExposeType>>,
     pub host: Spanned<String>,
     pub domain: Spanned<String>,
     pub port: Spanned<i64>,
@@ -18,7 +18,7 @@ pub struct ExposureSettings {
     pub class_name: Spanned<String>,
     pub load_balancer_class: Spanned<String>,
     pub load_balancer_source_ranges: Vec<Spanned<String>>,
-    pub external_traffic_policy: Spanned<Choice<TrafficPolicy>>,
+    pub external_traffic_policy: Spanned<VariantName<TrafficPolicy>>,
     pub gateway: RouteParentSettings,
 }
 

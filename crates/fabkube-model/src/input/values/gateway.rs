@@ -2,14 +2,14 @@
 
 use super::ExposureSettings;
 use crate::input::choices::SessionAffinityKind;
-use crate::yaml::{Choice, Spanned};
+use crate::yaml::{Spanned, VariantName};
 use serde::Deserialize;
 
 /// All gateways, or that of one org.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct GatewaySettings {
-    pub session_affinity: Spanned<Choice<SessionAffinityKind>>,
+    pub session_affinity: Spanned<VariantName<SessionAffinityKind>>,
     pub session_affinity_timeout_seconds: Spanned<i64>,
     pub expose: ExposureSettings,
 }

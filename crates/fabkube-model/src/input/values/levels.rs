@@ -7,11 +7,11 @@ use super::{
 use crate::diag::{Place, Problems};
 use crate::input::{STRICT, STRICT_BUT_PARTIAL};
 use crate::memo::Memo;
-use crate::yaml::{self, Content, Node, Spanned, Style};
+use crate::yaml::{self, Spanned, Style, YamlContent, YamlNode};
 use serde::de::DeserializeOwned;
 
 /// Reports unknown keys and wrong values in the user's values.
-pub fn check(values: &Node, problems: &mut Problems) {
+pub fn check(values: &YamlNode, problems: &mut Problems) {
     let _: Option<Settings> = yaml::read(values, STRICT, problems);
 }
 
@@ -19,7 +19,7 @@ pub fn check(values: &Node, problems: &mut Problems) {
 #[derive(Debug)]
 pub struct Values {
     pub settings: Settings,
-    tree: Node,
+    tree: YamlNode,
     nodes: Memo<Level, NodeSettings>,
     couchdbs: Memo<Level, CouchDbSettings>,
     exposures: Memo<Level, ExposureSettings>,
@@ -37,7 +37,7 @@ struct Level {
 impl Values {
     /// Reads the settings from a tree that contains the defaults and the user's values, which
     /// [`check`] has checked.
-    pub fn read(mut tree: Node) -> Option<Self> {
+    pub fn read(mut tree: YamlNode) -> Option<Self> {
         quote_variables(&mut tree, &[]);
         let settings = yaml::read_again(&tree.clone().without_nulls(), STRICT)?;
         Some(Self {
@@ -59,12 +59,12 @@ impl Values {
             .collect();
         let renamed = |key: &str| name(key).filter(|name| !of_settings.contains(name));
         settings.orgs.rename(&renamed);
-        if let Some(Content::Mapping(orgs)) =
+        if let Some(YamlContent::Mapping(orgs)) =
             self.tree.get_mut("orgs").map(|orgs| &mut orgs.content)
         {
             for (key, _) in orgs {
                 if let Some(name) = key.text().and_then(renamed) {
-                    *key = Node::string(name, key.place.clone());
+                    *key = YamlNode::string(name, key.place.clone());
                 }
             }
         }
@@ -101,7 +101,7 @@ impl Values {
         };
         SETTINGS
             .iter()
-            .any(|path| path.split('.').try_fold(node, Node::get).is_some())
+            .any(|path| path.split('.').try_fold(node, YamlNode::get).is_some())
     }
 
     /// The settings of a peer's CouchDB.
@@ -185,12 +185,12 @@ impl Values {
     /// Where one of these orgs chooses its machines, if [`Self::pod_for`] can run on others, and the
     /// user has not chosen any for it.
     pub fn unmet_placement(&self, domains: &[&str], component: &str) -> Option<Place> {
-        let placement = |level: Option<&Node>| {
+        let placement = |level: Option<&YamlNode>| {
             let mut set = ["nodeSelector", "affinity"]
                 .into_iter()
                 .filter_map(|key| level?.get(key));
             set.find(
-                |node| matches!(&node.content, Content::Mapping(entries) if !entries.is_empty()),
+                |node| matches!(&node.content, YamlContent::Mapping(entries) if !entries.is_empty()),
             )
             .map(|node| node.place.clone())
         };
@@ -222,7 +222,7 @@ impl Values {
     }
 
     /// The settings of a node's component, of that component in its org, and of the node itself.
-    fn levels(&self, component: &str, domain: &str, hostname: &str) -> [Option<&Node>; 3] {
+    fn levels(&self, component: &str, domain: &str, hostname: &str) -> [Option<&YamlNode>; 3] {
         [
             self.tree.get(component),
             self.of_org(domain, component),
@@ -242,38 +242,38 @@ impl Values {
         }
     }
 
-    fn of_org(&self, domain: &str, key: &str) -> Option<&Node> {
+    fn of_org(&self, domain: &str, key: &str) -> Option<&YamlNode> {
         self.tree.get("orgs")?.get(domain)?.get(key)
     }
 
-    fn of_node(&self, domain: &str, hostname: &str) -> Option<&Node> {
+    fn of_node(&self, domain: &str, hostname: &str) -> Option<&YamlNode> {
         self.of_org(domain, "nodes")?.get(hostname)
     }
 }
 
-fn written(node: &Node) -> Option<&Place> {
+fn written(node: &YamlNode) -> Option<&Place> {
     match &node.content {
-        Content::Mapping(entries) => entries.iter().find_map(|(_, value)| written(value)),
-        Content::Scalar(_) if node.is_null() => None,
-        Content::Scalar(_) | Content::Sequence(_) => Some(&node.place),
+        YamlContent::Mapping(entries) => entries.iter().find_map(|(_, value)| written(value)),
+        YamlContent::Scalar(_) if node.is_null() => None,
+        YamlContent::Scalar(_) | YamlContent::Sequence(_) => Some(&node.place),
     }
 }
 
 /// Makes the variables of the user's containers text, as those of `extraEnv` are. Only the tree
 /// still has the spelling of `1.10` and `yes`.
-fn quote_variables(node: &mut Node, path: &[&str]) {
+fn quote_variables(node: &mut YamlNode, path: &[&str]) {
     match &mut node.content {
-        Content::Mapping(entries) => {
+        YamlContent::Mapping(entries) => {
             for (key, value) in entries {
                 quote_variables(value, &[path, &[key.text().unwrap_or_default()]].concat());
             }
         }
-        Content::Sequence(items) => {
+        YamlContent::Sequence(items) => {
             for item in items {
                 quote_variables(item, path);
             }
         }
-        Content::Scalar(scalar) => {
+        YamlContent::Scalar(scalar) => {
             if let [
                 ..,
                 "extraContainers" | "extraInitContainers",
@@ -291,7 +291,7 @@ fn quote_variables(node: &mut Node, path: &[&str]) {
 
 /// Merges levels, from general to specific. A null removes the entry of a more general map. Ignores
 /// other keys, because unknown keys are already reported.
-fn merged<T: DeserializeOwned + Default, const N: usize>(levels: [Option<&Node>; N]) -> T {
+fn merged<T: DeserializeOwned + Default, const N: usize>(levels: [Option<&YamlNode>; N]) -> T {
     let mut levels = levels.into_iter().flatten().cloned();
     let Some(mut tree) = levels.next() else {
         return T::default();

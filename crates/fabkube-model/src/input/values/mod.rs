@@ -38,7 +38,7 @@ use crate::input::choices::{
     Addressing, CouchDbLogLevel, DatabaseKind, JoinBy, NamespaceMode, PodAntiAffinity, PullPolicy,
     Rollout, SecretStoreKind, UserRole,
 };
-use crate::yaml::{self, Choice, FreeMap, Node, Ordered, Spanned};
+use crate::yaml::{self, FreeMap, Ordered, Spanned, VariantName, YamlNode};
 use placement::pod_section;
 use serde::Deserialize;
 use std::path::Path;
@@ -51,8 +51,8 @@ pub const DEFAULTS: &str = include_str!("../../../../../values.yaml");
 pub const DEFAULTS_NAME: &str = "values.yaml (fabkube's defaults)";
 
 /// The defaults as a tree. They never change, so each process parses them once.
-pub fn defaults(problems: &mut Problems) -> Option<Node> {
-    static TREE: OnceLock<Node> = OnceLock::new();
+pub fn defaults(problems: &mut Problems) -> Option<YamlNode> {
+    static TREE: OnceLock<YamlNode> = OnceLock::new();
     if let Some(tree) = TREE.get() {
         return Some(tree.clone());
     }
@@ -80,7 +80,7 @@ pub struct Settings {
     pub common_labels: Ordered<Spanned<String>>,
     pub common_annotations: Ordered<Spanned<String>>,
     pub fabric: FabricSettings,
-    pub addressing: Spanned<Choice<Addressing>>,
+    pub addressing: Spanned<VariantName<Addressing>>,
     pub cluster_domain: Spanned<String>,
     pub mutual_tls: Spanned<bool>,
     pub certificates: CertificateSettings,
@@ -133,7 +133,7 @@ pub struct FabricSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct NamespaceSettings {
-    pub mode: Spanned<Choice<NamespaceMode>>,
+    pub mode: Spanned<VariantName<NamespaceMode>>,
     pub name: Spanned<String>,
     /// By Name or Domain of the org.
     pub of: Ordered<Spanned<String>>,
@@ -151,7 +151,7 @@ pub struct OpenshiftSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct ExternalSecretsSettings {
     pub store: Spanned<String>,
-    pub kind: Spanned<Choice<SecretStoreKind>>,
+    pub kind: Spanned<VariantName<SecretStoreKind>>,
     pub prefix: Spanned<String>,
 }
 
@@ -160,7 +160,7 @@ pub struct ExternalSecretsSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct RegistrySettings {
     pub registry: Spanned<String>,
-    pub pull_policy: Spanned<Choice<PullPolicy>>,
+    pub pull_policy: Spanned<VariantName<PullPolicy>>,
     pub pull_secrets: Vec<Spanned<String>>,
 }
 
@@ -171,7 +171,7 @@ macro_rules! node_section {
             $(#[$doc])*
             $name {
                 $($field: $type,)*
-                rollout: Spanned<Choice<Rollout>>,
+                rollout: Spanned<VariantName<Rollout>>,
                 image: ImageSettings,
                 log_spec: Spanned<String>,
                 log_format: Spanned<String>,
@@ -179,7 +179,7 @@ macro_rules! node_section {
                 config: FreeMap,
                 resources: ResourceSettings,
                 storage: StorageSettings,
-                pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
+                pod_anti_affinity: Spanned<VariantName<PodAntiAffinity>>,
                 topology_spread_constraints: Vec<Spanned<FreeMap>>,
                 host_aliases: Vec<Spanned<HostAliasSettings>>,
                 service_account: ServiceAccountSettings,
@@ -206,8 +206,8 @@ macro_rules! peer_section {
         node_section! {
             $(#[$doc])*
             $name {
-                state_database: Spanned<Choice<DatabaseKind>>,
-                join_by: Spanned<Choice<JoinBy>>,
+                state_database: Spanned<VariantName<DatabaseKind>>,
+                join_by: Spanned<VariantName<JoinBy>>,
                 termination_grace_period_seconds: Option<Spanned<i64>>,
                 discovery_port: Option<Spanned<i64>>,
                 $($field: $type,)*
@@ -240,7 +240,7 @@ macro_rules! ensemble_section {
                 config: FreeMap,
                 resources: ResourceSettings,
                 storage: StorageSettings,
-                pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
+                pod_anti_affinity: Spanned<VariantName<PodAntiAffinity>>,
                 topology_spread_constraints: Vec<Spanned<FreeMap>>,
                 host_aliases: Vec<Spanned<HostAliasSettings>>,
                 service_account: ServiceAccountSettings,
@@ -292,7 +292,7 @@ pub struct EnvSettings {
 pub struct CouchDbSettings {
     pub image: ImageSettings,
     pub user: Spanned<String>,
-    pub log_level: Spanned<Choice<CouchDbLogLevel>>,
+    pub log_level: Spanned<VariantName<CouchDbLogLevel>>,
     pub config: FreeMap,
     pub extra_env: Vec<Spanned<EnvSettings>>,
     pub resources: ResourceSettings,
@@ -369,7 +369,7 @@ pub struct OrgSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct UserSettings {
-    pub role: Spanned<Choice<UserRole>>,
+    pub role: Spanned<VariantName<UserRole>>,
     pub attributes: Ordered<Spanned<String>>,
     pub secret_namespace: Spanned<String>,
 }

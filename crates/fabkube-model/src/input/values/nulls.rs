@@ -1,21 +1,21 @@
 //! A null in the user's values resets a setting.
 
 use super::Settings;
-use crate::yaml::{self, Content, Node, Shape};
+use crate::yaml::{self, Shape, YamlContent, YamlNode};
 
 /// Removes every null of a setting from the user's merged values, so that the setting has its
 /// default or more general value again. Keeps nulls of map entries, which remove the more general
 /// entry, and nulls of unknown keys, which are reported later. An error means a mistake in the
 /// `Settings` struct.
-pub fn take_back(values: &mut Node) -> Result<(), String> {
+pub fn take_back(values: &mut YamlNode) -> Result<(), String> {
     if values.has_null() {
         settings(values, &yaml::shape::<Settings>()?);
     }
     Ok(())
 }
 
-fn settings(node: &mut Node, shape: &Shape) {
-    let Content::Mapping(entries) = &mut node.content else {
+fn settings(node: &mut YamlNode, shape: &Shape) {
+    let YamlContent::Mapping(entries) = &mut node.content else {
         return;
     };
     match shape {
@@ -45,6 +45,6 @@ fn settings(node: &mut Node, shape: &Shape) {
     }
 }
 
-fn is_empty(node: &Node) -> bool {
-    matches!(&node.content, Content::Mapping(entries) if entries.is_empty())
+fn is_empty(node: &YamlNode) -> bool {
+    matches!(&node.content, YamlContent::Mapping(entries) if entries.is_empty())
 }

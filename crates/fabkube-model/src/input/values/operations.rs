@@ -1,13 +1,13 @@
 //! The settings of metrics, operations ports and monitoring. Names follow Fabric where possible.
 
 use crate::input::choices::MetricsProvider;
-use crate::yaml::{Choice, Ordered, Spanned};
+use crate::yaml::{Ordered, Spanned, VariantName};
 use serde::Deserialize;
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct MetricsSettings {
-    pub provider: Spanned<Choice<MetricsProvider>>,
+    pub provider: Spanned<VariantName<MetricsProvider>>,
     pub statsd: StatsdSettings,
 }
 

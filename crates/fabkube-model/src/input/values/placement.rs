@@ -2,7 +2,7 @@
 
 use super::HostAliasSettings;
 use crate::input::choices::PodAntiAffinity;
-use crate::yaml::{Choice, FreeMap, Spanned};
+use crate::yaml::{FreeMap, Spanned, VariantName};
 
 /// Declares a section with the settings of all pods, and additional ones.
 macro_rules! pod_section {
@@ -28,7 +28,7 @@ pub(super) use pod_section;
 pod_section! {
     /// `defaults`, for the pods of all components.
     PlacementSettings {
-        pod_anti_affinity: Spanned<Choice<PodAntiAffinity>>,
+        pod_anti_affinity: Spanned<VariantName<PodAntiAffinity>>,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,
         host_aliases: Vec<Spanned<HostAliasSettings>>,
     }

@@ -3,9 +3,9 @@
 
 mod rights;
 
-pub use rights::{Grant, Rule};
+pub use rights::{Grant, RoleRule};
 
-use super::backup::{Backups, Store};
+use super::backup::{BackupConfig, BackupLocation};
 use super::monitoring::ServiceMonitor;
 use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
 use crate::diag::{Code, Problem};
@@ -25,7 +25,7 @@ pub const PORT: u16 = 9443;
 
 /// What values.yaml says about agents.
 #[derive(Clone, Debug)]
-pub struct Settings {
+pub struct AgentConfig {
     /// Of fabkube, if the user has built one.
     pub image: Option<Image>,
     pub operator: Option<Operator>,
@@ -33,7 +33,7 @@ pub struct Settings {
     pub has_jobs: bool,
     /// `operator.allow`.
     pub allowed: BTreeSet<String>,
-    pub backups: Backups,
+    pub backups: BackupConfig,
 }
 
 /// The operators of all namespaces.
@@ -48,7 +48,7 @@ pub struct Operator {
 #[derive(Clone, Debug, Serialize)]
 pub struct Agent {
     #[serde(flatten)]
-    pub kind: Kind,
+    pub kind: AgentKind,
     #[serde(flatten)]
     pub workload: Workload,
     /// The name of its ServiceAccount and of its bundle. All runs of flows have the same.
@@ -64,7 +64,7 @@ pub struct Agent {
 /// What starts an agent.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum Kind {
+pub enum AgentKind {
     /// A Deployment.
     Operator {
         port: u16,
@@ -102,7 +102,7 @@ pub struct Flow {
 }
 
 /// `what` needs the image, and the command `instead` does not.
-pub fn missing_image(what: &str, instead: &command::Command) -> Problem {
+pub fn missing_image(what: &str, instead: &command::SuggestedCommand) -> Problem {
     let help = advice!(
         "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load \
          docker-image fabkube:dev`) or push it, and write `fabkube: {{image: {{repository: \
@@ -147,7 +147,7 @@ impl Network {
         };
         self.in_each_namespace(|namespace| {
             let workload = operator.workloads[namespace].clone();
-            let kind = Kind::Operator {
+            let kind = AgentKind::Operator {
                 port: PORT,
                 service_monitor: operator.service_monitor.clone().map(Box::new),
                 rule_labels: self.monitoring.rule.as_ref().map(|rule| {
@@ -173,13 +173,13 @@ impl Network {
             return Vec::new();
         }
         let peers = self.orgs.iter().find(|org| org.has_peers());
-        let scripts = Kind::Scripts {
+        let scripts = AgentKind::Scripts {
             peer_image: peers.map(|org| org.nodes[0].image.clone()),
         };
         let account = names::job_account(&self.name);
         self.in_each_namespace(|namespace| {
             let (kind, image) = match &self.agents.image {
-                Some(image) => (Kind::Job, image),
+                Some(image) => (AgentKind::Job, image),
                 None => (scripts.clone(), &self.job_pods[namespace].image),
             };
             let mut workload = self.job(&account, namespace, names::FLOW, image);
@@ -218,7 +218,7 @@ impl Network {
         }
         let name = names::job(&self.name, what, &flow.mark);
         self.in_each_namespace(|namespace| Agent {
-            kind: Kind::Workflow,
+            kind: AgentKind::Workflow,
             workload: self.job(&name, namespace, names::FLOW, image),
             account: format!("{}-{}", self.name, names::FLOW),
             arguments: arguments.clone(),
@@ -241,12 +241,12 @@ impl Network {
 
     /// The CronJob, if backups have a schedule.
     pub fn scheduled_backup(&self) -> Option<Agent> {
-        let Backups { store, schedule } = &self.agents.backups;
+        let BackupConfig { store, schedule } = &self.agents.backups;
         let (schedule, image) = schedule.as_ref().zip(self.agents.image.as_ref())?;
         let (claim, store) = match store {
-            Store::Claim { name } => (
+            BackupLocation::Claim { name } => (
                 Some(name.clone()),
-                Store::Folder {
+                BackupLocation::Folder {
                     path: BACKUPS.into(),
                 },
             ),
@@ -258,7 +258,7 @@ impl Network {
             .orgs_in(&workload.namespace)
             .filter(|org| needs_admin_for_backups(org));
         Some(Agent {
-            kind: Kind::Backup {
+            kind: AgentKind::Backup {
                 schedule: schedule.cron.clone(),
                 claim,
                 path: BACKUPS,

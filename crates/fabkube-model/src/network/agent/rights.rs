@@ -1,7 +1,7 @@
 //! The Roles of agents, with only the requests that they send.
 
-use super::{Agent, Kind};
-use crate::network::backup::Store;
+use super::{Agent, AgentKind};
+use crate::network::backup::BackupLocation;
 use crate::network::{Network, Org, names};
 use serde::Serialize;
 
@@ -10,7 +10,7 @@ use serde::Serialize;
 pub struct Grant {
     pub name: String,
     pub namespace: String,
-    pub rules: Vec<Rule>,
+    pub rules: Vec<RoleRule>,
     /// The namespaces in which the agent's account gets it.
     pub subjects: Vec<String>,
 }
@@ -18,7 +18,7 @@ pub struct Grant {
 /// A rule of a Role.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Rule {
+pub struct RoleRule {
     api_groups: [&'static str; 1],
     resources: Vec<&'static str>,
     /// `None`: all objects.
@@ -29,7 +29,7 @@ pub struct Rule {
     is_for_nodes: bool,
 }
 
-impl Rule {
+impl RoleRule {
     /// `resources` and `verbs` are separated by spaces.
     fn new(group: &'static str, resources: &'static str, verbs: &'static str) -> Self {
         Self {
@@ -66,7 +66,7 @@ impl Rule {
 }
 
 impl Grant {
-    fn new(name: &str, namespace: &str, mut rules: Vec<Rule>, subjects: &[&str]) -> Self {
+    fn new(name: &str, namespace: &str, mut rules: Vec<RoleRule>, subjects: &[&str]) -> Self {
         // For Kubernetes, an empty list means all objects.
         rules.retain(|rule| {
             rule.resource_names
@@ -82,8 +82,8 @@ impl Grant {
     }
 }
 
-fn lease() -> [Rule; 2] {
-    let rule = |verbs| Rule::new("coordination.k8s.io", "leases", verbs);
+fn lease() -> [RoleRule; 2] {
+    let rule = |verbs| RoleRule::new("coordination.k8s.io", "leases", verbs);
     [
         rule("create"),
         rule("get update delete").only([names::LEASE.to_owned()]),
@@ -91,17 +91,17 @@ fn lease() -> [Rule; 2] {
 }
 
 /// For bundles, records and signatures.
-fn config_maps() -> Rule {
-    Rule::new("", "configmaps", "get list")
+fn config_maps() -> RoleRule {
+    RoleRule::new("", "configmaps", "get list")
 }
 
 /// For an observation, and for the Lease.
-fn observe() -> Vec<Rule> {
+fn observe() -> Vec<RoleRule> {
     let rules = [
         config_maps(),
-        Rule::new("", "pods persistentvolumeclaims events", "list"),
-        Rule::new("", "pods/log", "get"),
-        Rule::new("apps", "statefulsets deployments", "list"),
+        RoleRule::new("", "pods persistentvolumeclaims events", "list"),
+        RoleRule::new("", "pods/log", "get"),
+        RoleRule::new("apps", "statefulsets deployments", "list"),
     ];
     rules.into_iter().chain(lease()).collect()
 }
@@ -112,36 +112,36 @@ pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
     let name = &agent.account;
     let namespace = &*agent.workload.namespace;
     let (mut rules, mut of_partners) = match agent.kind {
-        Kind::Scripts { .. } => (of_scripts(network), list_nodes()),
+        AgentKind::Scripts { .. } => (of_scripts(network), list_nodes()),
         _ => (of_loop(network, namespace), vec![config_maps()]),
     };
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     rules.extend([
-        Rule::new("", "pods", "delete")
+        RoleRule::new("", "pods", "delete")
             .only_of_nodes(nodes().map(|node| format!("{}-0", node.name))),
         // An annotation says whose ledgers a volume has.
-        Rule::new("", "persistentvolumeclaims", "patch")
+        RoleRule::new("", "persistentvolumeclaims", "patch")
             .only_of_nodes(nodes().map(|node| format!("data-{}-0", node.name))),
         // The names of earlier Jobs are unknown, and a Role cannot select by label.
-        Rule::new("batch", "jobs", "list delete"),
+        RoleRule::new("batch", "jobs", "list delete"),
     ]);
     let operator = names::operator(&network.name);
     match agent.kind {
-        Kind::Operator { .. } => rules.extend([
-            Rule::new("", "events", "create"),
-            Rule::new("apps", "deployments", "get").only([operator]),
+        AgentKind::Operator { .. } => rules.extend([
+            RoleRule::new("", "events", "create"),
+            RoleRule::new("apps", "deployments", "get").only([operator]),
         ]),
         // Argo's own container reports the result.
-        Kind::Workflow => rules.push(Rule::new(
+        AgentKind::Workflow => rules.push(RoleRule::new(
             "argoproj.io",
             "workflowtaskresults",
             "create patch",
         )),
-        Kind::Job | Kind::Scripts { .. } => rules.extend([
-            Rule::new("", "configmaps", "delete").only([names::bundle_part(&operator, 0)]),
-            Rule::new("apps", "deployments", "delete").only([operator]),
+        AgentKind::Job | AgentKind::Scripts { .. } => rules.extend([
+            RoleRule::new("", "configmaps", "delete").only([names::bundle_part(&operator, 0)]),
+            RoleRule::new("apps", "deployments", "delete").only([operator]),
         ]),
-        Kind::Backup { .. } => {}
+        AgentKind::Backup { .. } => {}
     }
     let mut grants = vec![Grant::new(name, namespace, rules, &[namespace])];
 
@@ -157,10 +157,10 @@ pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
     grants
 }
 
-fn list_nodes() -> Vec<Rule> {
+fn list_nodes() -> Vec<RoleRule> {
     vec![
-        Rule::new("", "pods", "list"),
-        Rule::new("apps", "statefulsets", "list"),
+        RoleRule::new("", "pods", "list"),
+        RoleRule::new("apps", "statefulsets", "list"),
     ]
 }
 
@@ -172,7 +172,7 @@ fn notes(network: &Network, name: fn(&str, &str) -> String) -> impl Iterator<Ite
         .map(move |channel| name(&network.name, &channel.name))
 }
 
-fn of_scripts(network: &Network) -> Vec<Rule> {
+fn of_scripts(network: &Network) -> Vec<RoleRule> {
     let read = [
         names::job_account(&network.name),
         names::restore_marker(&network.name),
@@ -180,15 +180,15 @@ fn of_scripts(network: &Network) -> Vec<Rule> {
     let mut rules = list_nodes();
     rules.extend(lease());
     rules.extend([
-        Rule::new("", "persistentvolumeclaims", "list"),
-        Rule::new("", "configmaps", "get").only(notes(network, names::record).chain(read)),
-        Rule::new("", "configmaps", "get create patch").only(notes(network, names::digests)),
+        RoleRule::new("", "persistentvolumeclaims", "list"),
+        RoleRule::new("", "configmaps", "get").only(notes(network, names::record).chain(read)),
+        RoleRule::new("", "configmaps", "get create patch").only(notes(network, names::digests)),
     ]);
     rules
 }
 
 /// The Secrets of Fabric CAs are not among these rights.
-fn of_loop(network: &Network, namespace: &str) -> Vec<Rule> {
+fn of_loop(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let of_nodes = nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
     let records = notes(network, names::record)
@@ -202,11 +202,11 @@ fn of_loop(network: &Network, namespace: &str) -> Vec<Rule> {
 
     let mut rules = observe();
     rules.extend([
-        Rule::new("", "secrets", "get")
+        RoleRule::new("", "secrets", "get")
             .only_of_nodes(roots(network.orgs_in(namespace)).chain(of_nodes)),
-        Rule::new("", "configmaps", "create patch").only(records),
+        RoleRule::new("", "configmaps", "create patch").only(records),
         // Restarts the nodes that an interrupted backup has stopped.
-        Rule::new("apps", "statefulsets/scale", "patch").only_of_nodes(stateful.cloned()),
+        RoleRule::new("apps", "statefulsets/scale", "patch").only_of_nodes(stateful.cloned()),
     ]);
     rules
 }
@@ -218,8 +218,8 @@ pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
     let kafka = network.kafka.as_ref().map(|kafka| &*kafka.pods.namespace);
     namespaces.extend(kafka.filter(|namespace| !namespaces.contains(namespace)));
     let credentials = match &network.agents.backups.store {
-        Store::S3 { secret, .. } | Store::Azure { secret, .. } => secret.clone(),
-        Store::Folder { .. } | Store::Claim { .. } => None,
+        BackupLocation::S3 { secret, .. } | BackupLocation::Azure { secret, .. } => secret.clone(),
+        BackupLocation::Folder { .. } | BackupLocation::Claim { .. } => None,
     };
 
     let mut grants = Vec::new();
@@ -231,12 +231,13 @@ pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
         }
         let mut rules = observe();
         rules.extend([
-            Rule::new("", "secrets", "get").only(secrets),
-            Rule::new("", "configmaps", "create patch").only([names::stop_marker(&network.name)]),
-            Rule::new("", "pods", "get create delete"),
-            Rule::new("", "pods/exec", "get create"),
-            Rule::new("apps", "statefulsets", "get"),
-            Rule::new("apps", "statefulsets/scale", "patch"),
+            RoleRule::new("", "secrets", "get").only(secrets),
+            RoleRule::new("", "configmaps", "create patch")
+                .only([names::stop_marker(&network.name)]),
+            RoleRule::new("", "pods", "get create delete"),
+            RoleRule::new("", "pods/exec", "get create"),
+            RoleRule::new("apps", "statefulsets", "get"),
+            RoleRule::new("apps", "statefulsets/scale", "patch"),
         ]);
         grants.push(Grant::new(name, namespace, rules, &[first]));
     }

@@ -12,7 +12,7 @@ use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::values::PatchSettings;
 use crate::yaml::{self, Free, Spanned, Value};
 use json_patch::PatchOperation;
-use target::Target;
+use target::PatchTarget;
 
 /// Kubernetes refuses larger objects.
 const LARGEST_SIZE: usize = 1024 * 1024;
@@ -20,7 +20,7 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 /// An entry of `patches` in values.yaml.
 #[derive(Clone, Debug)]
 pub struct Patch {
-    target: Target,
+    target: PatchTarget,
     body: Body,
     /// Whether the images in the manifests may differ from those in the model.
     pub may_set_images: bool,
@@ -55,8 +55,8 @@ impl Patch {
         };
 
         let target = match &settings.target {
-            Some(target) => Target::new(target)?,
-            None => Target::named_in(&data).ok_or_else(|| {
+            Some(target) => PatchTarget::new(target)?,
+            None => PatchTarget::named_in(&data).ok_or_else(|| {
                 let help = "add one, such as `target: {kind: StatefulSet, name: org1-peer0}`";
                 invalid("it has no `target`", help)
             })?,

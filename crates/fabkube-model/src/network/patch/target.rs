@@ -7,7 +7,7 @@ use regex::bytes::{Regex, RegexBuilder};
 
 /// All its parts must match.
 #[derive(Clone, Debug)]
-pub(super) struct Target {
+pub(super) struct PatchTarget {
     /// For the fields of [`identity`]; `None` matches everything.
     patterns: [Option<Regex>; 5],
     labels: Vec<Requirement>,
@@ -37,7 +37,7 @@ fn identity(object: &Value) -> [&str; 5] {
     [group, version, kind, name, namespace]
 }
 
-impl Target {
+impl PatchTarget {
     pub(super) fn new(settings: &TargetSettings) -> Result<Self, Problem> {
         let pattern = |text: &Spanned<String>| {
             whole_text(text).map_err(|_| {

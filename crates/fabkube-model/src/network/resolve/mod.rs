@@ -28,7 +28,7 @@ use crate::lock::Lock;
 use cluster::{external_secrets, metadata, namespaces};
 use context::Context;
 pub use context::cluster_domain;
-use plan::Plan;
+use plan::NetworkLayout;
 use reach::exposure::Exposures;
 use reach::ordering::Ordering;
 use roster::Roster;
@@ -51,7 +51,7 @@ pub fn resolve(
 
 /// Builds each value once, from the values before it.
 fn build(cx: &Context<'_>) -> Result<Network, Stop> {
-    let plan = Plan::new(cx);
+    let plan = NetworkLayout::new(cx);
     let orgs = orgs::build(cx, &plan);
     let network = Network {
         name: cx.network.clone(),

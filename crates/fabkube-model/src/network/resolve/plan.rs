@@ -10,8 +10,8 @@ use super::roster::Roster;
 use super::{chaincodes, channels, kafka};
 use crate::network::{Channel, Kafka, Stage};
 
-/// The decisions that pods are built from. It is never changed after [`Plan::new`].
-pub(super) struct Plan<'a> {
+/// The decisions that pods are built from. It is never changed after [`NetworkLayout::new`].
+pub(super) struct NetworkLayout<'a> {
     pub roster: Roster<'a>,
     pub ordering: Ordering,
     pub exposures: Exposures,
@@ -23,7 +23,7 @@ pub(super) struct Plan<'a> {
     pub chaincodes: Chaincodes,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> NetworkLayout<'a> {
     /// Builds each part from the parts before it.
     pub(super) fn new(cx: &Context<'a>) -> Self {
         let roster = Roster::new(cx);

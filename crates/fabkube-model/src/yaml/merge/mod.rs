@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::node::{Content, Node, Style};
+use super::node::{Style, YamlContent, YamlNode};
 use crate::diag::{Code, Place, Problem, Problems};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
@@ -30,39 +30,39 @@ impl Dialect {
     }
 }
 
-impl Node {
+impl YamlNode {
     /// Applies merges and removes duplicate keys, as the dialect's library does (`merge`, `mapping`
     /// and `mappingStruct` in go-yaml's decode.go). Afterwards, no mapping has a plain `<<` or
     /// duplicate keys. Problems: FK0106 or FK0107 for duplicate keys, FK0108 for a merge that
     /// changes a key above it, FK0111 for a merge of something other than a map.
     #[must_use]
-    pub fn merged(self, dialect: Dialect, problems: &mut Problems) -> Node {
+    pub fn merged(self, dialect: Dialect, problems: &mut Problems) -> YamlNode {
         let content = match self.content {
-            Content::Scalar(scalar) => Content::Scalar(scalar),
-            Content::Sequence(items) => Content::Sequence(
+            YamlContent::Scalar(scalar) => YamlContent::Scalar(scalar),
+            YamlContent::Sequence(items) => YamlContent::Sequence(
                 items
                     .into_iter()
                     .map(|i| i.merged(dialect, problems))
                     .collect(),
             ),
-            Content::Mapping(entries) => {
+            YamlContent::Mapping(entries) => {
                 let mut out = Entries::default();
                 if dialect.in_order() {
                     out.decode(entries, dialect, problems);
                 } else {
                     out.collect(entries, dialect, problems);
                 }
-                Content::Mapping(out.list)
+                YamlContent::Mapping(out.list)
             }
         };
-        Node {
+        YamlNode {
             content,
             place: self.place,
         }
     }
 
     fn is_merge(&self) -> bool {
-        let Content::Scalar(scalar) = &self.content else {
+        let YamlContent::Scalar(scalar) = &self.content else {
             return false;
         };
         match scalar.tag.as_deref() {
@@ -74,17 +74,17 @@ impl Node {
 }
 
 /// The maps that a `<<` merges, in the order written.
-fn sources(value: Node, problems: &mut Problems) -> Vec<Node> {
+fn sources(value: YamlNode, problems: &mut Problems) -> Vec<YamlNode> {
     let items = match value.content {
-        Content::Sequence(items) => items,
-        content => vec![Node {
+        YamlContent::Sequence(items) => items,
+        content => vec![YamlNode {
             content,
             place: value.place,
         }],
     };
-    let (maps, others): (Vec<Node>, Vec<Node>) = items
+    let (maps, others): (Vec<YamlNode>, Vec<YamlNode>) = items
         .into_iter()
-        .partition(|item| matches!(item.content, Content::Mapping(_)));
+        .partition(|item| matches!(item.content, YamlContent::Mapping(_)));
     for other in others {
         let message = "`<<` can merge only maps";
         let help = "write `<<: *name`, where `&name` is the anchor of a map; for several maps, \
@@ -97,12 +97,12 @@ fn sources(value: Node, problems: &mut Problems) -> Vec<Node> {
 /// A mapping under construction. Keys that are not scalars never count as duplicates.
 #[derive(Default)]
 struct Entries {
-    list: Vec<(Node, Node)>,
+    list: Vec<(YamlNode, YamlNode)>,
     index: BTreeMap<String, usize>,
 }
 
 impl Entries {
-    fn of(list: Vec<(Node, Node)>) -> Self {
+    fn of(list: Vec<(YamlNode, YamlNode)>) -> Self {
         let index = list
             .iter()
             .enumerate()
@@ -111,12 +111,12 @@ impl Entries {
         Self { list, index }
     }
 
-    fn slot(&mut self, key: &Node) -> Option<&mut (Node, Node)> {
+    fn slot(&mut self, key: &YamlNode) -> Option<&mut (YamlNode, YamlNode)> {
         let i = *self.index.get(key.text()?)?;
         self.list.get_mut(i)
     }
 
-    fn add(&mut self, key: Node, value: Node) {
+    fn add(&mut self, key: YamlNode, value: YamlNode) {
         if let Some(text) = key.text() {
             self.index.insert(text.to_string(), self.list.len());
         }
@@ -124,7 +124,12 @@ impl Entries {
     }
 
     /// yaml.v2: keys and merges apply in the order written.
-    fn decode(&mut self, entries: Vec<(Node, Node)>, dialect: Dialect, problems: &mut Problems) {
+    fn decode(
+        &mut self,
+        entries: Vec<(YamlNode, YamlNode)>,
+        dialect: Dialect,
+        problems: &mut Problems,
+    ) {
         report_duplicates(&entries, Code::OverriddenKey, problems);
         let mut written = BTreeSet::new();
         for (key, value) in entries {
@@ -136,7 +141,7 @@ impl Entries {
             let mut before = BTreeMap::new();
             // In reverse, so that the first of a list is applied last and wins.
             for source in sources(value, problems).into_iter().rev() {
-                let Content::Mapping(source) = source.content else {
+                let YamlContent::Mapping(source) = source.content else {
                     continue;
                 };
                 for (k, _) in &source {
@@ -171,15 +176,21 @@ impl Entries {
         }
     }
 
-    fn assign(&mut self, key: Node, value: Node, dialect: Dialect, problems: &mut Problems) {
+    fn assign(
+        &mut self,
+        key: YamlNode,
+        value: YamlNode,
+        dialect: Dialect,
+        problems: &mut Problems,
+    ) {
         let Some(slot) = self.slot(&key) else {
             let value = value.merged(dialect, problems);
             return self.add(key, value);
         };
         slot.0 = key;
         if dialect == Dialect::V2Structs
-            && let Content::Mapping(old) = &mut slot.1.content
-            && let Content::Mapping(new) = value.content
+            && let YamlContent::Mapping(old) = &mut slot.1.content
+            && let YamlContent::Mapping(new) = value.content
         {
             let mut inner = Entries::of(mem::take(old));
             inner.decode(new, dialect, problems);
@@ -191,7 +202,12 @@ impl Entries {
     }
 
     /// v4: a map's own key wins, then the first merged map that has the key.
-    fn collect(&mut self, entries: Vec<(Node, Node)>, dialect: Dialect, problems: &mut Problems) {
+    fn collect(
+        &mut self,
+        entries: Vec<(YamlNode, YamlNode)>,
+        dialect: Dialect,
+        problems: &mut Problems,
+    ) {
         report_duplicates(&entries, Code::DuplicateKey, problems);
         let own: BTreeSet<String> = entries
             .iter()
@@ -201,7 +217,8 @@ impl Entries {
         for (key, value) in entries {
             if key.is_merge() {
                 for source in sources(value, problems) {
-                    let Content::Mapping(source) = source.merged(dialect, problems).content else {
+                    let YamlContent::Mapping(source) = source.merged(dialect, problems).content
+                    else {
                         continue;
                     };
                     for (k, v) in source {
@@ -224,7 +241,7 @@ impl Entries {
 }
 
 /// Reports duplicate keys. For v4, a second `<<` is one, too.
-fn report_duplicates(entries: &[(Node, Node)], code: Code, problems: &mut Problems) {
+fn report_duplicates(entries: &[(YamlNode, YamlNode)], code: Code, problems: &mut Problems) {
     let mut seen: BTreeMap<&str, &Place> = BTreeMap::new();
     for (key, _) in entries {
         let Some(text) = key.text() else { continue };

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::diag::Problems;
-use crate::yaml::Node;
+use crate::yaml::YamlNode;
 use crate::yaml::parse::parse;
 use std::path::Path;
 
@@ -13,7 +13,7 @@ const DIALECTS: [Dialect; 4] = [
     Dialect::Strict,
 ];
 
-fn merged(text: &str, dialect: Dialect) -> (Node, Vec<String>) {
+fn merged(text: &str, dialect: Dialect) -> (YamlNode, Vec<String>) {
     let mut problems = Problems::new();
     let node = parse(Path::new("c.yaml"), text, &mut problems)
         .unwrap()
@@ -27,10 +27,10 @@ fn merged(text: &str, dialect: Dialect) -> (Node, Vec<String>) {
     )
 }
 
-fn at<'n>(node: &'n Node, path: &str) -> Option<&'n str> {
+fn at<'n>(node: &'n YamlNode, path: &str) -> Option<&'n str> {
     path.split('.')
         .try_fold(node, |n, key| n.get(key))
-        .and_then(Node::text)
+        .and_then(YamlNode::text)
 }
 
 const AFTER: &str = "d: &d\n  t: 2s\n  s: same\nx:\n  t: 9s\n  s: same\n  <<: *d\n";

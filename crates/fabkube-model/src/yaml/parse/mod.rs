@@ -4,7 +4,7 @@
 #[cfg(test)]
 mod tests;
 
-use super::node::{Content, Node, Scalar, Style};
+use super::node::{Scalar, Style, YamlContent, YamlNode};
 use crate::conflict::Conflict;
 use crate::diag::{Code, Place, Problem, Problems};
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
@@ -21,7 +21,7 @@ const MOST_LEVELS: usize = 100;
 /// Parses the first document of a file; an empty one is null. Returns `None` for invalid YAML
 /// (FK0101) and unknown anchors (FK0111). Warns of further documents, which Fabric ignores
 /// (FK0109).
-pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<Node> {
+pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<YamlNode> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     if let Some(conflict) = Conflict::find(text.as_bytes()) {
         problems.push(Problem::conflict(file, conflict.line));
@@ -48,7 +48,7 @@ pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<Node> {
 
 /// The first document of a file, and the place where a second one begins.
 struct Document {
-    node: Node,
+    node: YamlNode,
     next: Option<Place>,
 }
 
@@ -57,15 +57,15 @@ type Result<T> = std::result::Result<T, Box<Problem>>;
 /// A complete value, and its size with expanded aliases.
 #[derive(Clone)]
 struct Built {
-    node: Node,
+    node: YamlNode,
     values: usize,
     levels: usize,
 }
 
 impl Built {
-    fn new(content: Content, place: Place) -> Self {
+    fn new(content: YamlContent, place: Place) -> Self {
         Self {
-            node: Node { content, place },
+            node: YamlNode { content, place },
             values: 1,
             levels: 1,
         }
@@ -76,7 +76,7 @@ impl Built {
 struct Open {
     built: Built,
     /// The last key, if its value has not been read yet.
-    key: Option<Node>,
+    key: Option<YamlNode>,
     anchor: usize,
 }
 
@@ -127,7 +127,7 @@ impl<'a> Builder<'a> {
                 let silent =
                     matches!(next, Some(Ok((Event::Scalar(text, ..), _))) if text.is_empty());
                 return Ok(Document {
-                    node: Node::clone(node),
+                    node: YamlNode::clone(node),
                     next: (!silent).then_some(place),
                 });
             }
@@ -135,7 +135,7 @@ impl<'a> Builder<'a> {
                 Event::Scalar(text, style, anchor, tag) => {
                     let scalar = self.scalar(text.into_owned(), style, tag.as_deref(), span);
                     self.values += 1;
-                    self.add(Built::new(Content::Scalar(scalar), place), anchor)?
+                    self.add(Built::new(YamlContent::Scalar(scalar), place), anchor)?
                 }
                 Event::Alias(id) => {
                     let Some(built) = self.anchors.get(&id).cloned() else {
@@ -148,10 +148,10 @@ impl<'a> Builder<'a> {
                     self.add(built, 0)?
                 }
                 Event::SequenceStart(anchor, _) => {
-                    self.begin(Content::Sequence(Vec::new()), anchor, &place)?
+                    self.begin(YamlContent::Sequence(Vec::new()), anchor, &place)?
                 }
                 Event::MappingStart(anchor, _) => {
-                    self.begin(Content::Mapping(Vec::new()), anchor, &place)?
+                    self.begin(YamlContent::Mapping(Vec::new()), anchor, &place)?
                 }
                 Event::SequenceEnd | Event::MappingEnd => match self.open.pop() {
                     Some(open) => self.end(open, &place)?,
@@ -162,7 +162,7 @@ impl<'a> Builder<'a> {
             root = done.or(root);
         }
         Ok(Document {
-            node: root.unwrap_or_else(|| Node::null(self.file.with_line(1))),
+            node: root.unwrap_or_else(|| YamlNode::null(self.file.with_line(1))),
             next: None,
         })
     }
@@ -190,7 +190,12 @@ impl<'a> Builder<'a> {
         Scalar { text, style, tag }
     }
 
-    fn begin(&mut self, content: Content, anchor: usize, place: &Place) -> Result<Option<Node>> {
+    fn begin(
+        &mut self,
+        content: YamlContent,
+        anchor: usize,
+        place: &Place,
+    ) -> Result<Option<YamlNode>> {
         self.values += 1;
         self.open.push(Open {
             built: Built::new(content, place.clone()),
@@ -202,7 +207,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Completes a collection. Its place reaches to its bracket, or to the end of its first line.
-    fn end(&mut self, mut open: Open, bracket: &Place) -> Result<Option<Node>> {
+    fn end(&mut self, mut open: Open, bracket: &Place) -> Result<Option<YamlNode>> {
         let place = open.built.node.place;
         let start = place.columns().start;
         let end = if place.line() == bracket.line() {
@@ -215,7 +220,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Adds a complete value to the current collection, or returns it if it is the whole document.
-    fn add(&mut self, built: Built, anchor: usize) -> Result<Option<Node>> {
+    fn add(&mut self, built: Built, anchor: usize) -> Result<Option<YamlNode>> {
         self.bounds(built.levels, &built.node.place)?;
         if anchor > 0 {
             self.values += built.values;
@@ -228,18 +233,18 @@ impl<'a> Builder<'a> {
         open.built.levels = open.built.levels.max(built.levels + 1);
         let mut node = built.node;
         match &mut open.built.node.content {
-            Content::Sequence(items) => items.push(node),
-            Content::Mapping(entries) => match open.key.take() {
+            YamlContent::Sequence(items) => items.push(node),
+            YamlContent::Mapping(entries) => match open.key.take() {
                 None => open.key = Some(node),
                 Some(key) => {
-                    if matches!(&node.content, Content::Scalar(s) if s.text.is_empty() && s.style == Style::Plain)
+                    if matches!(&node.content, YamlContent::Scalar(s) if s.text.is_empty() && s.style == Style::Plain)
                     {
                         node.place = key.place.clone();
                     }
                     entries.push((key, node));
                 }
             },
-            Content::Scalar(_) => {}
+            YamlContent::Scalar(_) => {}
         }
         Ok(None)
     }

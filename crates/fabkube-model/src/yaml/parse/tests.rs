@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::diag::Problems;
-use crate::yaml::{Content, Node};
+use crate::yaml::{YamlContent, YamlNode};
 use std::path::Path;
 
-fn parsed(text: &str) -> (Option<Node>, Vec<String>) {
+fn parsed(text: &str) -> (Option<YamlNode>, Vec<String>) {
     let mut problems = Problems::new();
     let node = parse(Path::new("a.yaml"), text, &mut problems);
     (
@@ -28,7 +28,7 @@ fn text_order_and_lines_are_kept() {
     let (node, problems) = parsed("b: 010\na:\n  - x\n  - 'y'\nc:\n");
     assert!(problems.is_empty());
     let node = node.unwrap();
-    let entries = if let Content::Mapping(entries) = &node.content {
+    let entries = if let YamlContent::Mapping(entries) = &node.content {
         entries.as_slice()
     } else {
         &[]
@@ -41,7 +41,7 @@ fn text_order_and_lines_are_kept() {
         ["b", "a", "c"]
     );
     assert_eq!(node.get("b").unwrap().text(), Some("010"));
-    let items = if let Content::Sequence(items) = &node.get("a").unwrap().content {
+    let items = if let YamlContent::Sequence(items) = &node.get("a").unwrap().content {
         items.as_slice()
     } else {
         &[]

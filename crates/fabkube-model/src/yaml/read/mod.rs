@@ -5,7 +5,7 @@ mod tests;
 
 use super::de::De;
 use super::merge::Dialect;
-use super::node::Node;
+use super::node::YamlNode;
 use super::report::Context;
 use crate::diag::{Code, Place, Problem, Problems};
 use serde::de::DeserializeOwned;
@@ -14,7 +14,7 @@ use std::fmt;
 /// How the keys and scalars of a file are read.
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
-    pub keys: Keys,
+    pub keys: KeyMatching,
     pub unknown: Unknown,
     pub typing: Typing,
     /// The library that decides what `yes` and `010` mean.
@@ -30,7 +30,7 @@ pub struct Rules {
 impl Rules {
     /// For fabkube's own files: an unknown key is an error.
     pub const STRICT: Rules = Rules {
-        keys: Keys::Exact,
+        keys: KeyMatching::Exact,
         unknown: Unknown::Error,
         typing: Typing::Go,
         dialect: Dialect::Strict,
@@ -41,7 +41,7 @@ impl Rules {
 
 /// How the keys of structs are compared. Keys of maps are always kept as written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Keys {
+pub enum KeyMatching {
     /// Case-sensitive: crypto-config.yaml and fabkube's own files.
     Exact,
     /// Case-insensitive: configtx.yaml (mapstructure).
@@ -69,13 +69,17 @@ pub enum Typing {
     Weak,
 }
 
-/// Reads a struct from a tree with applied merges ([`Node::merged`]). It collects all problems: a
+/// Reads a struct from a tree with applied merges ([`YamlNode::merged`]). It collects all problems: a
 /// wrong value is reported (FK0103) and replaced by the default of its type; an unknown key is
 /// reported according to the rules and ignored. Null means an absent key in a struct, and a default
 /// value in a list or map (in configtx.yaml, it is absent there, too). Returns `None` only if no
 /// value could be built, because a field without a default is missing or a type's own `Deserialize`
 /// failed (FK0103). The struct must not have `deny_unknown_fields`.
-pub fn read<T: DeserializeOwned>(node: &Node, rules: Rules, problems: &mut Problems) -> Option<T> {
+pub fn read<T: DeserializeOwned>(
+    node: &YamlNode,
+    rules: Rules,
+    problems: &mut Problems,
+) -> Option<T> {
     let context = Context::new(rules);
     let result = T::deserialize(De {
         node,
@@ -98,7 +102,7 @@ pub fn read<T: DeserializeOwned>(node: &Node, rules: Rules, problems: &mut Probl
 }
 
 /// Reads a tree, or a part of one, that was read before. It reports no problems again.
-pub fn read_again<T: DeserializeOwned>(node: &Node, rules: Rules) -> Option<T> {
+pub fn read_again<T: DeserializeOwned>(node: &YamlNode, rules: Rules) -> Option<T> {
     read(node, rules, &mut Problems::new())
 }
 
@@ -163,7 +167,7 @@ pub(super) struct Failure {
 }
 
 impl Failure {
-    pub(super) fn at(mut self, node: &Node, path: Path<'_>) -> Self {
+    pub(super) fn at(mut self, node: &YamlNode, path: Path<'_>) -> Self {
         self.found
             .get_or_insert_with(|| (path.to_string(), node.place.clone()));
         self

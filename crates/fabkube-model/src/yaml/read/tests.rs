@@ -40,7 +40,7 @@ const CRYPTOGEN: Rules = Rules {
     ..Rules::STRICT
 };
 const CONFIGTX: Rules = Rules {
-    keys: Keys::AnyCase,
+    keys: KeyMatching::AnyCase,
     unknown: Unknown::Error,
     typing: Typing::Weak,
     dialect: Dialect::V2,

@@ -1,7 +1,7 @@
 //! Tries the chaincodes of network.yaml in a channel: can they be approved, committed, initialized
 //! and endorsed?
 
-use super::evaluator::{Assumption, ChannelSigner, Identity, Kind, PolicyEvaluator, signs};
+use super::evaluator::{Assumption, ChannelSigner, Identity, IdentityKind, PolicyEvaluator, signs};
 use super::requirements::{
     APPLICATION_READERS, APPLICATION_WRITERS, BLOCK_VALIDATION, READERS, WRITERS, absolute, acl,
 };
@@ -10,8 +10,8 @@ use crate::channel::config::policy::{accept_all, application_policy, find, signa
 use crate::crypto::OwnCertificates;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{
-    Channel, Collection, Content, Defined, Endorsement, Lifecycle, MemberOrg, Network, OrgId,
-    Policy, defined,
+    Channel, Collection, Defined, Endorsement, Lifecycle, MemberOrg, Network, OrgId,
+    PackageContent, Policy, defined,
 };
 use fabkube_model::words::{count, first_few};
 use fabkube_model::{advice, command};
@@ -30,7 +30,7 @@ pub(crate) fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Prob
         let may_run = chaincode
             .installs
             .iter()
-            .any(|install| matches!(install.content, Content::Source { .. }));
+            .any(|install| matches!(install.content, PackageContent::Source { .. }));
         let code = if may_run {
             Code::NoLifecycle
         } else {
@@ -75,7 +75,11 @@ pub(crate) fn try_chaincodes(
     let evaluator = PolicyEvaluator::new(&root, identities, certificates);
     // The channel has a warning for that, and an error would stand in the way of a revocation.
     let own = evaluator.signers(
-        &[Kind::Orderer, Kind::Peer, Kind::Admin],
+        &[
+            IdentityKind::Orderer,
+            IdentityKind::Peer,
+            IdentityKind::Admin,
+        ],
         Assumption::Nothing,
     );
     if !own.iter().all(|signer| signer.is_valid()) {
@@ -150,11 +154,11 @@ impl Trial<'_> {
         if !is_bft(self.evaluator.root) {
             let orderers = self
                 .evaluator
-                .signers(&[Kind::Orderer], Assumption::Generous);
+                .signers(&[IdentityKind::Orderer], Assumption::Generous);
             self.any_satisfies(&orderers, "orderer", BLOCK_VALIDATION)?;
         }
         if chaincode.lifecycle == Lifecycle::Instantiation {
-            let admins = self.own(Kind::Admin, &of.orgs);
+            let admins = self.own(IdentityKind::Admin, &of.orgs);
             return self.any_satisfies(&admins, "administrator", WRITERS);
         }
 
@@ -199,12 +203,16 @@ impl Trial<'_> {
             .org()
             .filter(|org| self.channel.members.contains(org));
         let org = org.as_slice();
-        let peers = self.own(Kind::Peer, org);
+        let peers = self.own(IdentityKind::Peer, org);
         if peers.is_empty() {
             return Ok(());
         }
         self.any_satisfies(&peers, "peer", READERS)?;
-        self.any_satisfies(&self.own(Kind::Admin, org), "administrator", WRITERS)?;
+        self.any_satisfies(
+            &self.own(IdentityKind::Admin, org),
+            "administrator",
+            WRITERS,
+        )?;
         self.call(org, "_lifecycle/CheckCommitReadiness", APPLICATION_WRITERS)?;
         self.call(org, "event/FilteredBlock", APPLICATION_READERS)?;
 
@@ -358,11 +366,15 @@ impl Trial<'_> {
     /// An administrator of one of `orgs` must pass the ACL of a resource.
     fn call(&self, orgs: &[OrgId], resource: &str, default: &str) -> Result<(), Obstacle> {
         let policy = acl(self.evaluator.root, resource, default);
-        self.any_satisfies(&self.own(Kind::Admin, orgs), "administrator", &policy)
-            .map_err(|obstacle| Obstacle {
-                reason: format!("{}, the ACL of `{resource}`", obstacle.reason),
-                ..obstacle
-            })
+        self.any_satisfies(
+            &self.own(IdentityKind::Admin, orgs),
+            "administrator",
+            &policy,
+        )
+        .map_err(|obstacle| Obstacle {
+            reason: format!("{}, the ACL of `{resource}`", obstacle.reason),
+            ..obstacle
+        })
     }
 
     /// One of the signers must satisfy a policy without help, if there are any.
@@ -391,7 +403,7 @@ impl Trial<'_> {
     }
 
     /// The project's identities of a kind in some of its orgs.
-    fn own(&self, kind: Kind, orgs: &[OrgId]) -> Vec<&ChannelSigner> {
+    fn own(&self, kind: IdentityKind, orgs: &[OrgId]) -> Vec<&ChannelSigner> {
         let mut signers = self.evaluator.signers(&[kind], Assumption::Nothing);
         signers.retain(|signer| {
             orgs.iter()
@@ -411,9 +423,11 @@ impl Trial<'_> {
             .filter(|member| member.org().is_none() || !member.anchor_peers.is_empty())
             .map(|member| &member.msp_id)
             .collect();
-        let mut assumed = self.evaluator.signers(&[Kind::Peer], Assumption::Generous);
+        let mut assumed = self
+            .evaluator
+            .signers(&[IdentityKind::Peer], Assumption::Generous);
         assumed.retain(|peer| peer.is_assumed() && elsewhere.contains(&&peer.msp_id));
-        [self.own(Kind::Peer, orgs), assumed].concat()
+        [self.own(IdentityKind::Peer, orgs), assumed].concat()
     }
 
     fn has(&self, policy: &str) -> bool {

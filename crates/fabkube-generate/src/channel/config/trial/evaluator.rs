@@ -33,7 +33,7 @@ pub(crate) struct Known {
 pub(crate) struct Identity {
     #[prost(string, tag = "1")]
     pub msp_id: String,
-    #[prost(enumeration = "Kind", tag = "2")]
+    #[prost(enumeration = "IdentityKind", tag = "2")]
     pub kind: i32,
     /// As PEM.
     #[prost(bytes = "vec", tag = "3")]
@@ -43,7 +43,7 @@ pub(crate) struct Identity {
 /// What an identity is used for, whatever role a channel gives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
-pub enum Kind {
+pub enum IdentityKind {
     Client = 0,
     Admin = 1,
     Peer = 2,
@@ -65,7 +65,7 @@ pub(super) enum Assumption {
 #[derive(Clone)]
 pub(super) struct ChannelSigner {
     pub msp_id: String,
-    pub kind: Kind,
+    pub kind: IdentityKind,
     /// Empty if the channel does not accept it.
     roles: BTreeSet<PrincipalRole>,
     certificate: Option<Certificate>,
@@ -80,14 +80,14 @@ pub(super) struct PolicyEvaluator<'a> {
     pub certificates: &'a OwnCertificates<'a>,
     signers: Vec<ChannelSigner>,
     /// By the name of a policy, which can have a part for each organization.
-    rules: Memo<String, Rc<Rule<Rc<Principal>>>>,
+    rules: Memo<String, Rc<Rule<Rc<DecodedPrincipal>>>>,
 }
 
 /// An organization in a configuration. It can be in several sections.
 struct Member<'a> {
     group: &'a ConfigGroup,
     /// The kinds of identities that act for it.
-    kinds: BTreeSet<Kind>,
+    kinds: BTreeSet<IdentityKind>,
 }
 
 impl<'a> PolicyEvaluator<'a> {
@@ -101,11 +101,11 @@ impl<'a> PolicyEvaluator<'a> {
             let msp_id = msp_id_of(group).unwrap_or_default();
             let member = members.entry(msp_id).or_insert(Member {
                 group,
-                kinds: [Kind::Client, Kind::Admin].into(),
+                kinds: [IdentityKind::Client, IdentityKind::Admin].into(),
             });
             member.kinds.insert(match path[0].as_str() {
-                "Orderer" => Kind::Orderer,
-                _ => Kind::Peer,
+                "Orderer" => IdentityKind::Orderer,
+                _ => IdentityKind::Peer,
             });
         }
 
@@ -156,7 +156,7 @@ impl<'a> PolicyEvaluator<'a> {
                 .collect();
             // Somebody has the keys of the administrators that an MSP lists.
             let listed = match &config {
-                Some(config) if kind == Kind::Admin && !own.is_empty() => {
+                Some(config) if kind == IdentityKind::Admin && !own.is_empty() => {
                     with_other_keys(&config.admins, &certificates)
                 }
                 _ => Vec::new(),
@@ -179,7 +179,11 @@ impl<'a> PolicyEvaluator<'a> {
     }
 
     /// The signers of these kinds that exist under an assumption.
-    pub(super) fn signers(&self, kinds: &[Kind], assumption: Assumption) -> Vec<&ChannelSigner> {
+    pub(super) fn signers(
+        &self,
+        kinds: &[IdentityKind],
+        assumption: Assumption,
+    ) -> Vec<&ChannelSigner> {
         self.signers
             .iter()
             .filter(|signer| [Assumption::Nothing, assumption].contains(&signer.exists_if))
@@ -220,16 +224,16 @@ fn with_other_keys(pems: &[Vec<u8>], known: &[Certificate]) -> Vec<Certificate> 
 /// `msp` is `None` for Idemix, whose credentials state their roles.
 fn assumed_roles(
     msp: Option<&ChannelMsp<'_>>,
-    kind: Kind,
+    kind: IdentityKind,
     assumption: Assumption,
 ) -> BTreeSet<PrincipalRole> {
     use PrincipalRole::{Admin, Client, Member, Orderer, Peer};
     let (usual, possible): (_, &[_]) = match kind {
-        Kind::Client => (Client, &[]),
-        Kind::Admin => (Admin, &[Client]),
-        Kind::Peer => (Peer, &[]),
+        IdentityKind::Client => (Client, &[]),
+        IdentityKind::Admin => (Admin, &[Client]),
+        IdentityKind::Peer => (Peer, &[]),
         // Before Fabric 1.4.3, there was no role for them.
-        Kind::Orderer => (Orderer, &[Client, Peer]),
+        IdentityKind::Orderer => (Orderer, &[Client, Peer]),
     };
     let mut roles = BTreeSet::from([usual]);
     if assumption == Assumption::Generous {
@@ -247,11 +251,11 @@ pub(super) fn signs(signers: &[&ChannelSigner], policy: &SignaturePolicyEnvelope
 }
 
 /// The principals are shared, because a policy can name a huge one many times.
-fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<Principal>> {
+fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<DecodedPrincipal>> {
     let principals: Vec<_> = policy
         .identities
         .iter()
-        .map(Principal::decode)
+        .map(DecodedPrincipal::decode)
         .map(Rc::new)
         .collect();
     let rule = policy.rule.clone().unwrap_or_default();
@@ -272,7 +276,7 @@ impl ChannelSigner {
         });
         Self {
             msp_id: msp_id.to_owned(),
-            kind: Kind::Orderer,
+            kind: IdentityKind::Orderer,
             roles: roles.unwrap_or_default(),
             certificate,
             exists_if: Assumption::Nothing,
@@ -289,34 +293,34 @@ impl ChannelSigner {
         self.exists_if != Assumption::Nothing
     }
 
-    fn is(&self, principal: &Principal) -> bool {
+    fn is(&self, principal: &DecodedPrincipal) -> bool {
         let own = self.certificate.as_ref();
         let may_be_anyone = own.is_none() && self.exists_if == Assumption::Generous;
         let fits = match principal {
-            Principal::Role(wanted) => {
+            DecodedPrincipal::Role(wanted) => {
                 wanted.msp_identifier == self.msp_id
                     && self.roles.iter().any(|role| *role as i32 == wanted.role)
             }
-            Principal::Unit(unit) => {
+            DecodedPrincipal::Unit(unit) => {
                 let is_in_unit =
                     own.is_some_and(|own| own.units.contains(&unit.organizational_unit_identifier));
                 unit.msp_identifier == self.msp_id && (may_be_anyone || is_in_unit)
             }
-            Principal::Identity(identity) => {
+            DecodedPrincipal::Identity(identity) => {
                 let is_same = |own: &Certificate| {
                     Certificate::parse(&identity.id_bytes).is_ok_and(|other| other.is_same_as(own))
                 };
                 identity.mspid == self.msp_id && (may_be_anyone || own.is_some_and(is_same))
             }
-            Principal::Other => may_be_anyone,
-            Principal::Invalid => false,
+            DecodedPrincipal::Other => may_be_anyone,
+            DecodedPrincipal::Invalid => false,
         };
         fits && self.is_valid()
     }
 }
 
 /// A decoded [`MspPrincipal`].
-enum Principal {
+enum DecodedPrincipal {
     Role(MspRole),
     Unit(OrganizationUnit),
     Identity(SerializedIdentity),
@@ -324,7 +328,7 @@ enum Principal {
     Invalid,
 }
 
-impl Principal {
+impl DecodedPrincipal {
     fn decode(principal: &MspPrincipal) -> Self {
         let bytes = principal.principal.as_slice();
         let decoded = match principal.principal_classification {
@@ -348,13 +352,13 @@ mod tests {
                     User1@org1.example.com/msp/signcerts/User1@org1.example.com-cert.pem";
         let mut signer = ChannelSigner {
             msp_id: "Org1MSP".into(),
-            kind: Kind::Client,
+            kind: IdentityKind::Client,
             roles: [PrincipalRole::Member].into(),
             certificate: Certificate::parse(&read(&repository().join(file)).unwrap()).ok(),
             exists_if: Assumption::Nothing,
         };
         let unit = |name: &str| {
-            Principal::Unit(OrganizationUnit {
+            DecodedPrincipal::Unit(OrganizationUnit {
                 msp_identifier: "Org1MSP".into(),
                 organizational_unit_identifier: name.into(),
                 ..OrganizationUnit::default()

@@ -9,7 +9,7 @@ mod requirements;
 mod undo;
 
 pub(crate) use chaincodes::{try_capabilities, try_chaincodes};
-pub(crate) use evaluator::{Identity, Kind, Known};
+pub(crate) use evaluator::{Identity, IdentityKind, Known};
 pub(crate) use requirements::{
     ENDORSERS, ENDPOINTS, QUICK_ELECTION, SIGNED_SIZE, TIMEOUT, lacks_room,
 };

@@ -1,6 +1,6 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
-use super::evaluator::{Assumption, ChannelSigner, Kind, Known, PolicyEvaluator, signs};
+use super::evaluator::{Assumption, ChannelSigner, IdentityKind, Known, PolicyEvaluator, signs};
 use super::undo::Undo;
 use crate::channel::config::consensus::{
     bft_options, consenters, is_bft, of_channel, raft_metadata,
@@ -71,8 +71,13 @@ pub(super) fn all(evaluator: &PolicyEvaluator<'_>, known: &Known, undo: &Undo) -
     requirements.add_later_updates(undo);
     // A system channel has no transactions.
     if groups.contains_key("Application") && !groups.contains_key("Consortiums") {
-        requirements.add_for_each(Kind::Peer, Weight::Vital, READERS, "fetch blocks");
-        requirements.add_for_each(Kind::Peer, Weight::Useful, APPLICATION_READERS, "gossip");
+        requirements.add_for_each(IdentityKind::Peer, Weight::Vital, READERS, "fetch blocks");
+        requirements.add_for_each(
+            IdentityKind::Peer,
+            Weight::Useful,
+            APPLICATION_READERS,
+            "gossip",
+        );
         requirements.add_transactions();
         requirements.add_endorsements(known);
     }
@@ -106,17 +111,17 @@ impl Requirements<'_> {
     }
 
     /// In every organization, each identity of a kind must satisfy a policy without help.
-    fn add_for_each(&mut self, kind: Kind, weight: Weight, policy: &str, task: &str) {
+    fn add_for_each(&mut self, kind: IdentityKind, weight: Weight, policy: &str, task: &str) {
         let evaluator = self.evaluator;
         let who = match kind {
-            Kind::Orderer => "orderers",
-            Kind::Peer => "peers",
-            Kind::Admin => "administrators",
-            Kind::Client => "clients",
+            IdentityKind::Orderer => "orderers",
+            IdentityKind::Peer => "peers",
+            IdentityKind::Admin => "administrators",
+            IdentityKind::Client => "clients",
         };
         // Only orderers check `READERS` for administrators, and fabkube asks them as their own.
         let section = match (kind, policy) {
-            (Kind::Orderer, _) | (Kind::Admin, READERS) => "Orderer",
+            (IdentityKind::Orderer, _) | (IdentityKind::Admin, READERS) => "Orderer",
             _ => "Application",
         };
         for msp in orgs_in(evaluator.root, section).filter_map(msp_of) {
@@ -128,12 +133,14 @@ impl Requirements<'_> {
             };
             let is_other = evaluator.others.contains(&msp_id);
             // This project does not depend on the administrators of other companies.
-            if signers_if(Assumption::Nothing).is_empty() && (!is_other || kind == Kind::Admin) {
+            if signers_if(Assumption::Nothing).is_empty()
+                && (!is_other || kind == IdentityKind::Admin)
+            {
                 continue;
             }
 
             // Another company may have no peers.
-            let weight = if is_other && kind != Kind::Orderer {
+            let weight = if is_other && kind != IdentityKind::Orderer {
                 Weight::Useful
             } else {
                 weight
@@ -169,16 +176,26 @@ impl Requirements<'_> {
             self.add(Weight::Vital, "consenters", &failure, |_| holds);
         } else {
             let task = "sign blocks";
-            self.add_for_each(Kind::Orderer, Weight::Vital, BLOCK_VALIDATION, task);
+            self.add_for_each(IdentityKind::Orderer, Weight::Vital, BLOCK_VALIDATION, task);
         }
 
         // An orderer signs each new configuration, and then checks it like any message.
         for policy in sender_policies(root) {
-            self.add_for_each(Kind::Orderer, Weight::Vital, policy, "order an update");
+            self.add_for_each(
+                IdentityKind::Orderer,
+                Weight::Vital,
+                policy,
+                "order an update",
+            );
         }
         let task = "fetch blocks from each other";
-        self.add_for_each(Kind::Orderer, Weight::Useful, READERS, task);
-        self.add_for_each(Kind::Admin, Weight::Useful, READERS, "read the channel");
+        self.add_for_each(IdentityKind::Orderer, Weight::Useful, READERS, task);
+        self.add_for_each(
+            IdentityKind::Admin,
+            Weight::Useful,
+            READERS,
+            "read the channel",
+        );
     }
 
     /// Nodes must trust the TLS certificates of consenters, and know the address of one.
@@ -263,7 +280,7 @@ impl Requirements<'_> {
             policies.join("` and `")
         );
         self.add(Weight::Vital, "sender", &failure, |assumption| {
-            let admins = evaluator.signers(&[Kind::Admin], assumption);
+            let admins = evaluator.signers(&[IdentityKind::Admin], assumption);
             admins
                 .iter()
                 .any(|admin| evaluator.permits(admin, policies))
@@ -280,7 +297,9 @@ impl Requirements<'_> {
             0 => batch.absolute_max_bytes.into(),
             of_bft => of_bft.min(batch.absolute_max_bytes.into()),
         };
-        let admins = self.evaluator.signers(&[Kind::Admin], Assumption::Usual);
+        let admins = self
+            .evaluator
+            .signers(&[IdentityKind::Admin], Assumption::Usual);
         let signed = undo.size + SIGNATURE_SIZE * (admins.len() + 3);
         let failure = format!(
             "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed} bytes"
@@ -317,7 +336,10 @@ impl Requirements<'_> {
             "some settings could never change again: the administrators do not satisfy `{policy}`"
         );
         self.add(weight, &key, &failure, |assumption| {
-            evaluator.satisfies(&evaluator.signers(&[Kind::Admin], assumption), policy)
+            evaluator.satisfies(
+                &evaluator.signers(&[IdentityKind::Admin], assumption),
+                policy,
+            )
         });
     }
 
@@ -334,7 +356,12 @@ impl Requirements<'_> {
         // fabkube observes channels with these.
         for resource in ["qscc/GetChainInfo", "cscc/GetChannelConfig", "event/Block"] {
             let policy = acl(root, resource, APPLICATION_READERS);
-            self.add_for_each(Kind::Admin, Weight::Useful, &policy, "read the channel");
+            self.add_for_each(
+                IdentityKind::Admin,
+                Weight::Useful,
+                &policy,
+                "read the channel",
+            );
         }
     }
 
@@ -350,7 +377,7 @@ impl Requirements<'_> {
         );
         self.add(weight, key, &failure, |assumption| {
             evaluator
-                .signers(&[Kind::Client, Kind::Admin], assumption)
+                .signers(&[IdentityKind::Client, IdentityKind::Admin], assumption)
                 .iter()
                 .any(|user| members.contains(&user.msp_id) && evaluator.permits(user, policies))
         });
@@ -359,7 +386,7 @@ impl Requirements<'_> {
     /// Peers must be able to endorse each chaincode, and should be able to endorse future ones.
     fn add_endorsements(&mut self, known: &Known) {
         let evaluator = self.evaluator;
-        let peers = |assumption| evaluator.signers(&[Kind::Peer], assumption);
+        let peers = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
         let mut unused = vec![
             "/Channel/Application/Endorsement",
             "/Channel/Application/LifecycleEndorsement",

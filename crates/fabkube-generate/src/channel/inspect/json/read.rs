@@ -4,8 +4,10 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fabric_proto::configtx::{ConfigGroup, is_known_group, value_schema};
-use fabric_proto::schema::{Declared, Field, Held, Kind, Label, MAX_DEPTH, Major, Schema};
-use fabric_proto::wire::{Fields, Raw};
+use fabric_proto::schema::{
+    BytesContent, Declared, FieldKind, FieldSchema, Label, MAX_DEPTH, Major, Schema,
+};
+use fabric_proto::wire::{Raw, WireFields};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -112,8 +114,8 @@ impl Reader {
             ));
         }
         self.depth += 1;
-        let mut wire = Fields::parse(bytes)?;
-        let known: Vec<&'static Field> = message
+        let mut wire = WireFields::parse(bytes)?;
+        let known: Vec<&'static FieldSchema> = message
             .fields
             .iter()
             .filter(|field| field.is_in(self.major))
@@ -142,7 +144,7 @@ impl Reader {
         Ok(members.into_iter().collect())
     }
 
-    fn field(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
+    fn field(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
         match field.label {
             Label::One | Label::Choice => self.one(wire, field),
             Label::Many => {
@@ -160,26 +162,26 @@ impl Reader {
 
     /// A field that is not repeated, or its default.
     #[expect(clippy::cast_possible_truncation, reason = "Go truncates, too")]
-    fn one(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
+    fn one(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
         let number = wire.varint(field.number).unwrap_or_default();
         let kind = match field.kind {
-            Kind::ConfigValue => self.config_value(),
+            FieldKind::ConfigValue => self.config_value(),
             kind => kind,
         };
         Ok(match kind {
-            Kind::Bool => json!(number != 0),
-            Kind::Int32 => json!(number as i32),
-            Kind::Uint32 => json!(number as u32),
-            Kind::Int64 => json!(number.cast_signed().to_string()),
-            Kind::Uint64 => json!(number.to_string()),
-            Kind::Enum(names) => match usize::try_from(number as i32)
+            FieldKind::Bool => json!(number != 0),
+            FieldKind::Int32 => json!(number as i32),
+            FieldKind::Uint32 => json!(number as u32),
+            FieldKind::Int64 => json!(number.cast_signed().to_string()),
+            FieldKind::Uint64 => json!(number.to_string()),
+            FieldKind::Enum(names) => match usize::try_from(number as i32)
                 .ok()
                 .and_then(|number| names.get(number))
             {
                 Some(name) => json!(name),
                 None => json!(number as i32),
             },
-            Kind::Text => {
+            FieldKind::Text => {
                 // The last occurrence counts, but all must be valid.
                 let mut text = "";
                 for bytes in wire.all_bytes(field.number) {
@@ -187,26 +189,26 @@ impl Reader {
                 }
                 json!(text)
             }
-            Kind::Bytes => match wire.bytes(field.number) {
+            FieldKind::Bytes => match wire.bytes(field.number) {
                 Some(bytes) if !bytes.is_empty() || self.major == Major::V1 => base64(bytes),
                 _ if self.major == Major::V3 => json!(""),
                 _ => Value::Null,
             },
-            Kind::Timestamp => match wire.merged(field.number) {
+            FieldKind::Timestamp => match wire.merged(field.number) {
                 Some(bytes) => timestamp(&bytes)?,
                 None => Value::Null,
             },
-            Kind::Message(message) => match wire.merged(field.number) {
+            FieldKind::Message(message) => match wire.merged(field.number) {
                 Some(bytes) => self.message(&bytes, message())?,
                 None => Value::Null,
             },
-            Kind::Holds(_) | Kind::HoldsBy(_) => match wire.bytes(field.number) {
+            FieldKind::Holds(_) | FieldKind::HoldsBy(_) => match wire.bytes(field.number) {
                 Some(bytes) if !bytes.is_empty() || self.major == Major::V1 => {
                     self.element(bytes, kind, wire)?
                 }
                 _ => Value::Null,
             },
-            Kind::Tree => {
+            FieldKind::Tree => {
                 self.group = Some(Vec::new());
                 let tree = match wire.merged(field.number) {
                     Some(bytes) => self.message(&bytes, ConfigGroup::schema())?,
@@ -215,22 +217,24 @@ impl Reader {
                 self.group = None;
                 tree
             }
-            Kind::Groups | Kind::ConfigValue => Value::Null,
+            FieldKind::Groups | FieldKind::ConfigValue => Value::Null,
         })
     }
 
     /// The type of a configuration value, which depends on its position in the tree. Outside of a
     /// tree it is unknown.
-    fn config_value(&self) -> Kind {
+    fn config_value(&self) -> FieldKind {
         let Some(group) = &self.group else {
-            return Kind::Bytes;
+            return FieldKind::Bytes;
         };
         // The path ends with the key of the value and the name of this field.
         let key = self.path.iter().rev().nth(1).map_or("", String::as_str);
         let group: Vec<&str> = group.iter().map(String::as_str).collect();
         value_schema(&group, key, self.major).map_or(
-            Kind::HoldsBy(|_, _| Held::Refused("this group has no value of this name")),
-            Kind::Holds,
+            FieldKind::HoldsBy(|_, _| {
+                BytesContent::Refused("this group has no value of this name")
+            }),
+            FieldKind::Holds,
         )
     }
 
@@ -253,14 +257,21 @@ impl Reader {
 
     /// An element of a list or a map, even if it is empty. `around` is the message that contains
     /// it.
-    fn element(&mut self, bytes: &[u8], kind: Kind, around: &Fields<'_>) -> Result<Value, String> {
+    fn element(
+        &mut self,
+        bytes: &[u8],
+        kind: FieldKind,
+        around: &WireFields<'_>,
+    ) -> Result<Value, String> {
         match kind {
-            Kind::Text => Ok(json!(utf8(bytes)?)),
-            Kind::Message(message) | Kind::Holds(message) => self.message(bytes, message()),
-            Kind::HoldsBy(by) => match by(around, self.major) {
-                Held::Message(message) => self.message(bytes, message()),
-                Held::Bytes => Ok(base64(bytes)),
-                Held::Refused(reason) => {
+            FieldKind::Text => Ok(json!(utf8(bytes)?)),
+            FieldKind::Message(message) | FieldKind::Holds(message) => {
+                self.message(bytes, message())
+            }
+            FieldKind::HoldsBy(by) => match by(around, self.major) {
+                BytesContent::Message(message) => self.message(bytes, message()),
+                BytesContent::Bytes => Ok(base64(bytes)),
+                BytesContent::Refused(reason) => {
                     self.remark(RemarkKind::Refused(reason));
                     Ok(base64(bytes))
                 }
@@ -270,10 +281,10 @@ impl Reader {
     }
 
     /// A map with text keys. If a key occurs twice, the last entry counts.
-    fn map(&mut self, wire: &Fields<'_>, field: &Field) -> Result<Value, String> {
+    fn map(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
         let mut entries = BTreeMap::new();
         for bytes in wire.all_bytes(field.number) {
-            let entry = Fields::parse(bytes)?;
+            let entry = WireFields::parse(bytes)?;
             let key = utf8(entry.bytes(1).unwrap_or_default())?;
             entries.insert(key, entry);
         }
@@ -282,15 +293,15 @@ impl Reader {
             // An entry without a value.
             let value = match (entry.merged(2), field.kind, self.major) {
                 (Some(value), _, _) => value,
-                (None, Kind::Bytes, Major::V1 | Major::V2) => {
+                (None, FieldKind::Bytes, Major::V1 | Major::V2) => {
                     members.insert(key.to_owned(), Value::Null);
                     continue;
                 }
-                (None, Kind::HoldsBy(_), _) | (None, _, Major::V1) => continue,
+                (None, FieldKind::HoldsBy(_), _) | (None, _, Major::V1) => continue,
                 (None, _, _) => Cow::default(),
             };
             let value = self.below(key.to_owned(), |reader| match field.kind {
-                Kind::Groups => reader.group(&value, key),
+                FieldKind::Groups => reader.group(&value, key),
                 kind => reader.element(&value, kind, wire),
             })?;
             members.insert(key.to_owned(), value);
@@ -301,7 +312,7 @@ impl Reader {
 
 /// The field that is set, of several that exclude each other: the last one. As in Go, it loses what
 /// it had before one of the others.
-fn choose(wire: &mut Fields<'_>, known: &[&Field]) -> Option<u32> {
+fn choose(wire: &mut WireFields<'_>, known: &[&FieldSchema]) -> Option<u32> {
     let is_choice = |number: u32, raw: Raw<'_>| {
         known
             .iter()
@@ -324,7 +335,7 @@ fn base64(bytes: &[u8]) -> Value {
 
 /// For example `2026-11-20T12:12:46Z`, with 0, 3, 6 or 9 decimal places.
 fn timestamp(bytes: &[u8]) -> Result<Value, String> {
-    let wire = Fields::parse(bytes)?;
+    let wire = WireFields::parse(bytes)?;
     let seconds = wire.varint(1).unwrap_or_default().cast_signed();
     let nanos = wire.int32(2);
     let invalid = || format!("invalid timestamp: {seconds} seconds and {nanos} nanoseconds");

@@ -31,7 +31,11 @@ fn encoded(network: &Network, fixture: &str) -> ConfigGroup {
 
 /// The lines and bytes of the update that leads to the files, empty if there is none, and the
 /// reported problems.
-fn update(network: Network, fixture: &str, current: &Current) -> (Vec<String>, Vec<u8>, Vec<Code>) {
+fn update(
+    network: Network,
+    fixture: &str,
+    current: &RunningConfig,
+) -> (Vec<String>, Vec<u8>, Vec<Code>) {
     let public = public_in(&network, &fixture_of(fixture));
     let (updates, problems) = updates_of(network, &public, current);
     assert!(!problems.has_errors(), "{problems:?}");
@@ -44,7 +48,7 @@ fn update(network: Network, fixture: &str, current: &Current) -> (Vec<String>, V
     (lines, bytes, codes(&problems))
 }
 
-fn refusals(network: Network, fixture: &str, current: &Current) -> Vec<Code> {
+fn refusals(network: Network, fixture: &str, current: &RunningConfig) -> Vec<Code> {
     let public = public_in(&network, &fixture_of(fixture));
     let (updates, problems) = updates_of(network, &public, current);
     assert!(updates.is_err());

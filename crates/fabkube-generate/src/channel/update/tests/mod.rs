@@ -4,7 +4,7 @@
 mod kinds;
 mod reviews;
 
-use super::changes::{ChangeKind, Element};
+use super::changes::{ChangeKind, ChangedElement};
 use crate::channel::config::trial::{Known, Places};
 use crate::channel::config::{block, delta};
 use crate::channel::testing::{
@@ -23,21 +23,24 @@ use prost::Message;
 use std::collections::BTreeMap;
 
 /// A running channel with this configuration.
-pub(super) fn running(group: ConfigGroup) -> Current {
+pub(super) fn running(group: ConfigGroup) -> RunningConfig {
     current_of(&block_of("mychannel", group))
 }
 
-fn current_of(block: &[u8]) -> Current {
-    Current::from_bytes(block, Place::option("current.block"), &mut Problems::new()).unwrap()
+fn current_of(block: &[u8]) -> RunningConfig {
+    RunningConfig::from_bytes(block, Place::option("current.block"), &mut Problems::new()).unwrap()
 }
 
 /// The changes of an update, as users see them.
-pub(super) fn printed(update: &Update) -> Vec<String> {
+pub(super) fn printed(update: &ChannelUpdate) -> Vec<String> {
     update.changes.iter().map(ToString::to_string).collect()
 }
 
 /// The updates that lead to the files, and the reported problems.
-fn updates(network: Network, current: &Current) -> (Result<Vec<Update>, Stop>, Problems) {
+fn updates(
+    network: Network,
+    current: &RunningConfig,
+) -> (Result<Vec<ChannelUpdate>, Stop>, Problems) {
     let public = public(&network);
     updates_of(network, &public, current)
 }
@@ -47,8 +50,8 @@ fn updates(network: Network, current: &Current) -> (Result<Vec<Update>, Stop>, P
 pub(super) fn updates_of(
     network: Network,
     public: &PublicMaterial,
-    current: &Current,
-) -> (Result<Vec<Update>, Stop>, Problems) {
+    current: &RunningConfig,
+) -> (Result<Vec<ChannelUpdate>, Stop>, Problems) {
     let mut problems = Problems::new();
     let local = local_parts(network.channels.clone(), Some(current), &mut problems).unwrap();
     let encoding = Encoding::new(&network, public, AddressForm::AsWritten);
@@ -64,7 +67,7 @@ pub(super) fn written(update: &[u8]) -> ConfigGroup {
     update.write_set.unwrap()
 }
 
-fn lines(network: Network, current: &Current) -> Vec<String> {
+fn lines(network: Network, current: &RunningConfig) -> Vec<String> {
     let (updates, problems) = updates(network, current);
     assert!(!problems.has_errors(), "{problems:?}");
     updates
@@ -159,9 +162,9 @@ fn changes_are_described_in_words() {
             "  /Channel/Orderer BatchTimeout 2s → 7s",
         ]
     );
-    let timeout = Change {
+    let timeout = ConfigChange {
         group: vec!["Orderer".into()],
-        element: Element::Value {
+        element: ChangedElement::Value {
             key: "BatchTimeout".into(),
             part: None,
         },
@@ -205,7 +208,7 @@ fn consenters_are_added_and_removed_one_at_a_time() {
     );
     let current = running(known);
     let updates = updates(network, &current).0.unwrap();
-    let about = |update: &Update| {
+    let about = |update: &ChannelUpdate| {
         let line = |line: &String| {
             let mut words = line.split(' ');
             let sign = words.next().unwrap().to_owned();
@@ -350,7 +353,7 @@ fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
     application
         .policies
         .insert("Admins".into(), second.policies["Admins"].clone());
-    let target = super::current::Target {
+    let target = super::current::TargetConfig {
         group,
         places: Places::default(),
         known: Known::default(),
@@ -395,7 +398,7 @@ fn arbitrary_bytes_do_not_panic() {
                 fabkube_model::fs::testing::write(&file, bytes).unwrap();
                 let mut problems = Problems::new();
                 let _ = Signable::read(&plain_path(&file), &mut problems);
-                if let Ok(read) = Current::read(&plain_path(&file), &mut problems) {
+                if let Ok(read) = RunningConfig::read(&plain_path(&file), &mut problems) {
                     let _ = updates(raft_two_orgs(), &read);
                 }
                 if let Ok(target) = current.target_of_file(&plain_path(&file), &mut problems) {

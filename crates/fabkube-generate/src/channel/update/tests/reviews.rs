@@ -128,7 +128,7 @@ struct Reviews {
 }
 
 /// `None` if the update is refused.
-fn reviews(update: &[u8], channel: &Current) -> Option<Reviews> {
+fn reviews(update: &[u8], channel: &RunningConfig) -> Option<Reviews> {
     let mut problems = Problems::new();
     let update = Signable::from_bytes(update, Place::default(), &mut problems).ok()?;
     let summary = update.summary(&[], &mut problems).ok()?;
@@ -137,7 +137,7 @@ fn reviews(update: &[u8], channel: &Current) -> Option<Reviews> {
         has_ignored_field: summary.contains("orderers ignore") || problems.has(Code::UnknownFields),
         summary: format!("{summary}{problems:?}"),
         effects: match channel.review(&update, None) {
-            Standing::Open(review) => review.changes.iter().map(Change::to_string).collect(),
+            Standing::Open(review) => review.changes.iter().map(ConfigChange::to_string).collect(),
             other => format!("{other:?}"),
         },
     })

@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 /// A problem with a file of an MSP folder. It does not contain the folder's path, so that copies
 /// have equal findings.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Finding {
+pub(super) struct MspFinding {
     pub code: Code,
     pub message: String,
     /// Relative to the folder.
@@ -43,7 +43,7 @@ fn read(files: &[PemFile]) -> Vec<(&str, &Certificate)> {
 }
 
 impl Folder<'_> {
-    pub(super) fn findings(&self) -> Vec<Finding> {
+    pub(super) fn findings(&self) -> Vec<MspFinding> {
         let mut findings = Vec::new();
         for usage in Usage::BOTH {
             let known = Authorities::of(self.msp, usage);
@@ -62,7 +62,7 @@ impl Folder<'_> {
         findings
     }
 
-    fn revocation_list(&self, file: &PemFile) -> Option<Finding> {
+    fn revocation_list(&self, file: &PemFile) -> Option<MspFinding> {
         let mut issuers = Usage::BOTH
             .into_iter()
             .flat_map(|usage| self.msp.issuers(usage));
@@ -77,7 +77,7 @@ impl Folder<'_> {
                 format!("{reason}, so Fabric would refuse all members"),
             ),
         };
-        Some(Finding {
+        Some(MspFinding {
             code,
             message: format!("the revocation list `{}` {what}", file.name),
             file: Path::new("crls").join(&file.name),
@@ -96,7 +96,7 @@ impl Folder<'_> {
         known: &Authorities,
         usage: Usage,
         file: PathBuf,
-    ) -> Option<Finding> {
+    ) -> Option<MspFinding> {
         let name = &certificate.common_name;
         let kind = &certificate.key_kind;
         let is_ca = certificate.is_ca
@@ -155,7 +155,7 @@ impl Folder<'_> {
                 fault.help(),
             )
         };
-        Some(Finding {
+        Some(MspFinding {
             code,
             message,
             file,
@@ -180,7 +180,7 @@ impl Folder<'_> {
 
     /// Checks the certificates that node OUs name, grouped by path because usually all OUs name the
     /// same one.
-    fn ou_certificates(&self) -> Vec<Finding> {
+    fn ou_certificates(&self) -> Vec<MspFinding> {
         let authorities = Authorities::of(self.msp, Usage::Identity);
         let mut units: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (_, identifier) in self.config.roles() {
@@ -201,7 +201,7 @@ impl Folder<'_> {
                 // A damaged file is reported elsewhere.
                 Some(_) => continue,
             };
-            findings.push(Finding {
+            findings.push(MspFinding {
                 code,
                 message: format!(
                     "`NodeOUs` uses the certificate `{path}` for {}, but {what}",
@@ -218,11 +218,11 @@ impl Folder<'_> {
     }
 
     /// Fabric verifies administrators when it sets up the MSP.
-    fn administrators(&self) -> Vec<Finding> {
+    fn administrators(&self) -> Vec<MspFinding> {
         let roles = self.config.roles();
         let by_unit = roles.iter().any(|(role, _)| *role == PrincipalRole::Admin);
         if self.msp.admincerts.is_empty() && !by_unit && !self.admins_to_come {
-            return vec![Finding {
+            return vec![MspFinding {
                 code: Code::MspWithoutAdmins,
                 message: "the MSP has no administrators: `admincerts` is empty, and no node OU \
                           defines them"
@@ -256,7 +256,7 @@ impl Folder<'_> {
                 ),
                 _ => continue,
             };
-            findings.push(Finding {
+            findings.push(MspFinding {
                 code,
                 message: format!("the certificate of the administrator {what}"),
                 file: Path::new("admincerts").join(name),

@@ -3,7 +3,7 @@
 
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredOrg};
-use crate::crypto::store::request::{ConsenterKeyKind, OrgInBlock, Request};
+use crate::crypto::store::request::{ConsenterKeyKind, KeyRequest, OrgInBlock};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, start_again_or};
 use fabkube_model::lock::{self, OrgLock};
@@ -16,7 +16,7 @@ use std::path::Path;
 /// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which
 /// nothing else is worth reporting.
 pub(crate) fn check(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     found: &[StoredOrg],
     problems: &mut Problems,
 ) -> Result<BTreeSet<usize>, Stop> {
@@ -47,7 +47,7 @@ pub(crate) fn check(
 }
 
 /// Reports members with the key of another member, or of a CA. Orgs can share their company's CA.
-fn check_shared(request: &Request<'_>, found: &[StoredOrg], problems: &mut Problems) {
+fn check_shared(request: &KeyRequest<'_>, found: &[StoredOrg], problems: &mut Problems) {
     let mut known = BTreeMap::new();
     for pair in found.iter().flat_map(|org| [&org.ca.pair, &org.tlsca.pair]) {
         known.extend(pair.fingerprint().map(|key| (key, &pair.path)));
@@ -81,7 +81,7 @@ fn check_shared(request: &Request<'_>, found: &[StoredOrg], problems: &mut Probl
 
 /// Returns false if a CA that the block contains is missing.
 fn check_org_in_block(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     in_block: &OrgInBlock,
     found: &StoredOrg,
     problems: &mut Problems,
@@ -110,7 +110,12 @@ fn check_org_in_block(
 }
 
 /// Returns false if the org's CA is missing.
-fn check_org(request: &Request<'_>, org: &Org, found: &StoredOrg, problems: &mut Problems) -> bool {
+fn check_org(
+    request: &KeyRequest<'_>,
+    org: &Org,
+    found: &StoredOrg,
+    problems: &mut Problems,
+) -> bool {
     let Some(known) = request.lock.orgs.get(&lock::key(&org.dir())) else {
         return true;
     };
@@ -258,7 +263,7 @@ fn changed_admin(store: &Store, org: &Org, found: &StoredOrg, known: &OrgLock) -
 }
 
 fn check_pinned(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     found: &[StoredOrg],
     problems: &mut Problems,
 ) -> Result<(), Stop> {

@@ -15,7 +15,7 @@ mod revoked;
 use super::layout;
 use super::missing::{FileSource, Missing, PublicFile};
 use super::reader::{StoredMember, StoredOrg, StoredPair};
-use super::request::{PrivateKeys, Request};
+use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::msp::chains::Authorities;
 use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
@@ -28,7 +28,7 @@ use fabkube_model::network::{FabricVersion, NodeOus, Org};
 use fabkube_model::store::Store;
 use fabkube_model::words::and_more;
 use fabkube_model::{advice, command};
-use folder::{Finding, Folder};
+use folder::{Folder, MspFinding};
 pub(crate) use names::missing_names;
 pub use others::check_of_others;
 pub(crate) use pair::merge_missing_keys;
@@ -58,13 +58,13 @@ pub(crate) struct Check<'a> {
     /// The problems found while reading it.
     config_problems: Problems,
     /// The problems of the org's own MSP, of which members have copies.
-    findings: Vec<Finding>,
+    findings: Vec<MspFinding>,
     revocations: Revocations,
 }
 
 impl<'a> Check<'a> {
     pub(crate) fn new(
-        request: &Request<'a>,
+        request: &KeyRequest<'a>,
         org: &'a Org,
         found: &'a StoredOrg,
         missing: &'a Missing,
@@ -219,7 +219,7 @@ impl<'a> Check<'a> {
         ))
     }
 
-    fn problem_of(&self, finding: &Finding, dir: &Path) -> Problem {
+    fn problem_of(&self, finding: &MspFinding, dir: &Path) -> Problem {
         let place = self.store.place(&dir.join(&finding.file));
         Problem::new(finding.code, &finding.message)
             .at(&place)

@@ -7,7 +7,7 @@ use crate::crypto::store::reader::{self, Pair, StoredMember, StoredPair};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::Stop;
-use fabkube_model::fs::Mode;
+use fabkube_model::fs::FileMode;
 use fabkube_model::store::Added;
 
 impl OrgGenerator<'_> {
@@ -40,7 +40,7 @@ impl OrgGenerator<'_> {
             return Ok(None);
         }
 
-        files.retain(|file| file.mode == Mode::Public);
+        files.retain(|file| file.mode == FileMode::Public);
         let relative = files
             .iter()
             .filter_map(|file| Some((file.path.strip_prefix(&dir).ok()?, file.bytes)));

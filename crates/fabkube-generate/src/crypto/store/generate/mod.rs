@@ -6,7 +6,7 @@ mod member;
 
 use super::missing::{Missing, MissingOfMember};
 use super::reader::{self, StoredMember, StoredOrg};
-use super::request::Request;
+use super::request::KeyRequest;
 use super::{layout, spare_keys};
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::x509::certificate::Certificate;
@@ -14,7 +14,7 @@ use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::{PrivateKey, PublicKey, signer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::diag::{Progress, Stop};
-use fabkube_model::fs::{Mode, NewFile};
+use fabkube_model::fs::{FileMode, NewFile};
 use fabkube_model::lock;
 use fabkube_model::network::Org;
 use fabkube_model::store::{Added, Store};
@@ -30,7 +30,7 @@ pub(crate) struct Completed {
 
 /// Generates everything that is missing.
 pub(crate) fn generate(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     found: Vec<StoredOrg>,
     missing: &[Missing],
     progress: &dyn Progress,
@@ -129,18 +129,18 @@ struct NewPair {
 struct File<'f> {
     path: PathBuf,
     bytes: &'f [u8],
-    mode: Mode,
+    mode: FileMode,
 }
 
 impl<'f> File<'f> {
     fn key(path: PathBuf, key: &'f PrivateKey) -> Self {
         let bytes = key.pem().as_bytes();
-        let mode = Mode::Secret;
+        let mode = FileMode::Secret;
         Self { path, bytes, mode }
     }
 
     fn public(path: PathBuf, bytes: &'f [u8]) -> Self {
-        let mode = Mode::Public;
+        let mode = FileMode::Public;
         Self { path, bytes, mode }
     }
 }

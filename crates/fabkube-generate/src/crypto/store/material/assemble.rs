@@ -6,7 +6,7 @@ use super::{
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::ca_rotation;
 use crate::crypto::store::reader::{Pair, StoredMember, StoredOrg, StoredPair};
-use crate::crypto::store::request::Request;
+use crate::crypto::store::request::KeyRequest;
 use crate::crypto::store::sealed::backup_key;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::PrivateKey;
@@ -17,7 +17,7 @@ use fabkube_model::network::Org;
 use rayon::prelude::*;
 
 pub(crate) fn assemble(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     mut found: Vec<StoredOrg>,
     mut made: Vec<String>,
 ) -> Result<Material, Stop> {

@@ -4,7 +4,7 @@ pub(crate) mod msp_files;
 
 use super::layout;
 use super::reader::{self, Pair, StoredOrg};
-use super::request::{PrivateKeys, Request};
+use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::advice::Advice;
@@ -88,7 +88,7 @@ impl Missing {
     }
 
     /// Reports every missing file, or only the folder if all of it is missing.
-    pub(crate) fn report(&self, request: &Request<'_>, org: &Org, problems: &mut Problems) {
+    pub(crate) fn report(&self, request: &KeyRequest<'_>, org: &Org, problems: &mut Problems) {
         let mut report = |path: &Path, what: &str| {
             let message = format!("{what} is missing, and this command does not generate it");
             let help = advice!(
@@ -146,7 +146,7 @@ impl Missing {
     /// to issue.
     pub(crate) fn check(
         &self,
-        request: &Request<'_>,
+        request: &KeyRequest<'_>,
         org: &Org,
         found: &StoredOrg,
         problems: &mut Problems,
@@ -201,7 +201,7 @@ impl Missing {
     /// The members for which everything missing can be generated.
     pub(crate) fn makeable(
         &self,
-        request: &Request<'_>,
+        request: &KeyRequest<'_>,
         found: &StoredOrg,
     ) -> impl Iterator<Item = &MissingOfMember> {
         let stuck: Vec<Usage> = Usage::BOTH
@@ -260,7 +260,7 @@ impl Obstacle {
 }
 
 /// The reason why an existing CA cannot issue.
-fn obstacle(request: &Request<'_>, found: &StoredOrg, authority: Usage) -> Option<Obstacle> {
+fn obstacle(request: &KeyRequest<'_>, found: &StoredOrg, authority: Usage) -> Option<Obstacle> {
     let pair = found.authority(authority);
     match &pair.pair {
         Pair::WithKey(..) | Pair::Certificate(_) if !found.msp_knows_issuer(authority) => {

@@ -10,7 +10,7 @@ use super::digest;
 use super::encryption::{self, Identities, Recipient, Unopened};
 use crate::crypto::msp::folder::private_keys;
 use crate::crypto::store::reader::{self, StoredOrg};
-use crate::crypto::store::request::{PrivateKeys, Request};
+use crate::crypto::store::request::{KeyRequest, PrivateKeys};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::profile::Member;
 use crate::crypto::x509::secret::Secret;
@@ -357,10 +357,10 @@ fn generate(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> 
 /// The Secret for scheduled backups. Without private keys, it has only the public key, and is
 /// `None` if there is none yet. A new key is added to `made`.
 pub(crate) fn secret(
-    request: &Request<'_>,
+    request: &KeyRequest<'_>,
     made: &mut Vec<String>,
 ) -> Result<Option<BackupSecret>, Stop> {
-    let Request { network, store, .. } = *request;
+    let KeyRequest { network, store, .. } = *request;
     let keys = request.private_keys;
     let secret = |recipient: String, hmac_key| BackupSecret {
         hmac_key: Secret::new(&recipient, "backup index", hmac_key),

@@ -52,7 +52,7 @@ pub struct Sealed {
 }
 
 /// A private key in the store, which belongs to a certificate.
-struct Key {
+struct StoredKey {
     path: PathBuf,
     /// The [`digest`] of its public key.
     id: String,
@@ -64,7 +64,7 @@ struct Key {
 struct Name {
     /// The path of the unencrypted key.
     path: PathBuf,
-    /// See [`Key::id`].
+    /// See [`StoredKey::id`].
     id: String,
     /// The [`digest`] of the recipients, and the [`environment_suffix`].
     audience: String,
@@ -88,7 +88,7 @@ impl Name {
     }
 
     /// A key that was set aside comes back under another file name.
-    fn is_of(&self, key: &Key) -> bool {
+    fn is_of(&self, key: &StoredKey) -> bool {
         self.id == key.id && self.path.parent() == key.path.parent()
     }
 
@@ -165,7 +165,7 @@ pub(crate) fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certifi
     Ok(Vec::new())
 }
 
-/// The [`Key::id`] of a file at this path; `None` unless it is the key of a certificate there.
+/// The [`StoredKey::id`] of a file at this path; `None` unless it is the key of a certificate there.
 fn identify(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Stop> {
     if path == Path::new(layout::BACKUP_KEY) {
         return Ok(backup_key::recipient_of(file).map(|recipient| digest(&recipient)));
@@ -179,7 +179,7 @@ fn identify(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, S
 }
 
 /// All keys in the store, whatever their names, sorted.
-fn keys(store: &Store) -> Result<Vec<Key>, Stop> {
+fn keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
     let mut paths = store.dir().walk(Path::new(""))?;
     paths.retain(|path| !layout::is_replaced(path));
     // Through a link, a pull request could give the key of a CA the path of a user's key.
@@ -192,14 +192,14 @@ fn keys(store: &Store) -> Result<Vec<Key>, Stop> {
 }
 
 /// `None` unless the file can be read, and is the key of a certificate.
-fn read_key(store: &Store, path: PathBuf) -> Result<Option<Key>, Stop> {
+fn read_key(store: &Store, path: PathBuf) -> Result<Option<StoredKey>, Stop> {
     let file = match store.read_secret(&path) {
         Err(error) if error.is_denied() => None,
         file => file?,
     };
     let Some(file) = file else { return Ok(None) };
     let id = identify(store, &path, file.expose())?;
-    Ok(id.map(|id| Key { path, id, file }))
+    Ok(id.map(|id| StoredKey { path, id, file }))
 }
 
 /// The distinct recipients of some lists, and their [`digest`].

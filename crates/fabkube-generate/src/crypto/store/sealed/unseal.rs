@@ -2,7 +2,7 @@
 
 use super::backup_key::PublicFile;
 use super::encryption::{Identities, Unopened};
-use super::{Key, Name, first_line, identify, keys, names};
+use super::{Name, StoredKey, first_line, identify, keys, names};
 use crate::crypto::store::{layout, spare_keys};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::SecretBytes;
@@ -32,7 +32,7 @@ pub(crate) fn unseal(
 ) -> Result<Unsealed, Stop> {
     let names = names(store)?;
     let here = keys(store)?;
-    let mut opened = Vec::<Key>::new();
+    let mut opened = Vec::<StoredKey>::new();
     let mut closed = BTreeSet::new();
     for name in &names {
         // Keys that are here are opened too, to test whether a clone could restore them.
@@ -50,7 +50,7 @@ pub(crate) fn unseal(
         return Err(nothing_to_open(store, closed.len()).into());
     }
 
-    let (present, missing): (Vec<&Key>, Vec<&Key>) = opened.iter().partition(|key| {
+    let (present, missing): (Vec<&StoredKey>, Vec<&StoredKey>) = opened.iter().partition(|key| {
         here.iter()
             .any(|other| other.path.parent() == key.path.parent() && other.id == key.id)
     });
@@ -73,12 +73,12 @@ pub(crate) fn unseal(
 }
 
 /// Writes the `missing` keys.
-fn restore(network: &Network, store: &Store, missing: &[&Key]) -> Result<(), Stop> {
+fn restore(network: &Network, store: &Store, missing: &[&StoredKey]) -> Result<(), Stop> {
     layout::ignore_keys(store)?;
-    let (for_backups, others): (Vec<&Key>, Vec<&Key>) = missing
+    let (for_backups, others): (Vec<&StoredKey>, Vec<&StoredKey>) = missing
         .iter()
         .partition(|key| key.path == Path::new(layout::BACKUP_KEY));
-    let add = |key: &Key| spare_keys::put(store, &key.path, key.file.expose());
+    let add = |key: &StoredKey| spare_keys::put(store, &key.path, key.file.expose());
     others.into_iter().try_for_each(add)?;
     store.keep()?;
     // The key for backups comes last, because the administrators' keys must confirm it.
@@ -94,7 +94,7 @@ fn open(
     store: &Store,
     name: &Name,
     identities: &Identities,
-) -> Result<Result<Key, Unopened>, Stop> {
+) -> Result<Result<StoredKey, Unopened>, Stop> {
     let plain = match identities.decrypt(&store.read(&name.file())?.unwrap_or_default()) {
         Ok(plain) => plain,
         Err(unopened) => return Ok(Err(unopened)),
@@ -104,7 +104,9 @@ fn open(
     let file = SecretBytes::copy_of(file.unwrap_or_default());
     let id = identify(store, &name.path, file.expose())?.filter(|id| *id == name.id);
     let path = name.path.clone();
-    Ok(id.map(|id| Key { path, id, file }).ok_or(Unopened::Damaged))
+    Ok(id
+        .map(|id| StoredKey { path, id, file })
+        .ok_or(Unopened::Damaged))
 }
 
 fn damaged(store: &Store, name: &Name) -> Problem {

@@ -2,7 +2,7 @@
 //! Those that fabkube does not use are checked too, because Go refuses a certificate if one is
 //! damaged.
 
-use super::{Attributes, ExtendedUsage, Fields};
+use super::{Attributes, CertificateFields, ExtendedUsage};
 use crate::crypto::x509::canonical::{
     is_canonical, is_canonical_element, is_canonical_policy_list, is_list_of,
 };
@@ -91,7 +91,7 @@ fn are_canonical_names(list: &[u8]) -> bool {
 }
 
 /// Fills the fields that a valid extension defines; `None` if fabkube cannot read it.
-pub(super) fn apply(extension: &X509Extension<'_>, fields: &mut Fields) -> Option<()> {
+pub(super) fn apply(extension: &X509Extension<'_>, fields: &mut CertificateFields) -> Option<()> {
     let value = extension.value;
     match extension.parsed_extension() {
         ParsedExtension::KeyUsage(usage) => fields.signs_certificates = usage.key_cert_sign(),

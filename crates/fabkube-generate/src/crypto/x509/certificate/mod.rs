@@ -17,12 +17,12 @@ use time::OffsetDateTime;
 
 /// A certificate read from a PEM file. Its clones share their data.
 #[derive(Clone)]
-pub struct Certificate(Arc<Fields>);
+pub struct Certificate(Arc<CertificateFields>);
 
 impl Deref for Certificate {
-    type Target = Fields;
+    type Target = CertificateFields;
 
-    fn deref(&self) -> &Fields {
+    fn deref(&self) -> &CertificateFields {
         &self.0
     }
 }
@@ -36,7 +36,7 @@ impl PartialEq for Certificate {
 impl Eq for Certificate {}
 
 /// The content of a [`Certificate`].
-pub struct Fields {
+pub struct CertificateFields {
     /// The whole file.
     pub pem: Vec<u8>,
     pub der: Vec<u8>,
@@ -169,7 +169,7 @@ impl Certificate {
     /// A certificate that `ca` has yet to sign.
     pub(crate) fn planned(unsigned: &[u8], ca: &Certificate) -> Result<Self, String> {
         let ca_key = ca.key_fingerprint.clone();
-        Ok(Self(Arc::new(Fields {
+        Ok(Self(Arc::new(CertificateFields {
             issuance: Issuance::Planned { ca_key },
             ..Self::fields(unsigned)?
         })))
@@ -183,7 +183,7 @@ impl Certificate {
         }
     }
 
-    fn fields(bytes: &[u8]) -> Result<Fields, String> {
+    fn fields(bytes: &[u8]) -> Result<CertificateFields, String> {
         let blocks = pem::certificates(bytes)?;
         let (first, others) = blocks.split_first().ok_or("it is empty")?;
         // TLS also trusts the others, so none may stay unread.

@@ -2,7 +2,7 @@
 //! differently. `agreement.rs` compares the two.
 
 use super::signature::Signature;
-use super::{Fields, Issuance, KeyKind, extensions, fingerprint};
+use super::{CertificateFields, Issuance, KeyKind, extensions, fingerprint};
 use crate::crypto::x509::canonical::{FIELD_TAGS, is_algorithm, is_canonical, unsigned};
 use crate::crypto::x509::der::{self, INTEGER};
 use crate::crypto::x509::name::Name;
@@ -16,7 +16,7 @@ const VERSION: u8 = 0xa0;
 const EXTENSIONS: u8 = 0xa3;
 
 /// The content of a certificate, whose text is `pem`.
-pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<Fields, String> {
+pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, String> {
     const DAMAGED: &str = "its X.509 structure is damaged";
 
     let certificate = certificate(bytes).ok_or(DAMAGED)?;
@@ -31,7 +31,7 @@ pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<Fields, String> {
         return Err("it has a duplicate extension".to_owned());
     }
 
-    let mut fields = Fields {
+    let mut fields = CertificateFields {
         pem: pem.to_vec(),
         der: bytes.to_vec(),
         key_fingerprint: fingerprint(key.raw),

@@ -2,7 +2,7 @@
 
 use super::certificate::{Attributes, Certificate};
 use super::der;
-use super::key::signer::{Signer, random};
+use super::key::signer::{CaSigner, random};
 use super::key::{PrivateKey, PublicKey};
 use super::profile::{CA_LIFETIME, CertProfile, Purpose};
 use fabkube_model::diag::Stop;
@@ -35,7 +35,7 @@ pub(crate) fn root_ca(
     key: &PrivateKey,
     now: OffsetDateTime,
 ) -> Result<Certificate, Stop> {
-    let (signer, public) = Signer::open(key)
+    let (signer, public) = CaSigner::open(key)
         .zip(key.public())
         .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
     let params = params(profile, public, not_before(now)).map_err(Stop::Internal)?;
@@ -53,14 +53,14 @@ pub(crate) fn check(profile: &CertProfile) -> Result<(), String> {
 /// A CA that can issue.
 pub(crate) struct Issuer {
     pub inner: rcgen::Issuer<'static, PublicKey>,
-    pub signer: Signer,
+    pub signer: CaSigner,
     pub certificate: Certificate,
 }
 
 impl Issuer {
     /// Opens a CA, or returns the reason why it cannot issue.
     pub(crate) fn open(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
-        let (signer, public) = Signer::open(key).zip(key.public()).ok_or(
+        let (signer, public) = CaSigner::open(key).zip(key.public()).ok_or(
             "the CA's key is not ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)",
         )?;
         let mut params = CertificateParams::default();
@@ -167,7 +167,7 @@ impl rcgen::SigningKey for PublicKey {
 }
 
 /// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as PEM.
-fn pem(signer: Option<&Signer>, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
+fn pem(signer: Option<&CaSigner>, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
     let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
     let [to_be_signed, algorithm, no_signature] = der::exactly(blank).ok_or_else(damaged)?;
     let to_be_signed = match issuer {
@@ -189,7 +189,7 @@ fn pem(signer: Option<&Signer>, blank: &[u8], issuer: Option<&[u8]>) -> Result<S
 /// The certificate or revocation list with these contents, signed, as PEM.
 pub(crate) fn signed(
     label: &str,
-    signer: &Signer,
+    signer: &CaSigner,
     to_be_signed: &[u8],
     algorithm: &[u8],
 ) -> Result<String, Stop> {

@@ -51,13 +51,13 @@ impl PublicKeyData for PublicKey {
 }
 
 /// A key that signs certificates. ring's copy of it is freed without being wiped.
-pub(crate) enum Signer {
+pub(crate) enum CaSigner {
     Ecdsa(EcdsaKeyPair, Algorithm),
     Ed25519(Ed25519KeyPair),
     Rsa(Box<RsaKeyPair>),
 }
 
-impl Signer {
+impl CaSigner {
     /// `None` if fabkube cannot sign with keys of this type.
     pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
         let (der, encoding) = key.der();
@@ -130,7 +130,7 @@ impl Signer {
 /// A key that signs Fabric's messages. Fabric hashes them with SHA-256 for every curve, which ring
 /// supports only for P-256.
 pub(crate) enum MessageSigner {
-    Ring(Signer),
+    Ring(CaSigner),
     P384(p384::ecdsa::SigningKey),
 }
 
@@ -138,7 +138,7 @@ impl MessageSigner {
     /// `None` if Fabric does not accept signatures with keys of this type.
     pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
         match key.public()?.algorithm {
-            Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(Signer::open(key)?)),
+            Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(CaSigner::open(key)?)),
             Algorithm::EcdsaP384 => {
                 let (der, encoding) = key.der();
                 let secret = match encoding {
@@ -185,7 +185,7 @@ fn low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
 
 /// The public key of a private one; `None` if fabkube cannot sign with keys of this type.
 pub(crate) fn public_key(der: &[u8], encoding: Encoding) -> Option<PublicKey> {
-    Signer::of_der(der, encoding).map(|signer| signer.public())
+    CaSigner::of_der(der, encoding).map(|signer| signer.public())
 }
 
 /// Generates a key, in cryptogen's format.

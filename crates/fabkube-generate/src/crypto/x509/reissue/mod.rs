@@ -5,7 +5,7 @@ use super::certificate::signature::Signed;
 use super::der;
 use super::issue::{self, Issuer};
 use super::key::PrivateKey;
-use super::key::signer::Signer;
+use super::key::signer::CaSigner;
 use super::profile::{CertProfile, Purpose};
 use fabkube_model::diag::Stop;
 use fabric_proto::pem;
@@ -163,7 +163,7 @@ impl Issuer {
 }
 
 /// A new certificate, signed again with this name as its subject and its issuer.
-fn renamed(fresh: &Certificate, name: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
+fn renamed(fresh: &Certificate, name: &[u8], signer: &CaSigner) -> Result<Certificate, Stop> {
     let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
     let (mut fields, algorithm) = parts(fresh).ok_or_else(damaged)?;
     for place in [ISSUER, SUBJECT] {
@@ -216,7 +216,7 @@ fn validity<'d>(fields: &[&'d [u8]]) -> Option<[&'d [u8]; 2]> {
 }
 
 /// Signs these fields.
-fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &Signer) -> Result<Certificate, Stop> {
+fn signed(fields: &[&[u8]], algorithm: &[u8], signer: &CaSigner) -> Result<Certificate, Stop> {
     let pem = issue::signed("CERTIFICATE", signer, &der::sequence(fields), algorithm)?;
     Certificate::parse(pem.as_bytes()).map_err(Stop::Internal)
 }

@@ -1,6 +1,6 @@
 //! The chaincodes of network.json: their definitions, and who approves and commits them.
 
-use super::endorsers::{Endpoint, endorsers, with_nodes};
+use super::endorsers::{JobEndpoint, endorsers, with_nodes};
 use crate::channel::definition_json;
 use crate::desired::{self, version_subject};
 use crate::pipeline::build::bundle::Packed;
@@ -16,7 +16,7 @@ pub(super) const SHARED: &str = "other companies are in the channel";
 
 /// A chaincode in one channel, for the Job of one namespace.
 #[derive(Serialize)]
-pub(super) struct ChaincodeEntry<'a> {
+pub(super) struct JobChaincode<'a> {
     name: &'a str,
     /// See [`definition_json`].
     definition: Value,
@@ -47,20 +47,20 @@ pub(super) struct ChaincodeEntry<'a> {
     /// Whether this Job commits or instantiates it. The others wait.
     is_sent_here: bool,
     /// Groups of peers that can endorse the commit.
-    committers: Vec<Vec<Endpoint>>,
+    committers: Vec<Vec<JobEndpoint>>,
     /// An org of this namespace whose peers run it.
     runner: Option<&'a str>,
     /// Groups of peers that can endorse the first call, if this Job makes it.
-    initializers: Vec<Vec<Endpoint>>,
+    initializers: Vec<Vec<JobEndpoint>>,
 }
 
 /// The chaincodes of a channel, in the order of the files.
 pub(super) fn entries<'a>(
     network: &'a Network,
     channel: &'a Channel,
-    desired: &'a desired::Channel,
+    desired: &'a desired::DesiredChannel,
     namespace: &str,
-) -> Vec<ChaincodeEntry<'a>> {
+) -> Vec<JobChaincode<'a>> {
     let installed: Vec<_> = network.installed_chaincodes().collect();
     defined(&installed, Some(&channel.name))
         .into_iter()
@@ -72,10 +72,10 @@ pub(super) fn entries<'a>(
 fn entry<'a>(
     network: &'a Network,
     channel: &'a Channel,
-    desired: &'a desired::Channel,
+    desired: &'a desired::DesiredChannel,
     defined: Defined<'a>,
     namespace: &str,
-) -> Option<ChaincodeEntry<'a>> {
+) -> Option<JobChaincode<'a>> {
     let Defined { chaincode, of } = defined;
     let wanted = desired
         .chaincodes
@@ -109,7 +109,7 @@ fn entry<'a>(
         initializers = endorsers(&application.rule(policy), &running, application);
     }
 
-    Some(ChaincodeEntry {
+    Some(JobChaincode {
         name: &chaincode.name,
         definition: definition_json(&wanted.definition, chaincode.lifecycle),
         sequence: sequence.unwrap_or(0),
@@ -138,7 +138,10 @@ fn input(arguments: &[String]) -> String {
     json!({"Args": arguments}).to_string()
 }
 
-fn options(Defined { chaincode, of }: Defined<'_>, wanted: &desired::Chaincode) -> Vec<String> {
+fn options(
+    Defined { chaincode, of }: Defined<'_>,
+    wanted: &desired::DesiredChaincode,
+) -> Vec<String> {
     let definition = &wanted.definition;
     let mut all = vec![
         format!("--name={}", chaincode.name),

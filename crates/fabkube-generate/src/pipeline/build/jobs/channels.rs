@@ -1,9 +1,11 @@
 //! The channels of network.json: who creates them, and which Job may set each part.
 
-use super::chaincodes::{self, ChaincodeEntry, SHARED};
-use super::endorsers::{Endpoint, external_root, with_nodes};
+use super::chaincodes::{self, JobChaincode, SHARED};
+use super::endorsers::{JobEndpoint, external_root, with_nodes};
 use super::files::Files;
-use crate::channel::{self, Current, EditablePart, Faults, Part, ReceivedBlock, Start};
+use crate::channel::{
+    self, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart, Start,
+};
 use crate::desired::{self, Digests, joins, plain};
 use crate::pipeline::Generated;
 use crate::pipeline::build::bundle::BundleContent;
@@ -22,7 +24,7 @@ const HEADER: usize = 36;
 
 /// A channel, for the Job of one namespace. Orgs are named as in the document's `orgs`.
 #[derive(Serialize)]
-pub(super) struct ChannelEntry<'a> {
+pub(super) struct JobChannel<'a> {
     name: &'a str,
     /// The ConfigMap with the digests that were last carried out.
     record: String,
@@ -58,13 +60,13 @@ pub(super) struct ChannelEntry<'a> {
     /// How many of them must agree on a block.
     quorum: usize,
     parts: Vec<PartEntry<'a>>,
-    chaincodes: Vec<ChaincodeEntry<'a>>,
+    chaincodes: Vec<JobChaincode<'a>>,
 }
 
 #[derive(Serialize)]
 struct OrdererEntry {
     #[serde(flatten)]
-    endpoint: Endpoint,
+    endpoint: JobEndpoint,
     /// `NAMESPACE/NAME`, unless it is external.
     node: Option<String>,
     /// Whether it is a consenter that the Job of another namespace joins.
@@ -92,13 +94,13 @@ pub(in crate::pipeline::build) struct PreparedChannel<'a> {
     /// Its first block or transaction, and the transactions for anchor peers.
     pub files: Files,
     network: &'a Network,
-    desired: &'a desired::Channel,
+    desired: &'a desired::DesiredChannel,
     faults: &'a Faults,
     digests: Digests,
     first_bytes: Option<String>,
     start: Start,
     /// The orderers of a followed channel.
-    imported_orderers: Vec<Endpoint>,
+    imported_orderers: Vec<JobEndpoint>,
     /// The project's orgs in its configuration.
     members: Vec<&'a Org>,
     /// For each of its parts, the first namespace that has all keys for a change.
@@ -161,8 +163,9 @@ impl<'a> PreparedChannel<'a> {
                 files.insert(format!("{name}.block"), block.clone());
             }
             let block = newest.map_or(block, |newest| &newest.bytes);
-            let block = Current::from_bytes(block, channel.place.clone(), &mut Problems::new())
-                .map_err(|_| Stop::Internal(format!("invalid genesis block of `{name}`")))?;
+            let block =
+                RunningConfig::from_bytes(block, channel.place.clone(), &mut Problems::new())
+                    .map_err(|_| Stop::Internal(format!("invalid genesis block of `{name}`")))?;
             Start::of_block(&block, &configs[name])
         };
 
@@ -186,7 +189,7 @@ impl<'a> PreparedChannel<'a> {
         for (address, roots) in newest.iter().flat_map(|newest| newest.content.orderers()) {
             let root = format!("{name}.{}.pem", roots.id);
             files.insert(root.clone(), roots.pem.to_vec());
-            imported_orderers.push(Endpoint { address, root });
+            imported_orderers.push(JobEndpoint { address, root });
         }
 
         Ok(Self {
@@ -205,7 +208,7 @@ impl<'a> PreparedChannel<'a> {
     }
 
     /// `None` if no node in this namespace has the channel.
-    pub(super) fn entry(&self, namespace: &str) -> Option<ChannelEntry<'_>> {
+    pub(super) fn entry(&self, namespace: &str) -> Option<JobChannel<'_>> {
         let Self {
             network,
             channel,
@@ -234,7 +237,7 @@ impl<'a> PreparedChannel<'a> {
             consenters: orderers.len(),
             needed: 1,
         });
-        Some(ChannelEntry {
+        Some(JobChannel {
             name: &channel.name,
             record: names::digests(&network.name, &channel.name),
             record_of_apply: names::record(&network.name, &channel.name),
@@ -276,7 +279,7 @@ impl<'a> PreparedChannel<'a> {
             {
                 editable.insert(entry.subject);
             }
-            if part.key.part == Part::Group {
+            if part.key.part == SettingPart::Group {
                 new_orgs.push(format!("{} ", part.key));
             }
         }
@@ -326,7 +329,7 @@ impl<'a> PreparedChannel<'a> {
             subject: plain(&part.key.to_string()),
             path: &part.path,
             element: &part.element,
-            is_org: part.key.part == Part::Group,
+            is_org: part.key.part == SettingPart::Group,
             // If no Job can set an org's first anchor peers, the orderers' refusal says why.
             is_set_here: setter.is_none_or(|setter| setter == namespace),
             risk,
@@ -372,7 +375,7 @@ impl<'a> PreparedChannel<'a> {
                 // Followers deliver no blocks.
                 if is_consenter || self.desired.consenters.is_empty() {
                     all.push(OrdererEntry {
-                        endpoint: Endpoint::of_node(org, node),
+                        endpoint: JobEndpoint::of_node(org, node),
                         node: Some(format!("{}/{}", node.namespace, node.name)),
                         is_awaited: is_consenter && org.namespace != namespace,
                     });
@@ -400,7 +403,7 @@ impl<'a> PreparedChannel<'a> {
                 .iter()
                 .filter(|endpoint| endpoint.node.is_none())
             {
-                let endpoint = Endpoint {
+                let endpoint = JobEndpoint {
                     address: external.deployed().to_string(),
                     root: root.clone(),
                 };

@@ -1,7 +1,7 @@
 //! network.json: everything that the scripts in `templates/job` know about the files.
 
 use super::chaincodes::package_file;
-use super::channels::ChannelEntry;
+use super::channels::JobChannel;
 use crate::desired::Desired;
 use crate::pipeline::Generated;
 use crate::pipeline::build::bundle::BundleContent;
@@ -48,7 +48,7 @@ pub(super) struct Document<'a> {
     consenter_keys: BTreeMap<&'a str, String>,
     /// Those of this namespace, by name.
     orgs: BTreeMap<&'a str, OrgEntry<'a>>,
-    pub channels: Vec<ChannelEntry<'a>>,
+    pub channels: Vec<JobChannel<'a>>,
 }
 
 #[derive(Serialize)]

@@ -11,14 +11,14 @@ const MOST_SETS: usize = 32;
 
 /// A peer or an orderer.
 #[derive(Clone, PartialEq, Eq, Serialize)]
-pub(super) struct Endpoint {
+pub(super) struct JobEndpoint {
     /// `host:port`.
     pub address: String,
     /// The file with its TLS root certificates.
     pub root: String,
 }
 
-impl Endpoint {
+impl JobEndpoint {
     pub(super) fn of_node(org: &Org, node: &Node) -> Self {
         Self {
             address: node.address.clone(),
@@ -48,10 +48,10 @@ pub(super) fn endorsers(
     rule: &Rule,
     own: &[&Org],
     application: &ApplicationConfig,
-) -> Vec<Vec<Endpoint>> {
-    let mut peers = BTreeMap::<&str, Vec<Endpoint>>::new();
+) -> Vec<Vec<JobEndpoint>> {
+    let mut peers = BTreeMap::<&str, Vec<JobEndpoint>>::new();
     for org in own {
-        let endpoints = org.nodes.iter().map(|node| Endpoint::of_node(org, node));
+        let endpoints = org.nodes.iter().map(|node| JobEndpoint::of_node(org, node));
         peers.entry(&org.msp_id).or_default().extend(endpoints);
     }
     let one_of_each: Vec<_> = peers.keys().copied().collect();
@@ -67,7 +67,7 @@ pub(super) fn endorsers(
         .iter()
         .filter(|member| matches!(member.msp, MspSource::Folder(_)))
     {
-        let anchors = member.anchor_peers.iter().map(|anchor| Endpoint {
+        let anchors = member.anchor_peers.iter().map(|anchor| JobEndpoint {
             address: anchor.address.deployed().to_string(),
             root: external_root(member),
         });
@@ -85,7 +85,7 @@ pub(super) fn endorsers(
 }
 
 /// An MSP ID for each peer.
-fn msp_ids<'a>(peers: &BTreeMap<&'a str, Vec<Endpoint>>) -> Vec<&'a str> {
+fn msp_ids<'a>(peers: &BTreeMap<&'a str, Vec<JobEndpoint>>) -> Vec<&'a str> {
     peers
         .iter()
         .flat_map(|(msp_id, all)| std::iter::repeat_n(*msp_id, all.len()))
@@ -93,7 +93,11 @@ fn msp_ids<'a>(peers: &BTreeMap<&'a str, Vec<Endpoint>>) -> Vec<&'a str> {
 }
 
 /// A peer for each entry of a sorted list of MSP IDs, from the peer at `offset` on in each org.
-fn pick(peers: &BTreeMap<&str, Vec<Endpoint>>, msp_ids: &[&str], offset: usize) -> Vec<Endpoint> {
+fn pick(
+    peers: &BTreeMap<&str, Vec<JobEndpoint>>,
+    msp_ids: &[&str],
+    offset: usize,
+) -> Vec<JobEndpoint> {
     msp_ids
         .chunk_by(PartialEq::eq)
         .flat_map(|org| peers[org[0]].iter().cycle().skip(offset).take(org.len()))

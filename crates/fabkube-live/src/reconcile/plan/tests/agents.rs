@@ -3,15 +3,15 @@
 use super::lessons::{approve, upgrade};
 use super::policies::two_of;
 use super::*;
-use crate::reconcile::action::Delivery;
-use crate::reconcile::record::Signature;
-use fabkube_generate::desired::{Key, Org};
+use crate::reconcile::action::UpdateDelivery;
+use crate::reconcile::record::PublishedSignature;
+use fabkube_generate::desired::{DesiredOrg, Key};
 use fabkube_model::network::Rule;
 
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {
     let mut case = Case::new(change);
-    case.desired.limits.mode = Mode::Agent {
+    case.desired.limits.mode = RunMode::Agent {
         bundle: key("operator"),
     };
     case.observed.inventory.objects.clear();
@@ -27,10 +27,10 @@ fn with_partners(change: impl FnOnce(&mut World)) -> Case {
     let mut case = operated(change);
     case.desired.limits.orgs = Some(["a".into()].into());
     case.desired.limits.signers = ["a".into()].into();
-    case.desired.orgs.extend(["b", "o"].map(|name| Org {
+    case.desired.orgs.extend(["b", "o"].map(|name| DesiredOrg {
         msp_id: name.into(),
         secret: Key::new(name, "msp"),
-        ..Org::default()
+        ..DesiredOrg::default()
     }));
     case
 }
@@ -162,7 +162,7 @@ fn only_an_operator_that_the_files_lack_has_to_be_removed() {
 #[test]
 fn an_operator_reports_removed_nodes() {
     let mut case = operated(|_| {});
-    let node = observed::Workload {
+    let node = observed::ObservedWorkload {
         is_node: true,
         network: "fabric".into(),
         ..Default::default()
@@ -232,9 +232,11 @@ fn a_commit_waits_for_the_approvals_of_partners() {
 }
 
 /// An update that `a` and `b` must sign, and how the operator of `a` delivers it.
-fn delivery(published: impl Fn(Signature) -> Vec<Signature>) -> Option<Delivery> {
+fn delivery(
+    published: impl Fn(PublishedSignature) -> Vec<PublishedSignature>,
+) -> Option<UpdateDelivery> {
     let mut case = with_partners(|_| {});
-    let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+    let msp = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
     case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
     case.observed.inventory.signatures = published(signed_by_b(Edit::Settings(vec![msp])));
     case.plan().ready().find_map(|step| match step.action {
@@ -245,9 +247,9 @@ fn delivery(published: impl Fn(Signature) -> Vec<Signature>) -> Option<Delivery>
 
 #[test]
 fn the_operator_that_completes_the_signatures_submits() {
-    assert_eq!(delivery(|_| vec![]), Some(Delivery::Publish));
+    assert_eq!(delivery(|_| vec![]), Some(UpdateDelivery::Publish));
     assert_eq!(
-        delivery(|signature| vec![Signature {
+        delivery(|signature| vec![PublishedSignature {
             msp_id: "a".into(),
             ..signature
         }]),
@@ -255,30 +257,30 @@ fn the_operator_that_completes_the_signatures_submits() {
     );
     assert_eq!(
         delivery(|signature| vec![signature]),
-        Some(Delivery::Submit)
+        Some(UpdateDelivery::Submit)
     );
 }
 
 #[test]
 fn signatures_for_other_files_or_configurations_do_not_count() {
     let other_files = |signature| {
-        vec![Signature {
+        vec![PublishedSignature {
             checksum: "old".into(),
             ..signature
         }]
     };
-    assert_eq!(delivery(other_files), Some(Delivery::Publish));
+    assert_eq!(delivery(other_files), Some(UpdateDelivery::Publish));
     assert_eq!(
-        delivery(|signature| vec![Signature {
+        delivery(|signature| vec![PublishedSignature {
             sequence: 7,
             ..signature
         }]),
-        Some(Delivery::Publish)
+        Some(UpdateDelivery::Publish)
     );
 }
 
-fn signed_by_b(edit: Edit) -> Signature {
-    Signature {
+fn signed_by_b(edit: Edit) -> PublishedSignature {
+    PublishedSignature {
         channel: "one".into(),
         sequence: 0,
         checksum: String::new(),
@@ -292,7 +294,7 @@ fn signed_by_b(edit: Edit) -> Signature {
 #[test]
 fn partner_cannot_request_changes_that_are_not_in_the_files() {
     let mut case = with_partners(|_| {});
-    let member = SettingKey::new(&["Application", "a"], Part::Group);
+    let member = SettingKey::new(&["Application", "a"], SettingPart::Group);
     case.observed
         .inventory
         .signatures

@@ -40,7 +40,7 @@ fn make_bft(world: &mut World) {
 }
 
 fn consenter(name: &str) -> SettingKey {
-    SettingKey::new(&["Orderer"], Part::Consenter(name.into()))
+    SettingKey::new(&["Orderer"], SettingPart::Consenter(name.into()))
 }
 
 impl Case {

@@ -66,7 +66,7 @@ fn old_digests_are_marked_before_the_network_changes() {
 
 #[test]
 fn a_value_that_scripts_have_set_is_overwritten_without_consent() {
-    let size = SettingKey::new(&["Orderer"], Part::Value("BatchSize".into()));
+    let size = SettingKey::new(&["Orderer"], SettingPart::Value("BatchSize".into()));
     let hazards = |carried_out: &str| {
         let found = Digests::parse(&format!("{} {size}", digest(carried_out.as_bytes())));
         let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
@@ -80,7 +80,7 @@ fn a_value_that_scripts_have_set_is_overwritten_without_consent() {
 /// Whether the plan changes a value from `running` to `wanted`, if the record has the value
 /// `recorded`, and the digests have `values` and the lines in `rest`.
 fn is_updated(recorded: &str, values: &[&str], rest: &str) -> bool {
-    let size = SettingKey::new(&["Orderer"], Part::Value("BatchSize".into()));
+    let size = SettingKey::new(&["Orderer"], SettingPart::Value("BatchSize".into()));
     let values: Vec<_> = values
         .iter()
         .map(|value| digest(value.as_bytes()))

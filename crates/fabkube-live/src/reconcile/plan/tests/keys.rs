@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::reconcile::observed::{PodState, Runnable};
-use fabkube_generate::desired::RetiredCa;
+use fabkube_generate::desired::RetiredCaFacts;
 use fabkube_model::lock::{CaRotation, RotationStage};
 
 impl Case {
@@ -13,7 +13,7 @@ impl Case {
 
     /// Lets the files revoke a certificate of an MSP.
     fn revoke(&mut self, id: &str) {
-        let key = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+        let key = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
         let comparison = self.comparison();
         comparison
             .running
@@ -31,7 +31,7 @@ impl Case {
 }
 
 fn consenter(key: &str) -> SettingKey {
-    SettingKey::new(&["Orderer"], Part::Consenter(key.into()))
+    SettingKey::new(&["Orderer"], SettingPart::Consenter(key.into()))
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn a_controller_must_pause_only_for_the_keys_of_consenters() {
     for (node, advice) in [("o1", "pause"), ("a1", "--skip-manifests")] {
         let mut case = Case::with_new_keys(&[node]);
         for object in case.observed.inventory.objects.values_mut() {
-            if let observed::Object::Changed(changed) = object {
+            if let observed::ObjectState::Changed(changed) = object {
                 changed.applier = Some("Kustomize");
             }
         }
@@ -254,7 +254,7 @@ fn a_dropped_ca_never_comes_back() {
     let mut case = Case::running();
     let old_files = case.desired.orgs[0].clone();
     let org = &mut case.desired.orgs[0];
-    org.former.insert("ca".into(), RetiredCa::default());
+    org.former.insert("ca".into(), RetiredCaFacts::default());
     org.authorities.insert("new".into());
     let in_old_secret = CaRotation {
         former: ["ca".into()].into(),

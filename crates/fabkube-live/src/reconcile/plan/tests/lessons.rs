@@ -1,12 +1,12 @@
 //! What real networks have taught about joins, definitions, updates and restarts.
 
 use super::*;
-use crate::reconcile::action::Call;
-use crate::reconcile::observed::{Ledger, PodState};
+use crate::reconcile::action::LifecycleCall;
+use crate::reconcile::observed::{ObservedLedger, PodState};
 use fabkube_model::network::Lifecycle;
 
 impl Case {
-    pub(crate) fn ledger(&mut self, node: &str) -> &mut Ledger {
+    pub(crate) fn ledger(&mut self, node: &str) -> &mut ObservedLedger {
         let node = self.observed.nodes.get_mut(&key(node)).unwrap();
         let ledgers = node.ledgers.as_mut().unwrap();
         ledgers.get_mut("one").unwrap().as_mut().unwrap()
@@ -61,7 +61,7 @@ fn an_orderer_joins_with_the_newest_configuration() {
         matches!(
             action,
             Action::Join {
-                from: Source::ConfigBlock(_),
+                from: JoinSource::ConfigBlock(_),
                 ..
             }
         ),
@@ -188,7 +188,7 @@ fn chaincode_is_initialized_only_if_required() {
 
 #[test]
 fn only_a_chaincode_without_data_gets_its_init_arguments() {
-    let call = |change: fn(&mut observed::Chaincode)| {
+    let call = |change: fn(&mut observed::ObservedChaincode)| {
         let mut case = Case::running();
         case.chaincode().is_initialized = Some(Ok(false));
         // It has not reached this sequence yet.
@@ -199,17 +199,20 @@ fn only_a_chaincode_without_data_gets_its_init_arguments() {
             other => panic!("{other:?}"),
         }
     };
-    assert_eq!(call(|_| {}), Call::Init);
-    assert_eq!(call(|found| found.is_instantiated = true), Call::Reinit);
-    let second = |found: &mut observed::Chaincode| {
+    assert_eq!(call(|_| {}), LifecycleCall::Init);
+    assert_eq!(
+        call(|found| found.is_instantiated = true),
+        LifecycleCall::Reinit
+    );
+    let second = |found: &mut observed::ObservedChaincode| {
         found.committed.as_mut().unwrap().sequence = Some(2);
     };
-    assert_eq!(call(second), Call::Reinit);
+    assert_eq!(call(second), LifecycleCall::Reinit);
 }
 
 #[test]
 fn an_upgrade_that_calls_init_needs_its_own_arguments() {
-    let refusals = |mut case: Case, change: fn(&mut observed::Chaincode)| {
+    let refusals = |mut case: Case, change: fn(&mut observed::ObservedChaincode)| {
         let chaincode = &mut case.desired.channels[0].chaincodes[0];
         chaincode.definition.init_required = true;
         chaincode.upgrade_arguments = None;
@@ -224,7 +227,7 @@ fn an_upgrade_that_calls_init_needs_its_own_arguments() {
     assert_eq!(refusals(Case::new(upgrade), |_| {}), 1);
     assert_eq!(refusals(Case::running(), |_| {}), 0);
     assert_eq!(refusals(Case::running(), |found| found.committed = None), 0);
-    let replaces_instantiation = |found: &mut observed::Chaincode| {
+    let replaces_instantiation = |found: &mut observed::ObservedChaincode| {
         found.committed = None;
         found.is_instantiated = true;
     };
@@ -233,7 +236,7 @@ fn an_upgrade_that_calls_init_needs_its_own_arguments() {
 
 #[test]
 fn fabric_1_4_instantiates_first_and_upgrades_later() {
-    let call = |change: fn(&mut observed::Chaincode)| {
+    let call = |change: fn(&mut observed::ObservedChaincode)| {
         let mut case = Case::new(upgrade);
         case.desired.channels[0].chaincodes[0].lifecycle = Lifecycle::Instantiation;
         change(case.chaincode());
@@ -242,8 +245,11 @@ fn fabric_1_4_instantiates_first_and_upgrades_later() {
             other => panic!("{other:?}"),
         }
     };
-    assert_eq!(call(|found| found.committed = None), Call::Instantiate);
-    assert_eq!(call(|_| {}), Call::Upgrade);
+    assert_eq!(
+        call(|found| found.committed = None),
+        LifecycleCall::Instantiate
+    );
+    assert_eq!(call(|_| {}), LifecycleCall::Upgrade);
 }
 
 #[test]
@@ -290,9 +296,9 @@ fn orderers_without_metrics_restart() {
     let mut case = Case::new(outdate);
     for orderer in ["o0", "o1", "o2"] {
         let height = case.ledger(orderer).height;
-        *case.ledger(orderer) = Ledger {
+        *case.ledger(orderer) = ObservedLedger {
             height,
-            ..Ledger::default()
+            ..ObservedLedger::default()
         };
     }
     assert_eq!(case.ready(), ["restart: o0"]);

@@ -2,17 +2,19 @@
 
 use super::*;
 use crate::reconcile::status::{Cause, Finding, Status};
-use fabkube_generate::desired::Org;
+use fabkube_generate::desired::DesiredOrg;
 use time::OffsetDateTime;
 
 /// The simulation has neither first blocks nor an org for each node.
 fn with_blocks(mut case: Case) -> Case {
     case.desired.first_blocks = ["one".into()].into();
     let org = case.desired.orgs.remove(0);
-    case.desired.orgs.extend(["a", "b", "o"].map(|name| Org {
-        name: name.into(),
-        ..org.clone()
-    }));
+    case.desired
+        .orgs
+        .extend(["a", "b", "o"].map(|name| DesiredOrg {
+            name: name.into(),
+            ..org.clone()
+        }));
     case
 }
 

@@ -12,13 +12,13 @@ mod progress;
 
 use super::{Plan, plan};
 use crate::reconcile::Observed;
-use crate::reconcile::action::{Action, Source, Step, Wait};
+use crate::reconcile::action::{Action, JoinSource, Step, Wait};
 use crate::reconcile::observed::{self, Claim};
 use crate::reconcile::record::Migration;
 use crate::simulation::files::{self, key};
 use crate::simulation::{Consent, World};
-use fabkube_generate::channel::{Comparison, ConsensusState, Edit, Part, SettingKey};
-use fabkube_generate::desired::{Desired, Mode, ObjectKey, Volume};
+use fabkube_generate::channel::{Comparison, ConsensusState, Edit, SettingKey, SettingPart};
+use fabkube_generate::desired::{Desired, DesiredVolume, ObjectKey, RunMode};
 use fabkube_model::diag::Code;
 use fabkube_model::network::{FabricVersion, JoinBy, Storage};
 use fabric_client::Error;
@@ -66,7 +66,7 @@ impl Case {
 
     fn add_manifest(&mut self, object: ObjectKey) {
         self.desired.limits.mode =
-            Mode::WithManifests([self.desired.objects(), &[object]].concat());
+            RunMode::WithManifests([self.desired.objects(), &[object]].concat());
     }
 
     /// The IDs of all hazards.
@@ -101,7 +101,7 @@ impl Case {
             .comparison
     }
 
-    fn chaincode(&mut self) -> &mut observed::Chaincode {
+    fn chaincode(&mut self) -> &mut observed::ObservedChaincode {
         let channel = self.observed.channels.get_mut("one").unwrap();
         channel.chaincodes.get_mut("cc").unwrap().as_mut().unwrap()
     }
@@ -169,7 +169,7 @@ fn volumes_only_grow() {
             size: size.into(),
             class: None,
         };
-        case.desired.local.volumes.push(Volume {
+        case.desired.local.volumes.push(DesiredVolume {
             workload: key("a0"),
             name: "data",
             storage,
@@ -373,7 +373,7 @@ fn update_lists_its_required_signers() {
 
 #[test]
 fn new_roots_and_lost_revocations_need_consent() {
-    let msp = SettingKey::new(&["Application", "a"], Part::Value("MSP".into()));
+    let msp = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
     let changed = || {
         let mut case = Case::running();
         case.comparison().wanted.get_mut(&msp).unwrap().digest = "new".into();
@@ -410,7 +410,7 @@ fn only_a_value_that_is_lost_counts_as_overwritten() {
     let hazards = |extend: bool| {
         let mut case = Case::running();
         case.observed.inventory.records.clear();
-        let size = SettingKey::new(&["Orderer"], Part::Value("BatchSize".into()));
+        let size = SettingKey::new(&["Orderer"], SettingPart::Value("BatchSize".into()));
         let wanted = case.comparison().wanted.get_mut(&size).unwrap();
         wanted.digest = "new".into();
         wanted
@@ -428,7 +428,7 @@ fn a_new_peer_can_start_from_a_snapshot() {
         .nodes
         .iter_mut()
         .for_each(|node| node.join_by = JoinBy::Snapshot);
-    let from = Source::Snapshot(key("a0"));
+    let from = JoinSource::Snapshot(key("a0"));
     assert_eq!(
         case.plan().steps[0].action,
         Action::Join {

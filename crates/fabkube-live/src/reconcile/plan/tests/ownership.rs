@@ -1,7 +1,7 @@
 //! Objects that may be somebody else's.
 
 use super::*;
-use crate::reconcile::observed::{Changed, Object};
+use crate::reconcile::observed::{Changed, ObjectState};
 use fabkube_generate::desired::{Key, ObjectKey};
 
 fn service(namespace: &str) -> ObjectKey {
@@ -12,7 +12,7 @@ fn service(namespace: &str) -> ObjectKey {
 }
 
 /// A network whose files have the Service `shop/db`, which exists in this state.
-fn with_manifest(found: Object) -> Case {
+fn with_manifest(found: ObjectState) -> Case {
     let mut case = Case::running();
     case.add_manifest(service("shop"));
     case.observed
@@ -25,14 +25,14 @@ fn with_manifest(found: Object) -> Case {
 #[test]
 fn a_redirection_never_replaces_another_service() {
     assert_eq!(
-        with_manifest(Object::Occupied).refusals(),
+        with_manifest(ObjectState::Occupied).refusals(),
         [Code::ForbiddenRedirect]
     );
 }
 
 #[test]
 fn taking_over_an_object_needs_consent() {
-    let unowned = Object::Changed(Changed {
+    let unowned = ObjectState::Changed(Changed {
         is_unowned: true,
         ..Changed::default()
     });
@@ -42,7 +42,7 @@ fn taking_over_an_object_needs_consent() {
 #[test]
 fn deleting_outside_of_the_named_namespaces_needs_consent() {
     let mut case = Case::running();
-    let extra = Object::Extra {
+    let extra = ObjectState::Extra {
         org: String::new(),
         component: String::new(),
     };
@@ -65,12 +65,12 @@ fn deleting_outside_of_the_named_namespaces_needs_consent() {
 
 #[test]
 fn steps_for_objects_with_one_name_have_different_ids() {
-    let mut case = with_manifest(Object::Missing);
+    let mut case = with_manifest(ObjectState::Missing);
     case.add_manifest(service("mall"));
     case.observed
         .inventory
         .objects
-        .insert(service("mall"), Object::Missing);
+        .insert(service("mall"), ObjectState::Missing);
     let plan = case.plan();
     let [one, other] = &plan.steps[..] else {
         panic!("{plan:?}")

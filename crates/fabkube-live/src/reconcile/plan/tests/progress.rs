@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::reconcile::observed::PodState;
-use crate::reconcile::progress::{Attempt, Consent, Ending, Progress};
+use crate::reconcile::progress::{Attempt, Consent, Ending, RunState};
 use crate::reconcile::status::Status;
 use fabkube_model::diag::Problem;
 use std::time::Duration;
@@ -18,8 +18,8 @@ fn update() -> Plan {
 }
 
 /// The first second at which a run with this plan gives up, and how.
-fn end(plan: &Plan, mut round: impl FnMut(&mut Progress, u64)) -> Option<(u64, Ending)> {
-    let mut progress = Progress::default();
+fn end(plan: &Plan, mut round: impl FnMut(&mut RunState, u64)) -> Option<(u64, Ending)> {
+    let mut progress = RunState::default();
     (0..200).find_map(|second| {
         let ending = progress.note_plan(plan.clone(), &Consent::All);
         round(&mut progress, second);
@@ -30,7 +30,7 @@ fn end(plan: &Plan, mut round: impl FnMut(&mut Progress, u64)) -> Option<(u64, E
 #[test]
 fn consent_covers_only_what_was_shown() {
     let removal = |orderers| Case::new(|world| world.files.orderers = orderers).plan();
-    let is_covered = |plan, consent| Progress::default().note_plan(plan, &consent).is_none();
+    let is_covered = |plan, consent| RunState::default().note_plan(plan, &consent).is_none();
     assert!(is_covered(removal(2), Consent::Only(removal(2).hazards())));
     assert!(!is_covered(removal(1), Consent::Only(removal(2).hazards())));
     assert!(is_covered(removal(1), Consent::All));
@@ -68,7 +68,7 @@ fn only_a_lasting_refusal_ends_a_run() {
 #[test]
 fn the_timeout_starts_again_while_a_node_catches_up() {
     let mut case = Case::running();
-    let mut progress = Progress::default();
+    let mut progress = RunState::default();
     for (second, height) in [(0, 1), (50, 2), (90, 2)] {
         case.ledger("a0").height = height;
         progress.note_lags(&case.desired, &case.observed, at(second));
@@ -181,7 +181,7 @@ fn a_pod_that_cannot_heal_ends_a_run() {
 
 #[test]
 fn an_agent_keeps_the_lease_while_its_restarted_node_starts() {
-    let mut progress = Progress::new(Case::new(|world| _ = world.down.insert("o0".into())).plan());
+    let mut progress = RunState::new(Case::new(|world| _ = world.down.insert("o0".into())).plan());
     assert!(!progress.awaits_restart(at(1)));
     progress.note_attempt(&Case::new(outdate).first(), Attempt::Missed, at(10));
     assert!(progress.awaits_restart(at(129)) && !progress.awaits_restart(at(130)));

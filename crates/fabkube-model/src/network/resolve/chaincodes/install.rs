@@ -5,12 +5,12 @@ use super::{ChaincodeReader, servers};
 use crate::diag::{Code, Place};
 use crate::input::choices::{RuntimeKind, Sharing};
 use crate::input::given_text;
-use crate::input::sources::Folder;
+use crate::input::sources::SourceFolder;
 use crate::network::addresses::port;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    ChaincodeRuntime, Content, Image, Install, Language, OrgId, ServerTls, names,
+    ChaincodeRuntime, Image, Install, Language, OrgId, PackageContent, ServerTls, names,
 };
 use crate::yaml::Spanned;
 use std::path::Path;
@@ -104,7 +104,7 @@ impl ChaincodeReader<'_> {
         }
     }
 
-    fn service(&self, org: &OrgDraft, name: &str, version: &str) -> Content {
+    fn service(&self, org: &OrgDraft, name: &str, version: &str) -> PackageContent {
         let own = self.cx.inputs.values.chaincode(&org.domain);
         let whose = if own.servers.is(Sharing::Peer) {
             // Each peer's builder fills in the peer's own name from its environment.
@@ -120,7 +120,7 @@ impl ChaincodeReader<'_> {
         } else {
             ServerTls::Off
         };
-        Content::Service {
+        PackageContent::Service {
             address: format!("{host}:{}", port::CHAINCODE),
             tls,
             indexes: self.indexes(),
@@ -129,7 +129,7 @@ impl ChaincodeReader<'_> {
 
     /// The folder with the indexes of a service. Beside an `image`, `path` is only for indexes;
     /// without one, it has the sources, which may lack indexes.
-    fn indexes(&self) -> Option<Folder> {
+    fn indexes(&self) -> Option<SourceFolder> {
         let path = given_text(&self.entry.path)?;
         if given_text(&self.entry.image).is_none()
             && let Some(sources) = self.cx.inputs.network.as_ref()?.sources.get(&path.value)
@@ -141,17 +141,17 @@ impl ChaincodeReader<'_> {
     }
 
     /// The chaincode's `path`, if it is set: the folder with its indexes or its sources.
-    fn path(&self) -> Option<Folder> {
+    fn path(&self) -> Option<SourceFolder> {
         self.folder(given_text(&self.entry.path)?.value.as_ref())
     }
 
-    fn folder(&self, path: &Path) -> Option<Folder> {
+    fn folder(&self, path: &Path) -> Option<SourceFolder> {
         Some(self.cx.inputs.network.as_ref()?.folder(self.entry, path))
     }
 
     /// The package for fabric-builder-k8s: an image with its digest, and a label that Kubernetes
     /// accepts (fabric-builder-k8s `internal/builder/build.go`).
-    fn job(&self, name: &str, version: &str) -> Option<(String, Content)> {
+    fn job(&self, name: &str, version: &str) -> Option<(String, PackageContent)> {
         const BY_DIGEST: &str = "write `image: registry.example.com/basic:1.0@sha256:…`; `docker \
                                  buildx imagetools inspect IMAGE` prints the digest";
         let refuse = |reason: &str, place: &Place, help: &str| {
@@ -178,7 +178,7 @@ impl ChaincodeReader<'_> {
         let (image, digest) = reference.split_once('@')?;
         Some((
             label,
-            Content::Job {
+            PackageContent::Job {
                 image: image.to_owned(),
                 digest: digest.to_owned(),
                 indexes: self.path(),
@@ -187,9 +187,10 @@ impl ChaincodeReader<'_> {
     }
 
     /// The first of [`SOURCES`] that has the chaincode, or else the first.
-    fn default_folder(&self, name: &str) -> Option<Folder> {
+    fn default_folder(&self, name: &str) -> Option<SourceFolder> {
         let [own, shared] = SOURCES.map(|parent| self.folder(&Path::new(parent).join(name)));
-        let exists = |folder: &Option<Folder>| folder.as_ref().is_some_and(Folder::exists);
+        let exists =
+            |folder: &Option<SourceFolder>| folder.as_ref().is_some_and(SourceFolder::exists);
         if !exists(&own) && exists(&shared) {
             shared
         } else {
@@ -197,13 +198,13 @@ impl ChaincodeReader<'_> {
         }
     }
 
-    fn source(&self, name: &Spanned<String>) -> Option<Content> {
+    fn source(&self, name: &Spanned<String>) -> Option<PackageContent> {
         let path = self.path().or_else(|| self.default_folder(name))?;
         let language = if self.entry.language.is_set() {
             settings::choice(self.cx, &self.entry.language, "chaincode language")?
         } else {
             DEFAULT_LANGUAGE
         };
-        Some(Content::Source { language, path })
+        Some(PackageContent::Source { language, path })
     }
 }

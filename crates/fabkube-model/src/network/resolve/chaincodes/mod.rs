@@ -18,8 +18,8 @@ use crate::input::network_file::{ChaincodeChannelEntry, ChaincodeEntry};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, Content, CreatedBy,
-    Install, Lifecycle, OrgId, OrgKind,
+    Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, CreatedBy, Install,
+    Lifecycle, OrgId, OrgKind, PackageContent,
 };
 use crate::words::names_or;
 use crate::yaml::Spanned;
@@ -208,7 +208,7 @@ impl ChaincodeReader<'_> {
         let ChaincodeEntry { name, image, .. } = &self.entry.value;
         let all_are_built = installs
             .iter()
-            .all(|install| matches!(install.content, Content::Source { .. }));
+            .all(|install| matches!(install.content, PackageContent::Source { .. }));
         if let Some(image) = image
             && all_are_built
             && !installs.is_empty()

@@ -7,15 +7,15 @@ use crate::guard;
 use crate::input::choices::{PullPolicy, Sharing};
 use crate::input::given_text;
 use crate::input::network_file::ChaincodeEntry;
-use crate::input::sources::{self, Sources};
+use crate::input::sources::{self, BuildSources};
 use crate::input::values::{ChaincodeSettings, NodeSettings};
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    AffinityNamespaces, Build, Chaincode, ChaincodeServer, ChaincodeTls, Content, EnvVar, Image,
-    OrgId, Stage, names,
+    AffinityNamespaces, Chaincode, ChaincodeServer, ChaincodeTls, EnvVar, Image, ImageBuild, OrgId,
+    PackageContent, Stage, names,
 };
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
@@ -41,7 +41,7 @@ impl ChaincodeReader<'_> {
         let with_service = chaincode
             .installs
             .iter()
-            .filter(|install| matches!(install.content, Content::Service { .. }));
+            .filter(|install| matches!(install.content, PackageContent::Service { .. }));
         let orgs: Vec<&OrgDraft> = with_service
             .map(|install| &self.orgs[install.org.index()])
             .collect();
@@ -159,7 +159,7 @@ impl ChaincodeReader<'_> {
 /// Where the image of a chaincode comes from.
 enum Origin {
     Given(Image),
-    Built(Arc<Sources>),
+    Built(Arc<BuildSources>),
 }
 
 /// Builds the servers of one chaincode.
@@ -228,7 +228,7 @@ impl Servers<'_> {
         }
     }
 
-    fn image(&self, own: &ChaincodeSettings) -> (Image, Option<Build>) {
+    fn image(&self, own: &ChaincodeSettings) -> (Image, Option<ImageBuild>) {
         let sources = match &self.origin {
             Origin::Given(image) => return (image.clone(), None),
             Origin::Built(sources) => sources.clone(),
@@ -236,7 +236,7 @@ impl Servers<'_> {
         let given = own.registry.trim_end_matches('/');
         settings::check_registry(self.cx, given, &own.registry.place);
         let registry = if given.is_empty() {
-            Build::LOCAL_REGISTRY
+            ImageBuild::LOCAL_REGISTRY
         } else {
             given
         };
@@ -257,7 +257,7 @@ impl Servers<'_> {
             // The tag changes with the sources.
             pull_policy: PullPolicy::IfNotPresent,
         };
-        let build = Build {
+        let build = ImageBuild {
             sources,
             platform,
             is_pushed: !given.is_empty(),

@@ -13,7 +13,7 @@ use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    pub(super) fn bft(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
+    pub(super) fn bft(&self, section: &Spanned<configtx::OrdererSection>) -> Option<Consensus> {
         let Some(mapping) = section
             .consenter_mapping
             .as_ref()
@@ -67,7 +67,7 @@ impl Reader<'_> {
             client_tls_cert,
             server_tls_cert,
         } = &entry.value;
-        let usual = configtx::Consenter {
+        let usual = configtx::ConsenterEntry {
             host: host.clone(),
             port: port.clone(),
             client_tls_cert: client_tls_cert.clone(),

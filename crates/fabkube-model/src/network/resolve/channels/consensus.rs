@@ -16,7 +16,10 @@ use crate::yaml::Spanned;
 
 impl Reader<'_> {
     /// The consensus, or `None` if too much is missing to read it.
-    pub(super) fn consensus(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
+    pub(super) fn consensus(
+        &self,
+        section: &Spanned<configtx::OrdererSection>,
+    ) -> Option<Consensus> {
         let (kind, place) = match &section.orderer_type {
             Some(kind) if given(kind) => (kind.value.as_str(), &kind.place),
             _ => ("solo", &section.place),
@@ -48,7 +51,7 @@ impl Reader<'_> {
         }
     }
 
-    fn kafka_brokers(&self, section: &Spanned<configtx::Orderer>) -> Vec<Spanned<String>> {
+    fn kafka_brokers(&self, section: &Spanned<configtx::OrdererSection>) -> Vec<Spanned<String>> {
         match section
             .kafka
             .as_ref()
@@ -100,7 +103,7 @@ impl Reader<'_> {
         self.orgs.iter().find(|org| *org.domain == *domain)
     }
 
-    fn raft(&self, section: &Spanned<configtx::Orderer>) -> Option<Consensus> {
+    fn raft(&self, section: &Spanned<configtx::OrdererSection>) -> Option<Consensus> {
         let Some(raft) = section
             .etcd_raft
             .as_ref()

@@ -15,10 +15,10 @@ impl Reader<'_> {
     /// each is set.
     pub(super) fn consenter(
         &self,
-        entry: &Spanned<configtx::Consenter>,
+        entry: &Spanned<configtx::ConsenterEntry>,
         more: &[(&'static str, bool)],
     ) -> Option<Consenter> {
-        let configtx::Consenter {
+        let configtx::ConsenterEntry {
             host,
             port,
             client_tls_cert,
@@ -65,7 +65,7 @@ impl Reader<'_> {
 
     fn has_required_keys(
         &self,
-        entry: &Spanned<configtx::Consenter>,
+        entry: &Spanned<configtx::ConsenterEntry>,
         more: &[(&'static str, bool)],
     ) -> bool {
         let usual = [

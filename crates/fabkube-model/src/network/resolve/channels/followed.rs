@@ -4,7 +4,7 @@
 use super::Reader;
 use super::members::Section;
 use crate::diag::Code;
-use crate::input::configtx::Organization;
+use crate::input::configtx::OrganizationEntry;
 use crate::input::network_file::ChannelEntry;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, MemberOrg, OrgKind};
@@ -91,7 +91,7 @@ impl Reader<'_> {
         Some(self.member_orgs(&definitions, Section::Application(CreatedBy::Block)))
     }
 
-    fn definition_of(&self, org: &OrgDraft) -> Option<&Spanned<Organization>> {
+    fn definition_of(&self, org: &OrgDraft) -> Option<&Spanned<OrganizationEntry>> {
         let mut all = self.configtx.content.organizations.iter();
         all.find(|entry| {
             self.in_store(&entry.msp_dir)

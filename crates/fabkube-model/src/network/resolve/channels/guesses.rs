@@ -3,7 +3,7 @@
 
 use super::Reader;
 use crate::diag::{Code, Place, Problem, Severity};
-use crate::input::configtx::Organization;
+use crate::input::configtx::OrganizationEntry;
 use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::orgs::Known;
@@ -22,7 +22,7 @@ impl Reader<'_> {
         &self,
         host: &str,
         role: Role,
-        orgs: &[Spanned<Organization>],
+        orgs: &[Spanned<OrganizationEntry>],
         place: &Place,
     ) -> bool {
         if self.cx.is_as_written()
@@ -50,7 +50,7 @@ impl Reader<'_> {
 
     /// Reports an MSPDir that looks like the misspelt folder of an org of this network, if no other
     /// organization uses that folder.
-    pub(super) fn is_misspelt_dir(&self, organization: &Organization) -> bool {
+    pub(super) fn is_misspelt_dir(&self, organization: &OrganizationEntry) -> bool {
         let dir = &organization.msp_dir;
         if self.known == Known::Some || self.in_store(dir).is_some_and(|found| found.is_msp()) {
             return false;
@@ -113,7 +113,7 @@ impl Reader<'_> {
 
     /// The nodes of organizations of configtx.yaml; `None` if one of these is not an org of this
     /// network.
-    fn nodes_of(&self, orgs: &[Spanned<Organization>], role: Role) -> Option<Vec<&NodeDraft>> {
+    fn nodes_of(&self, orgs: &[Spanned<OrganizationEntry>], role: Role) -> Option<Vec<&NodeDraft>> {
         let drafts = orgs
             .iter()
             .map(|org| Some(self.in_store(&org.msp_dir)?.org))

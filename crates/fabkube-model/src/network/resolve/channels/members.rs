@@ -4,7 +4,7 @@ use super::consenters::and;
 use super::policies::Group;
 use super::{HostFallback, Reader, keys};
 use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::{self, Organization};
+use crate::input::configtx::{self, OrganizationEntry};
 use crate::input::{given, given_text, place_or};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::ResolvedHost;
@@ -29,7 +29,7 @@ impl Reader<'_> {
     /// silently uses the last one.
     pub(super) fn member_orgs(
         &self,
-        orgs: &[Spanned<Organization>],
+        orgs: &[Spanned<OrganizationEntry>],
         section: Section,
     ) -> Vec<MemberOrg> {
         let mut members: Vec<MemberOrg> = Vec::new();
@@ -72,7 +72,7 @@ impl Reader<'_> {
 
     pub(super) fn member(
         &self,
-        org: &Spanned<Organization>,
+        org: &Spanned<OrganizationEntry>,
         section: Section,
     ) -> Option<MemberOrg> {
         let name_or_id = if given(&org.name) { &org.name } else { &org.id };
@@ -124,7 +124,7 @@ impl Reader<'_> {
         })
     }
 
-    fn policies_of(&self, org: &Organization, place: &Place) -> Vec<(String, Policy)> {
+    fn policies_of(&self, org: &OrganizationEntry, place: &Place) -> Vec<(String, Policy)> {
         let whose = format!("the organization `{}`", org.name.value);
         // Fabric 1.4 looks for exactly this word, and treats any other as a member.
         let is_admin = given_text(&org.admin_principal).is_none_or(|who| who.value == "Role.ADMIN");
@@ -142,14 +142,14 @@ impl Reader<'_> {
 
     /// Where `SkipAsForeign` is set, if it is. It leaves out the org's definition: an update keeps
     /// the one of the channel, a transaction needs none, but a genesis block does.
-    pub(super) fn foreign(org: &Organization) -> Option<Place> {
+    pub(super) fn foreign(org: &OrganizationEntry) -> Option<Place> {
         org.skip_as_foreign
             .as_ref()
             .filter(|foreign| foreign.value)
             .map(|foreign| foreign.place.clone())
     }
 
-    fn msp_source(&self, org: &Organization) -> Option<MspSource> {
+    fn msp_source(&self, org: &OrganizationEntry) -> Option<MspSource> {
         match given_text(&org.msp_type) {
             Some(kind) if kind.value == "idemix" => {
                 Some(MspSource::Idemix(self.path(&org.msp_dir)))
@@ -208,7 +208,7 @@ impl Reader<'_> {
         !self.cx.errors_since(before).is_empty()
     }
 
-    fn anchor_peers(&self, org: &Spanned<Organization>) -> Vec<AnchorPeer> {
+    fn anchor_peers(&self, org: &Spanned<OrganizationEntry>) -> Vec<AnchorPeer> {
         let mut anchors: Vec<AnchorPeer> = Vec::new();
         for entry in &org.anchor_peers {
             let place = place_or(&entry.host, &entry.place);
@@ -256,8 +256,8 @@ impl Reader<'_> {
     /// The address of an anchor peer as written; `None` if a problem was reported.
     fn anchor_address(
         &self,
-        org: &Spanned<Organization>,
-        entry: &configtx::AnchorPeer,
+        org: &Spanned<OrganizationEntry>,
+        entry: &configtx::AnchorPeerEntry,
         place: &Place,
     ) -> Option<HostPort> {
         let port = u16::try_from(entry.port.value).unwrap_or(0);
@@ -283,13 +283,13 @@ impl Reader<'_> {
     }
 
     /// Whether a node belongs to this organization.
-    pub(super) fn is_of(&self, org: &Organization, node: NodeId) -> bool {
+    pub(super) fn is_of(&self, org: &OrganizationEntry, node: NodeId) -> bool {
         self.in_store(&org.msp_dir)
             .is_some_and(|found| found.org.id == node.org())
     }
 
     /// The first peer of an org that is not an anchor peer yet.
-    fn next_peer(&self, org: &Organization, anchors: &[AnchorPeer]) -> Option<&NodeDraft> {
+    fn next_peer(&self, org: &OrganizationEntry, anchors: &[AnchorPeer]) -> Option<&NodeDraft> {
         let first = self.first_peer(org)?;
         let peers = &self.orgs[first.id.org().index()].nodes;
         std::iter::once(first).chain(peers).find(|peer| {
@@ -299,7 +299,7 @@ impl Reader<'_> {
         })
     }
 
-    fn first_peer(&self, org: &Organization) -> Option<&NodeDraft> {
+    fn first_peer(&self, org: &OrganizationEntry) -> Option<&NodeDraft> {
         let found = self.in_store(&org.msp_dir)?;
         found.org.bootstrap().filter(|node| node.role == Role::Peer)
     }

@@ -16,7 +16,7 @@ impl Reader<'_> {
     /// The Orderer group, or `None` if its consensus cannot be read.
     pub(super) fn orderer(
         &self,
-        section: &Spanned<configtx::Orderer>,
+        section: &Spanned<configtx::OrdererSection>,
         profile: &str,
     ) -> Option<OrdererConfig> {
         let whose = format!("the Orderer section of `{profile}`");
@@ -47,7 +47,10 @@ impl Reader<'_> {
 
     /// `Addresses`, or the default of this version's configtxgen: a loopback address, which is
     /// useless in a deployment.
-    fn channel_wide_addresses(&self, section: &Spanned<configtx::Orderer>) -> Vec<Spanned<String>> {
+    fn channel_wide_addresses(
+        &self,
+        section: &Spanned<configtx::OrdererSection>,
+    ) -> Vec<Spanned<String>> {
         match self.given_list(section.addresses.as_deref()) {
             Some(addresses) => addresses.to_vec(),
             None if !self.cx.is_as_written() => Vec::new(),
@@ -74,7 +77,7 @@ impl Reader<'_> {
     pub(super) fn endpoint(
         &self,
         text: &Spanned<String>,
-        orgs: &[Spanned<configtx::Organization>],
+        orgs: &[Spanned<configtx::OrganizationEntry>],
     ) -> Option<Address> {
         match text.parse::<HostPort>() {
             Ok(address)
@@ -98,7 +101,7 @@ impl Reader<'_> {
     /// (fabric `common/channelconfig/{channel,orderer}.go`).
     pub(super) fn check_endpoints(
         &self,
-        section: &Spanned<configtx::Orderer>,
+        section: &Spanned<configtx::OrdererSection>,
         channel: &Capabilities,
         config: &OrdererConfig,
     ) {
@@ -143,7 +146,7 @@ impl Reader<'_> {
     }
 
     /// With the capability `V3_0`, each ordering org has endpoints, and the channel has none.
-    fn check_v3_endpoints(&self, section: &configtx::Orderer, config: &OrdererConfig) {
+    fn check_v3_endpoints(&self, section: &configtx::OrdererSection, config: &OrdererConfig) {
         if let Some(address) = section.addresses.iter().flatten().next() {
             let message = "a channel with the capability `V3_0` cannot have `Addresses`";
             let help = "move them to the `OrdererEndpoints` of the ordering orgs";
@@ -210,7 +213,7 @@ pub(super) fn size(cx: &Context<'_>, given: Option<&Spanned<String>>, default: u
     }
 }
 
-fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSize {
+fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::OrdererSection>) -> BatchSize {
     let given = &section.batch_size;
     let size = BatchSize {
         max_message_count: size(cx, given.max_message_count.as_ref(), 500),
@@ -234,7 +237,11 @@ fn batch_size(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> BatchSi
 }
 
 /// Warns of limits that disagree with `AbsoluteMaxBytes`, and that no setting of a node can change.
-fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<configtx::Orderer>) {
+fn check_sizes(
+    cx: &Context<'_>,
+    config: &OrdererConfig,
+    section: &Spanned<configtx::OrdererSection>,
+) {
     // The client that fetches blocks ignores `peer.maxRecvMsgSize` (fabric
     // `core/deliverservice/deliveryclient.go`).
     const GRPC_BYTES: u32 = 100 << 20;
@@ -263,7 +270,7 @@ fn check_sizes(cx: &Context<'_>, config: &OrdererConfig, section: &Spanned<confi
     }
 }
 
-fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::Orderer>) -> String {
+fn batch_timeout(cx: &Context<'_>, section: &Spanned<configtx::OrdererSection>) -> String {
     const DEFAULT: i64 = 2_000_000_000;
     let Some(text) = given_text(&section.batch_timeout) else {
         return units::go_duration(DEFAULT);

@@ -3,7 +3,7 @@
 use super::Reader;
 use super::members::Section;
 use crate::diag::{Code, Place, Problem};
-use crate::input::configtx::{ConfigTx, Organization};
+use crate::input::configtx::{ConfigTx, OrganizationEntry};
 use crate::network::{CreatedBy, StandaloneOrg};
 use crate::words::names_or;
 use crate::yaml::Spanned;
@@ -62,8 +62,8 @@ impl Reader<'_> {
     fn called<'a>(
         &self,
         wanted: &str,
-        orgs: &[&'a Spanned<Organization>],
-    ) -> Option<&'a Spanned<Organization>> {
+        orgs: &[&'a Spanned<OrganizationEntry>],
+    ) -> Option<&'a Spanned<OrganizationEntry>> {
         orgs.iter()
             .find(|org| org.name.eq_ignore_ascii_case(wanted))
             .or_else(|| orgs.iter().find(|org| org.id.eq_ignore_ascii_case(wanted)))
@@ -72,7 +72,7 @@ impl Reader<'_> {
     }
 
     /// Whether `MSPDir` belongs to the org with this name or domain in crypto-config.yaml.
-    fn has_msp_of(&self, org: &Organization, wanted: &str) -> bool {
+    fn has_msp_of(&self, org: &OrganizationEntry, wanted: &str) -> bool {
         let found = self.in_store(&org.msp_dir).filter(super::InStore::is_msp);
         found.is_some_and(|found| {
             [&found.org.short_name, &found.org.domain]
@@ -84,7 +84,7 @@ impl Reader<'_> {
     /// The form of the organization depends on the release of configtxgen (fabric
     /// `cmd/configtxgen/main.go`, `doPrintOrg`): an ordering org; from 3.0 on an application
     /// org, if it has no orderer endpoints; up to 1.4 an org without endpoints.
-    fn lone(&self, org: &Spanned<Organization>) -> Option<StandaloneOrg> {
+    fn lone(&self, org: &Spanned<OrganizationEntry>) -> Option<StandaloneOrg> {
         let version = self.cx.version;
         if Self::foreign(org).is_some() {
             return Some(StandaloneOrg::Foreign);

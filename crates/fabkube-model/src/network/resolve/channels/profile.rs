@@ -171,7 +171,7 @@ impl Reader<'_> {
         }
     }
 
-    fn consortiums(&self, consortiums: &Ordered<configtx::Consortium>) -> Vec<Consortium> {
+    fn consortiums(&self, consortiums: &Ordered<configtx::ConsortiumEntry>) -> Vec<Consortium> {
         let read = consortiums.iter().map(|(name, consortium)| {
             keys::check_key(self.cx, name, "consortium");
             let orgs = self.member_orgs(&consortium.organizations, Section::Consortium);

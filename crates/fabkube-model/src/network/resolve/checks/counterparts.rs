@@ -9,7 +9,7 @@ use crate::network::resolve::workloads::counterparts::{
     REQUIRED_PEERS, RESPONSE, STATE_TRANSFER, Timer,
 };
 use crate::network::{
-    Chaincode, Content, Network, Node, Org, OrgKind, Overrides, Role, StateDatabase,
+    Chaincode, Network, Node, Org, OrgKind, Overrides, PackageContent, Role, StateDatabase,
 };
 use crate::words::count;
 use crate::{advice, command};
@@ -246,14 +246,14 @@ fn check_topics(cx: &Context<'_>, network: &Network, own: &Overrides) {
 }
 
 /// What a chaincode needs from a peer that installs it.
-fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &Content, peer: &Node) {
+fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageContent, peer: &Node) {
     const BUILDERS: &str = "chaincode.externalBuilders";
     let name = &chaincode.name;
     let own = &peer.overrides;
     let builder = match content {
-        Content::Service { .. } => Some("ccaas_builder"),
-        Content::Job { .. } => Some("k8s_builder"),
-        Content::Source { .. } => None,
+        PackageContent::Service { .. } => Some("ccaas_builder"),
+        PackageContent::Job { .. } => Some("k8s_builder"),
+        PackageContent::Source { .. } => None,
     };
     if let (Some(builder), Some(list)) = (builder, own.get(BUILDERS))
         && !list.contains(builder)

@@ -9,7 +9,7 @@ use std::collections::btree_map::Entry;
 
 /// Kinds of objects whose names do not conflict with each other, only within a kind.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Kind {
+enum NameScope {
     /// Service, StatefulSet, ConfigMap, ServiceAccount, PodDisruptionBudget and NetworkPolicy of a
     /// node or an org.
     Workload,
@@ -20,7 +20,7 @@ enum Kind {
 /// hostname can lead to the name of another object. Services in `namespaces` can belong to external
 /// nodes.
 pub(super) fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
-    let mut taken: BTreeMap<(Kind, &str, String), (&Place, String)> = BTreeMap::new();
+    let mut taken: BTreeMap<(NameScope, &str, String), (&Place, String)> = BTreeMap::new();
     let mut clashes = Vec::new();
     for org in orgs {
         // Two orgs with the same name in one namespace share the names of all their objects. That
@@ -65,7 +65,8 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
         for service in &namespace.external_services {
             let namespace = &namespace.name;
             let name = &service.name;
-            if let Some((place, whose)) = taken.get(&(Kind::Workload, namespace, name.clone())) {
+            if let Some((place, whose)) = taken.get(&(NameScope::Workload, namespace, name.clone()))
+            {
                 let message =
                     format!("both an external node and {whose} have the name `{name}.{namespace}`");
                 let help =
@@ -79,16 +80,16 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
     }
 }
 
-fn workload(name: &str) -> (Kind, String) {
-    (Kind::Workload, name.to_owned())
+fn workload(name: &str) -> (NameScope, String) {
+    (NameScope::Workload, name.to_owned())
 }
 
-fn secret(name: &str) -> (Kind, String) {
-    (Kind::Secret, name.to_owned())
+fn secret(name: &str) -> (NameScope, String) {
+    (NameScope::Secret, name.to_owned())
 }
 
 /// The objects of an org, without those of its nodes.
-fn of_org(org: &Org) -> Vec<(Kind, String)> {
+fn of_org(org: &Org) -> Vec<(NameScope, String)> {
     let OrgSecrets {
         msp,
         admin_msp,
@@ -123,7 +124,7 @@ fn of_org(org: &Org) -> Vec<(Kind, String)> {
     all
 }
 
-fn of_node(node: &Node) -> Vec<(Kind, String)> {
+fn of_node(node: &Node) -> Vec<(NameScope, String)> {
     let NodeSecrets { msp, tls, couchdb } = &node.secrets;
     let mut all = vec![
         secret(msp),

@@ -5,7 +5,7 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::values::{NamespaceSettings, is_default};
 use crate::network::pod_security::of_overrides;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::Plan;
+use crate::network::resolve::plan::NetworkLayout;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::reach::ordering::Genesis;
 use crate::network::resolve::roster::placement::{Placement, is_system_namespace};
@@ -17,7 +17,7 @@ use crate::{advice, command};
 use std::cmp::Reverse;
 
 /// Every namespace with objects of the network. Those of orgs come first, in their order.
-pub(crate) fn build(cx: &Context<'_>, plan: &Plan<'_>, orgs: &[Org]) -> Vec<Namespace> {
+pub(crate) fn build(cx: &Context<'_>, plan: &NetworkLayout<'_>, orgs: &[Org]) -> Vec<Namespace> {
     let mut namespaces = of_orgs(cx, plan, orgs);
     namespaces.extend(of_chaincodes(cx, orgs, &namespaces));
     if let Some(kafka) = &plan.kafka
@@ -52,7 +52,7 @@ fn has(namespaces: &[Namespace], name: &str) -> bool {
 }
 
 /// The namespaces of orgs.
-fn of_orgs(cx: &Context<'_>, plan: &Plan<'_>, all: &[Org]) -> Vec<Namespace> {
+fn of_orgs(cx: &Context<'_>, plan: &NetworkLayout<'_>, all: &[Org]) -> Vec<Namespace> {
     let mut groups: Vec<(&str, Vec<&Org>)> = Vec::new();
     for org in all {
         match groups.iter_mut().find(|(name, _)| *name == org.namespace) {

@@ -16,7 +16,7 @@ use crate::input::values::{EnvSettings, NodeSettings, is_default};
 use crate::network::pod::{ANNOTATIONS, CONTAINERS, SOME_VOLUMES, VOLUMES};
 use crate::network::resolve::context::Context;
 use crate::network::{
-    AffinityMode, AffinityNamespaces, AntiAffinity, EnvVar, Image, Labels, Pod, PodSecurity,
+    AffinityMode, AffinityNamespaces, AntiAffinity, EnvVar, Image, Labels, PodOptions, PodSecurity,
     PodTemplate, Workload, names,
 };
 use crate::yaml::{Free, FreeMap, Ordered, Spanned, Value};
@@ -92,7 +92,7 @@ pub(super) fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>
 }
 
 /// The user's part of a pod.
-fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
+fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> PodOptions {
     check_fields(cx, settings);
     check_own(cx, settings, base);
     references::check(cx, settings);
@@ -117,7 +117,7 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Pod {
     let mut labels = base.labels.clone();
     labels.extend(own_labels(cx, &settings.pod_labels, &base.labels));
     let priority = &settings.priority_class_name;
-    Pod {
+    PodOptions {
         labels,
         annotations: labels::checked_annotations(cx, annotations),
         service_account_annotations: labels::checked_annotations(

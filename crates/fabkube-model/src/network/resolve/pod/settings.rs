@@ -12,7 +12,7 @@ use crate::network::resolve::pod;
 use crate::network::{
     FabricVersion, Image, Resources, Storage, Toleration, addresses, names, quantity,
 };
-use crate::yaml::{Choice, Ordered, Spanned, Variants};
+use crate::yaml::{Ordered, Spanned, VariantName, Variants};
 use crate::{advice, command};
 use std::collections::BTreeMap;
 
@@ -44,7 +44,7 @@ pub(crate) fn check_name(
 /// The variant that a setting names. Reports an empty or unknown name.
 pub(crate) fn choice<T: Variants>(
     cx: &Context<'_>,
-    setting: &Spanned<Choice<T>>,
+    setting: &Spanned<VariantName<T>>,
     what: &str,
 ) -> Option<T> {
     if setting.get().is_none() {

@@ -28,7 +28,7 @@ impl<'a> Written<'a> {
 
 /// How a node is reached in the cluster.
 #[derive(Clone, Debug)]
-pub(crate) struct Endpoint {
+pub(crate) struct ClusterEndpoint {
     pub host: String,
     /// `host:port` of its gRPC listener.
     pub address: String,
@@ -44,7 +44,7 @@ pub(crate) struct Endpoint {
 
 /// The endpoints of all nodes, in the order of the orgs.
 #[derive(Debug)]
-pub(crate) struct Endpoints(Vec<Vec<Endpoint>>);
+pub(crate) struct Endpoints(Vec<Vec<ClusterEndpoint>>);
 
 impl Endpoints {
     /// Each Service also offers the ports that channels and external clients use for its node.
@@ -69,7 +69,7 @@ impl Endpoints {
     }
 
     /// The endpoint of a node.
-    pub(crate) fn of(&self, node: NodeId) -> &Endpoint {
+    pub(crate) fn of(&self, node: NodeId) -> &ClusterEndpoint {
         &self.0[node.org().index()][node.index()]
     }
 }
@@ -80,7 +80,7 @@ fn endpoint(
     node: &NodeDraft,
     ordering: &Ordering,
     written: &[Written<'_>],
-) -> Endpoint {
+) -> ClusterEndpoint {
     let host = hosts::dialled(cx, node);
     let discovered = discovery_port(cx, org, node).map(|port| HostPort::new(host.clone(), port));
     let mut written = written.to_vec();
@@ -95,7 +95,7 @@ fn endpoint(
         }
     }
     let grpc = ports.first().map_or(0, |port| port.port);
-    Endpoint {
+    ClusterEndpoint {
         address: format!("{host}:{grpc}"),
         discovered: discovered.map_or_else(|| format!("{host}:{grpc}"), |at| at.to_string()),
         host,

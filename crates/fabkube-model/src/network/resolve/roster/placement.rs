@@ -8,7 +8,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{AffinityNamespaces, names};
 use crate::words::names_or;
-use crate::yaml::{Choice, Ordered, Spanned};
+use crate::yaml::{Ordered, Spanned, VariantName};
 
 /// The namespaces of the orgs.
 #[derive(Debug)]
@@ -170,7 +170,7 @@ fn in_system_namespace(org: &OrgDraft) -> Problem {
 fn report_namespace_option(
     cx: &Context<'_>,
     option: &Spanned<String>,
-    mode: &Spanned<Choice<NamespaceMode>>,
+    mode: &Spanned<VariantName<NamespaceMode>>,
 ) {
     let message = format!(
         "`-n {option}` cannot be used with `namespaces.mode: per-org`, where each org has its own \

@@ -4,8 +4,8 @@ use super::monitoring;
 use crate::diag::{Code, Problem};
 use crate::input::values::BackupSettings;
 use crate::input::{self, given};
-use crate::network::agent::{Operator, Settings, missing_image};
-use crate::network::backup::{Backups, Schedule, Store};
+use crate::network::agent::{AgentConfig, Operator, missing_image};
+use crate::network::backup::{BackupConfig, BackupLocation, Schedule};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::{Image, Org, PodTemplate, addresses, names};
@@ -63,7 +63,7 @@ fn job_pod(cx: &Context<'_>, domains: &[&str], hosts: &BTreeMap<String, String>)
 }
 
 /// Everything that runs fabkube in the cluster.
-pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> Settings {
+pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
     let all = &cx.inputs.values.settings;
     let image = &all.fabkube.image;
     let is_named = given(&image.repository) && (given(&image.tag) || given(&image.digest));
@@ -100,7 +100,7 @@ pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> Settings {
         check_placement(cx, orgs, names::OPERATOR);
     }
 
-    Settings {
+    AgentConfig {
         has_jobs,
         operator: match &image {
             Some(image) if enabled.value => Some(operator(cx, orgs, image)),
@@ -151,17 +151,17 @@ fn operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
     }
 }
 
-fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
+fn backups(cx: &Context<'_>, given: &BackupSettings) -> BackupConfig {
     let store = store(cx, given);
     let BackupSettings { schedule, keep, .. } = given;
     if !input::given(schedule) {
-        return Backups {
+        return BackupConfig {
             store,
             schedule: None,
         };
     }
 
-    if matches!(store, Store::Folder { .. }) {
+    if matches!(store, BackupLocation::Folder { .. }) {
         let message = "scheduled backups cannot be written to a folder on your machine";
         let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
         cx.report_at(Code::InvalidBackupSettings, &schedule.place, message, help);
@@ -181,7 +181,7 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> Backups {
         cron: schedule.value.clone(),
         keep: keep.value.unsigned_abs(),
     };
-    Backups {
+    BackupConfig {
         store,
         schedule: Some(schedule),
     }
@@ -202,7 +202,7 @@ fn is_cron(schedule: &str) -> bool {
         })
 }
 
-fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
+fn store(cx: &Context<'_>, given: &BackupSettings) -> BackupLocation {
     let BackupSettings {
         folder,
         claim,
@@ -223,19 +223,19 @@ fn store(cx: &Context<'_>, given: &BackupSettings) -> Store {
         }
     }
 
-    let of_folder = Store::Folder {
+    let of_folder = BackupLocation::Folder {
         path: input::given_or(folder, "backups").into(),
     };
-    let of_s3 = Store::S3 {
+    let of_s3 = BackupLocation::S3 {
         url: store_url(cx, &s3.url),
         region: input::given_or(&s3.region, "us-east-1").to_owned(),
         secret: store_secret(cx, &s3.secret),
     };
-    let of_azure = Store::Azure {
+    let of_azure = BackupLocation::Azure {
         url: store_url(cx, &azure.url),
         secret: store_secret(cx, &azure.secret),
     };
-    let of_claim = Store::Claim {
+    let of_claim = BackupLocation::Claim {
         name: claim.value.clone(),
     };
     let mut stores = vec![

@@ -4,19 +4,19 @@ use crate::diag::Code;
 use crate::input::given;
 use crate::input::values::CliSettings;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::Plan;
+use crate::network::resolve::plan::NetworkLayout;
 use crate::network::resolve::pod::{self, settings};
-use crate::network::resolve::reach::ports::Endpoint;
+use crate::network::resolve::reach::ports::ClusterEndpoint;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    Cli, CliPaths, EnvVar, Image, Listener, Org, OrgKind, OrgRoot, ServicePort, names,
+    CliPaths, CliPod, EnvVar, Image, Listener, Org, OrgKind, OrgRoot, ServicePort, names,
 };
 use std::collections::BTreeMap;
 
 const PATHS: CliPaths = CliPaths::STANDARD;
 
 /// The CLI pod of an org, if it is enabled.
-pub(crate) fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<Cli> {
+pub(crate) fn cli(cx: &Context<'_>, plan: &NetworkLayout<'_>, org: &OrgDraft) -> Option<CliPod> {
     let own = cx.inputs.values.cli(&org.domain);
     if !own.enabled.value {
         return None;
@@ -30,7 +30,7 @@ pub(crate) fn cli(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft) -> Option<C
         ..pod::Base::new(labels, image(cx, &own))
     };
     let of_pod = cx.inputs.values.pod_of(&org.domain, "cli");
-    Some(Cli {
+    Some(CliPod {
         workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
         roots_secret: names::cli_roots(&name),
         roots: plan.roster.orgs.iter().map(root).collect(),
@@ -86,7 +86,12 @@ fn root_path(org: &OrgDraft) -> String {
 
 /// The variables that Fabric's commands need: the org's identity, its first node, and the first
 /// orderer.
-fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> Vec<EnvVar> {
+fn env(
+    cx: &Context<'_>,
+    plan: &NetworkLayout<'_>,
+    org: &OrgDraft,
+    own: &CliSettings,
+) -> Vec<EnvVar> {
     let tls = PATHS.tls;
     let mut all: Vec<EnvVar> = [
         ("FABRIC_CFG_PATH", PATHS.config.to_owned()),
@@ -131,7 +136,7 @@ fn env(cx: &Context<'_>, plan: &Plan<'_>, org: &OrgDraft, own: &CliSettings) -> 
 
 /// The address of every node of every org, and the root of its certificate. The kind comes before
 /// the name, so that no name leads to another variable of the pod.
-fn endpoints(plan: &Plan<'_>, own: &OrgDraft) -> String {
+fn endpoints(plan: &NetworkLayout<'_>, own: &OrgDraft) -> String {
     let orgs = &plan.roster.orgs;
     let of_orgs = VariableNames::of(orgs.iter().map(|org| org.name.as_str()));
     let of_nodes = VariableNames::of(
@@ -193,7 +198,7 @@ fn word(name: &str) -> String {
 }
 
 /// The address at which an orderer joins channels.
-fn admin_address(endpoint: &Endpoint) -> Option<String> {
+fn admin_address(endpoint: &ClusterEndpoint) -> Option<String> {
     let admin = ServicePort::to(Listener::Admin, &endpoint.service_ports)?;
     Some(format!("{}:{admin}", endpoint.host))
 }

@@ -8,7 +8,8 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::ordering::{ClusterPort, Ordering};
 use crate::network::resolve::roster::drafts::NodeDraft;
 use crate::network::{
-    ChaincodeRuntime, DockerHost, EnvVar, Operations, Overrides, Paths, Role, StateDatabase, Tls,
+    ChaincodeRuntime, DockerHost, EnvVar, OperationsPort, Overrides, Paths, Role, StateDatabase,
+    Tls,
 };
 
 const PATHS: Paths = Paths::STANDARD;
@@ -19,7 +20,7 @@ pub(super) struct Common<'a> {
     pub settings: &'a NodeSettings,
     pub msp_id: &'a str,
     pub draft: &'a NodeDraft,
-    pub operations: &'a Operations,
+    pub operations: &'a OperationsPort,
 }
 
 /// The additional data for the variables of peers.

@@ -10,7 +10,7 @@ use crate::network::{EnvVar, FabricVersion, Role};
 use crate::yaml::{Free, FreeMap, Value};
 
 /// The settings of a node, in both forms that Fabric reads.
-pub(super) struct Settings {
+pub(super) struct NodeConfig {
     /// The user's part of core.yaml or orderer.yaml.
     pub config: Value,
     pub env: Vec<EnvVar>,
@@ -18,11 +18,16 @@ pub(super) struct Settings {
 
 /// Checks the user's part of a node's file. Removes those variables of `env` that users may set in
 /// the file, if they do.
-pub(super) fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<EnvVar>) -> Settings {
+pub(super) fn settings(
+    cx: &Context<'_>,
+    own: &FreeMap,
+    role: Role,
+    env: Vec<EnvVar>,
+) -> NodeConfig {
     // Most nodes have no such settings, and the list of keys is long.
     if own.is_empty() {
         let config = own.data();
-        return Settings { config, env };
+        return NodeConfig { config, env };
     }
     let mut checker = Checker {
         role,
@@ -31,7 +36,7 @@ pub(super) fn settings(cx: &Context<'_>, own: &FreeMap, role: Role, env: Vec<Env
         cx,
     };
     checker.map(&mut Vec::new(), own);
-    Settings {
+    NodeConfig {
         config: own.data(),
         env: checker.env,
     }

@@ -6,17 +6,17 @@ use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MonitoringSettings, PrometheusRuleSettings, ServiceMonitorSettings};
 use crate::network::monitoring::{
-    Dashboard, Monitoring, NetworkRule, OrgMonitoring, OrgRule, Relabeling, ScrapeTls,
-    ServiceMonitor, Volumes,
+    Dashboard, MonitoredClaims, Monitoring, NetworkRule, OrgMonitoring, OrgRule, Relabeling,
+    ScrapeTls, ServiceMonitor,
 };
 use crate::network::names::COMPONENT;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    FabricCa, Kafka, Labels, Metrics, Node, Org, PodSet, Service, StateDatabase, names,
+    FabricCa, Kafka, Labels, MetricsConfig, Node, Org, PodSet, SharedService, StateDatabase, names,
 };
-use crate::yaml::{Choice, Ordered, Spanned};
+use crate::yaml::{Ordered, Spanned, VariantName};
 
 /// The labels of a node's time series, and the labels of its Service from which they come.
 const LABELS: [(&str, &str); 4] = [
@@ -117,9 +117,9 @@ pub(crate) fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> 
 }
 
 /// The volume claims of a StatefulSet's pods.
-fn volumes(pods: &PodSet) -> Volumes {
+fn volumes(pods: &PodSet) -> MonitoredClaims {
     let name = &pods.name;
-    Volumes {
+    MonitoredClaims {
         namespace: pods.namespace.clone(),
         claims: format!("data-{name}-[0-9]+"),
         holder: name.clone(),
@@ -131,7 +131,7 @@ pub(crate) fn of_org(
     cx: &Context<'_>,
     org: &OrgDraft,
     nodes: &[Node],
-    service: Option<&Service>,
+    service: Option<&SharedService>,
     fabric_ca: Option<&FabricCa>,
 ) -> OrgMonitoring {
     if nodes.is_empty() && fabric_ca.is_none() {
@@ -221,11 +221,11 @@ fn service_monitor(
 /// Reports nodes that have no metrics for Prometheus, if it scrapes them.
 pub(crate) fn check_provider(
     cx: &Context<'_>,
-    provider: &Spanned<Choice<MetricsProvider>>,
-    metrics: &Metrics,
+    provider: &Spanned<VariantName<MetricsProvider>>,
+    metrics: &MetricsConfig,
 ) {
     let monitor = &cx.inputs.values.settings.monitoring.service_monitor;
-    if monitor.enabled.value && *metrics != Metrics::Prometheus {
+    if monitor.enabled.value && *metrics != MetricsConfig::Prometheus {
         let message = format!(
             "Prometheus would find no metrics: a ServiceMonitor is enabled, but \
              `metrics.provider` is `{provider}`"

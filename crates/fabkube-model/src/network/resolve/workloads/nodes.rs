@@ -9,14 +9,14 @@ use crate::input::choices::{JoinBy, Rollout};
 use crate::input::values::NodeSettings;
 use crate::network::resolve::chaincodes::runtime;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::Plan;
+use crate::network::resolve::plan::NetworkLayout;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::resolve::roster::placement;
 use crate::network::{
-    AffinityNamespaces, ChaincodeRuntime, EnvVar, Listener, Node, Operations, Overrides, Paths,
-    PodSecurity, Probe, Probes, Role, Service, ServicePort, StateDatabase, Workload, addresses,
-    names,
+    AffinityNamespaces, ChaincodeRuntime, EnvVar, Listener, Node, OperationsPort, Overrides, Paths,
+    PodSecurity, Probe, Probes, Role, ServicePort, SharedService, StateDatabase, Workload,
+    addresses, names,
 };
 use crate::yaml::Value;
 use std::collections::BTreeMap;
@@ -24,9 +24,9 @@ use std::collections::BTreeMap;
 /// Builds the nodes of one org.
 pub(super) struct NodeBuilder<'a> {
     pub cx: &'a Context<'a>,
-    pub plan: &'a Plan<'a>,
+    pub plan: &'a NetworkLayout<'a>,
     pub org: &'a OrgDraft,
-    pub service: Option<&'a Service>,
+    pub service: Option<&'a SharedService>,
 }
 
 /// The fields of a [`Node`] that configure Fabric: fabkube's settings merged with the user's.
@@ -118,7 +118,7 @@ impl NodeBuilder<'_> {
         &self,
         draft: &NodeDraft,
         settings: &NodeSettings,
-        operations: &Operations,
+        operations: &OperationsPort,
         database: Option<&StateDatabase>,
     ) -> Vec<EnvVar> {
         let common = Common {
@@ -154,7 +154,7 @@ impl NodeBuilder<'_> {
         settings: &NodeSettings,
         env: Vec<EnvVar>,
     ) -> Configuration {
-        let fabric_config::Settings {
+        let fabric_config::NodeConfig {
             mut config,
             mut env,
         } = fabric_config::settings(self.cx, &settings.config, role, env);
@@ -182,7 +182,7 @@ impl NodeBuilder<'_> {
         &self,
         draft: &NodeDraft,
         settings: &NodeSettings,
-        operations: &Operations,
+        operations: &OperationsPort,
     ) -> Workload {
         settings::check_release(self.cx, &settings.image);
         let image = settings::image(self.cx, &settings.image, &self.cx.version.to_string());

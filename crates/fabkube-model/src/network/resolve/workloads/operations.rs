@@ -9,16 +9,16 @@ use crate::network::fabric::log_spec;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{
-    EnvVar, HostPort, Metrics, Operations, OperationsTls, Paths, Role, StateDatabase,
+    EnvVar, HostPort, MetricsConfig, OperationsPort, OperationsTls, Paths, Role, StateDatabase,
 };
-use crate::yaml::{Choice, Spanned};
+use crate::yaml::{Spanned, VariantName};
 
 /// The metrics of a node, and the TLS of its operations port.
-pub(super) fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operations {
+pub(super) fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> OperationsPort {
     let tls = &cx.inputs.values.settings.operations.tls;
     let secret = &tls.client_secret;
     let client_secret = given(secret).then(|| secret.value.clone());
-    Operations {
+    OperationsPort {
         metrics: self::metrics(cx, metrics),
         tls: tls.enabled.then_some(OperationsTls { client_secret }),
     }
@@ -39,24 +39,24 @@ pub(super) fn check(cx: &Context<'_>) {
 }
 
 /// Where a node sends its metrics.
-fn metrics(cx: &Context<'_>, settings: &MetricsSettings) -> Metrics {
+fn metrics(cx: &Context<'_>, settings: &MetricsSettings) -> MetricsConfig {
     let MetricsSettings { provider, statsd } = settings;
     let chosen = settings::choice(cx, provider, "metrics provider");
     match chosen.unwrap_or(MetricsProvider::Prometheus) {
         MetricsProvider::Statsd => {
             check_statsd(cx, provider, &statsd.address);
-            Metrics::Statsd {
+            MetricsConfig::Statsd {
                 address: statsd.address.value.clone(),
             }
         }
-        MetricsProvider::Disabled => Metrics::Disabled,
-        MetricsProvider::Prometheus => Metrics::Prometheus,
+        MetricsProvider::Disabled => MetricsConfig::Disabled,
+        MetricsProvider::Prometheus => MetricsConfig::Prometheus,
     }
 }
 
 fn check_statsd(
     cx: &Context<'_>,
-    provider: &Spanned<Choice<MetricsProvider>>,
+    provider: &Spanned<VariantName<MetricsProvider>>,
     address: &Spanned<String>,
 ) {
     let help = "write the address of StatsD: `metrics: {provider: statsd, statsd: {address: \
@@ -71,8 +71,8 @@ fn check_statsd(
 
 /// The variables for metrics and the operations port. Data for StatsD does not name the node, so
 /// its name is the prefix.
-pub(super) fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar> {
-    let Operations { metrics, tls } = operations;
+pub(super) fn env(operations: &OperationsPort, role: Role, name: &str) -> Vec<EnvVar> {
+    let OperationsPort { metrics, tls } = operations;
     let paths = Paths::STANDARD;
     let (prefix, tls_keys) = match role {
         Role::Peer => ("CORE", ["CERT_FILE", "KEY_FILE", "CLIENTROOTCAS_FILES"]),
@@ -107,7 +107,7 @@ pub(super) fn env(operations: &Operations, role: Role, name: &str) -> Vec<EnvVar
         }
     }
     all.push(variable("METRICS_PROVIDER", metrics.as_str()));
-    if let Metrics::Statsd { address } = metrics {
+    if let MetricsConfig::Statsd { address } = metrics {
         all.extend([
             variable("METRICS_STATSD_ADDRESS", address),
             variable("METRICS_STATSD_PREFIX", name),

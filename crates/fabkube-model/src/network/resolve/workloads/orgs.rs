@@ -6,16 +6,16 @@ use crate::input::given;
 use crate::network::addresses::port;
 use crate::network::resolve::chaincodes::docker;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::plan::Plan;
+use crate::network::resolve::plan::NetworkLayout;
 use crate::network::resolve::reach::gateway;
 use crate::network::resolve::reach::ports::{self, Written};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, Service, agent, names,
+    AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService, agent, names,
 };
 
 /// Every org of the roster.
-pub(crate) fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
+pub(crate) fn build(cx: &Context<'_>, plan: &NetworkLayout<'_>) -> Vec<Org> {
     operations::check(cx);
     let mut databases = state_database::UsedCouchDbs::default();
     plan.roster
@@ -27,7 +27,7 @@ pub(crate) fn build(cx: &Context<'_>, plan: &Plan<'_>) -> Vec<Org> {
 
 fn org(
     cx: &Context<'_>,
-    plan: &Plan<'_>,
+    plan: &NetworkLayout<'_>,
     draft: &OrgDraft,
     databases: &mut state_database::UsedCouchDbs,
 ) -> Org {
@@ -79,7 +79,7 @@ fn org(
     }
 }
 
-fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
+fn admin_secrets(cx: &Context<'_>, plan: &NetworkLayout<'_>, org: &Org) -> AdminSecrets {
     let settings = &cx.inputs.values.settings;
     let has_backups = given(&settings.backup.schedule)
         && plan
@@ -99,7 +99,7 @@ fn admin_secrets(cx: &Context<'_>, plan: &Plan<'_>, org: &Org) -> AdminSecrets {
 }
 
 /// The Service over all nodes of an org.
-fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Option<Service> {
+fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Option<SharedService> {
     if org.nodes.is_empty() {
         return None;
     }
@@ -111,7 +111,7 @@ fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Opt
         .map(|at| Written::new(at, Listener::Grpc))
         .collect();
     let (_, ports) = ports::ports(vec![(Listener::Grpc, port::grpc(org.role()))], &outside);
-    Some(Service {
+    Some(SharedService {
         labels: names::node_labels(&cx.network, org.role(), Some(&org.name)),
         selector: names::org_selector(&org.name, org.role().as_str()),
         ports,

@@ -9,7 +9,7 @@ use crate::network::addresses::{port, without_user};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
 use crate::network::{CouchDb, EnvVar, ExternalCouchDb, HostPort, StateDatabase};
-use crate::yaml::{Choice, Free, FreeMap, Spanned};
+use crate::yaml::{Free, FreeMap, Spanned, VariantName};
 use std::collections::BTreeMap;
 
 /// The state database of a peer. `secret` is the name of the peer's own Secret for CouchDB.
@@ -191,7 +191,7 @@ fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
 
 fn external(
     cx: &Context<'_>,
-    choice: &Spanned<Choice<DatabaseKind>>,
+    choice: &Spanned<VariantName<DatabaseKind>>,
     couchdb: &CouchDbSettings,
 ) -> ExternalCouchDb {
     let address = &couchdb.external.address;

@@ -2,7 +2,7 @@
 //! mounts them. `pod` adds the user's own volumes.
 
 use crate::network::{
-    ChaincodeRuntime, DockerHost, Operations, Paths, Role, StateDatabase, Storage, VolumeClaim,
+    ChaincodeRuntime, DockerHost, OperationsPort, Paths, Role, StateDatabase, Storage, VolumeClaim,
 };
 
 /// The volume claims of a node's StatefulSet: for its ledger, CouchDB and Docker.
@@ -29,7 +29,7 @@ pub(super) fn mounts(
     role: Role,
     genesis: Option<&String>,
     runtime: Option<&ChaincodeRuntime>,
-    operations: &Operations,
+    operations: &OperationsPort,
 ) -> Vec<&'static str> {
     let paths = Paths::STANDARD;
     let data = match role {

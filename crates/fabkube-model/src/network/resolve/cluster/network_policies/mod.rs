@@ -5,8 +5,8 @@ use crate::input::given;
 use crate::input::values::NetworkPolicySettings;
 use crate::network::resolve::context::Context;
 use crate::network::{
-    ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels, Listener,
-    Namespace, NetworkPolicy, Node, Org, PodSource, Port, Role, Sources, Workload, agent, names,
+    AllowedClients, ChaincodeRuntime, DockerHost, DockerServer, FabricCa, Ingress, Kafka, Labels,
+    Listener, Namespace, NetworkPolicy, Node, Org, PodSource, Port, Role, Workload, agent, names,
 };
 use crate::yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
@@ -323,15 +323,15 @@ impl<'a> Policies<'a> {
 
     /// Who may connect to the ports for clients: everybody, or the clients that the user lists and
     /// those of the network's own pods that need it.
-    fn clients(&self, components: &[&str], besides: &[Spanned<FreeMap>]) -> Sources {
+    fn clients(&self, components: &[&str], besides: &[Spanned<FreeMap>]) -> AllowedClients {
         match self.settings.clients.as_slice() {
-            [] => Sources::Everywhere,
+            [] => AllowedClients::Everywhere,
             clients => only(self.of_components(components), &[clients, besides].concat()),
         }
     }
 
     /// Who may read metrics: the sources that the user lists, and these components.
-    fn monitors(&self, components: &[&str]) -> Sources {
+    fn monitors(&self, components: &[&str]) -> AllowedClients {
         only(self.of_components(components), &self.settings.monitoring)
     }
 
@@ -355,8 +355,8 @@ fn from_pods(ports: &[u16], pods: Vec<PodSource>) -> Ingress {
     }
 }
 
-fn only(pods: Vec<PodSource>, written: &[Spanned<FreeMap>]) -> Sources {
-    Sources::Only {
+fn only(pods: Vec<PodSource>, written: &[Spanned<FreeMap>]) -> AllowedClients {
+    AllowedClients::Only {
         pods,
         written: written.iter().map(|source| source.data()).collect(),
     }
@@ -366,14 +366,14 @@ fn only(pods: Vec<PodSource>, written: &[Spanned<FreeMap>]) -> Sources {
 /// everybody, so it is left out.
 fn ingress<'a, const N: usize>(
     ports: impl Iterator<Item = &'a Port>,
-    rules: [(Listener, Sources); N],
+    rules: [(Listener, AllowedClients); N],
 ) -> Vec<Ingress> {
     let ports: BTreeSet<(&str, u16)> = ports.map(|port| (port.name.as_str(), port.port)).collect();
     let mut ingress = Vec::new();
     for (listener, from) in rules {
         let has_sources = match &from {
-            Sources::Everywhere => true,
-            Sources::Only { pods, written } => !pods.is_empty() || !written.is_empty(),
+            AllowedClients::Everywhere => true,
+            AllowedClients::Only { pods, written } => !pods.is_empty() || !written.is_empty(),
         };
         let of_listener = ports.iter().filter(|(name, _)| *name == listener.as_str());
         let ports: Vec<u16> = of_listener.map(|(_, port)| *port).collect();

@@ -7,7 +7,7 @@ use crate::input::values::RouteParentSettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{RouteParent, addresses, names};
-use crate::yaml::{Choice, Spanned};
+use crate::yaml::{Spanned, VariantName};
 use crate::{advice, command};
 use std::net::IpAddr;
 
@@ -76,7 +76,7 @@ pub(super) enum ByName {
 /// `externalTrafficPolicy`, if it is set.
 pub(super) fn traffic_policy(
     cx: &Context<'_>,
-    setting: &Spanned<Choice<TrafficPolicy>>,
+    setting: &Spanned<VariantName<TrafficPolicy>>,
 ) -> Option<TrafficPolicy> {
     if !setting.is_set() {
         return None;

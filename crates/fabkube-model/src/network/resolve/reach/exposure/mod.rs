@@ -12,7 +12,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{AllottedPort, Exposure, HostPort, Listener, NodeId, OrgId};
 use std::collections::BTreeMap;
-use target::Target;
+use target::ExposureTarget;
 
 /// Every node, gateway and Fabric CA that is reached from outside.
 #[derive(Debug)]
@@ -71,25 +71,25 @@ impl Exposures {
     /// Reads `expose` of every node, gateway and Fabric CA.
     pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft], ordering: &Ordering) -> Self {
         let values = &cx.inputs.values;
-        let mut found: Vec<(Owner, Target, Exposure)> = Vec::new();
+        let mut found: Vec<(Owner, ExposureTarget, Exposure)> = Vec::new();
         let mut wanted = Vec::new();
         for org in orgs {
             let nodes = org.nodes.iter().map(|node| {
                 (
                     Owner::Node(node.id),
-                    Target::node(cx, org, node, ordering),
+                    ExposureTarget::node(cx, org, node, ordering),
                     values.exposure(node.role.as_str(), &org.domain, &node.hostname),
                 )
             });
             let mut targets: Vec<_> = nodes.collect();
             if org.has_peers() {
                 let settings = values.gateway(&org.domain).expose;
-                let target = Target::gateway(cx, org);
+                let target = ExposureTarget::gateway(cx, org);
                 targets.push((Owner::Service(org.id), target, settings));
             }
             let ca = values.ca(&org.domain);
             if ca.enabled.value {
-                let target = Target::fabric_ca(cx, org);
+                let target = ExposureTarget::fabric_ca(cx, org);
                 targets.push((Owner::FabricCa(org.id), target, ca.expose));
             }
             for (owner, target, settings) in targets {

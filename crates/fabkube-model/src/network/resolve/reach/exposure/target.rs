@@ -30,7 +30,7 @@ const PASSTHROUGH: (&str, &str) = ("nginx.ingress.kubernetes.io/ssl-passthrough"
 const PASSTHROUGH_OPENSHIFT: (&str, &str) = ("route.openshift.io/termination", "passthrough");
 
 /// A node, or the gateway or Fabric CA of an org.
-pub(super) struct Target {
+pub(super) struct ExposureTarget {
     /// Its folder in cryptogen's tree.
     pub folder: String,
     /// The name of its Service in the cluster.
@@ -47,7 +47,7 @@ pub(super) struct Target {
     place: Place,
 }
 
-impl Target {
+impl ExposureTarget {
     /// Exposes gRPC and the cluster port, never administration or operations.
     pub(super) fn node(
         cx: &Context<'_>,
