@@ -5,10 +5,9 @@
 
 mod shared;
 
-use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{self, DeployOptions};
 use fabkube_live::reconcile::observed::{self, Compared, ObjectState, ObservedLedger, ObservedPod};
-use fabkube_live::reconcile::{Observed, plan};
+use fabkube_live::reconcile::{Observed, PlanInput, plan};
 use fabkube_model::diag::Problems;
 use fabkube_model::project::Project;
 use fabric_proto::configtx::Config;
@@ -18,14 +17,11 @@ use std::time::Instant;
 
 fn main() {
     for orgs in [10, 25, 50, 100] {
-        let desired = desired(orgs);
-        for (case, observed) in [
-            ("new", Observed::default()),
-            ("outdated", outdated(&desired)),
-        ] {
+        let input = input(orgs);
+        for (case, observed) in [("new", Observed::default()), ("outdated", outdated(&input))] {
             let per_peer = |_| {
                 let begun = Instant::now();
-                assert!(plan(&desired, &observed).refusals.is_empty());
+                assert!(plan(&input, &observed).refusals.is_empty());
                 begun.elapsed().as_secs_f64() * 1e3 / f64::from(orgs * 10)
             };
             let times: Vec<_> = (0..shared::runs()).map(per_peer).collect();
@@ -39,7 +35,7 @@ fn main() {
 }
 
 /// Each org has 10 peers.
-fn desired(orgs: u32) -> Desired {
+fn input(orgs: u32) -> PlanInput {
     let dir = tempfile::tempdir().unwrap();
     let mut init = Command::new(env!("CARGO_BIN_EXE_fabkube"));
     init.arg("init").arg(dir.path());
@@ -49,12 +45,13 @@ fn desired(orgs: u32) -> Desired {
 
     let problems = &mut Problems::new();
     let options = DeployOptions::new(Project::in_dir(dir.path()));
-    deploy::prepare(options, problems).unwrap().desired
+    deploy::prepare(options, problems).unwrap().input
 }
 
-fn outdated(desired: &Desired) -> Observed {
+fn outdated(input: &PlanInput) -> Observed {
+    let desired = &input.desired;
     let mut observed = Observed::default();
-    let objects = desired.objects().iter();
+    let objects = input.scope().objects().iter();
     observed.inventory.objects = objects
         .map(|object| (object.clone(), ObjectState::Same))
         .collect();
@@ -88,7 +85,10 @@ fn outdated(desired: &Desired) -> Observed {
         };
         observed.nodes.insert(node.key.clone(), found);
     }
-    let comparison = channel.genesis.clone().unwrap().comparison.unwrap();
+    let comparison = input.channels.genesis[&channel.name]
+        .comparison
+        .clone()
+        .unwrap();
     let found = observed::ObservedChannel {
         height: 1,
         comparison: Some(Ok(Compared {

@@ -19,8 +19,8 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     let _: Vec<_> = index.volumes.iter().map(VolumeArchive::size).collect();
     SAMPLE.with(|sample| {
         drop((
-            index.check_network(&sample.desired),
-            targets(&sample.desired, &index, &[]),
+            index.check_network(&sample.input),
+            targets(&sample.input, &index, &[]),
         ))
     });
 });

@@ -10,9 +10,9 @@ use fabkube_generate::desired::Key;
 use fabkube_live::cluster::{self, Backoff, Cluster, EventKind};
 use fabkube_live::deploy;
 use fabkube_live::engine::{AgentLoop, Loaded};
-use fabkube_live::reconcile::history;
 use fabkube_live::reconcile::older;
 use fabkube_live::reconcile::progress::Ending;
+use fabkube_live::reconcile::{AgentTask, history};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::agent::PORT;
@@ -84,19 +84,13 @@ impl Args {
                 return Err(Exit(1).into());
             }
             match &self.task {
-                Task::Job => Box::pin(run_job(loaded.for_agent(&self.bundle, None), project)).await,
+                Task::Job => Box::pin(run_job(loaded, project)).await,
                 Task::Operator => {
-                    let agent = AgentLoop::new(loaded.for_agent(&self.bundle, None), history::RunKind::Operator);
+                    let agent = AgentLoop::new(loaded, history::RunKind::Operator);
                     Box::pin(operate(agent)).await
                 }
-                Task::Flow {
-                    timeout,
-                    chaincode,
-                    no_chaincodes,
-                } => {
-                    let is_limited = *no_chaincodes || !chaincode.is_empty();
-                    let chosen = is_limited.then(|| chaincode.iter().cloned().collect());
-                    match AgentLoop::new(loaded.for_agent(&self.bundle, chosen), history::RunKind::Flow)
+                Task::Flow { timeout, .. } => {
+                    match AgentLoop::new(loaded, history::RunKind::Flow)
                         .run_once(*timeout, interrupted())
                         .await
                     {
@@ -109,17 +103,35 @@ impl Args {
                 Task::Backup { keep, store } => {
                     let user = Terminal::new(project);
                     let backup =
-                        deploy::scheduled_backup(&loaded.live, &self.bundle, store, *keep, &user);
+                        deploy::scheduled_backup(&loaded, &self.bundle, store, *keep, &user);
                     Ok(Box::pin(backup).await?)
                 }
             }
         })
     }
 
+    fn agent_task(&self) -> AgentTask {
+        match &self.task {
+            Task::Job | Task::Operator => AgentTask::Converge { chaincodes: None },
+            Task::Flow {
+                chaincode,
+                no_chaincodes,
+                ..
+            } => {
+                let is_limited = *no_chaincodes || !chaincode.is_empty();
+                AgentTask::Converge {
+                    chaincodes: is_limited.then(|| chaincode.iter().cloned().collect()),
+                }
+            }
+            Task::Backup { .. } => AgentTask::Backup,
+        }
+    }
+
     async fn load(&self, cluster: &Cluster) -> anyhow::Result<Loaded> {
+        let task = self.agent_task();
         let backoff = Backoff::new(TIME_TO_ARRIVE);
         loop {
-            match fabkube_live::engine::load(cluster, &self.bundle, &self.checksum).await {
+            match fabkube_live::engine::load(cluster, &self.bundle, &self.checksum, &task).await {
                 Ok(loaded) => return Ok(loaded),
                 Err(_) if backoff.pause().await => {}
                 Err(message) => {
@@ -179,9 +191,10 @@ async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
 /// If the Job fails, the last line says why, and what to run.
 async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     let desired = &loaded.live.desired;
+    let scope = loaded.live.scope();
     // Enough to pull images, and to restart each node.
     let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
-    let retry = format!("`kubectl -n {} delete job {}`", desired.home(), job_name());
+    let retry = format!("`kubectl -n {} delete job {}`", scope.home(), job_name());
     let agent = AgentLoop::new(loaded, history::RunKind::Job);
     let ending = match agent.run_once(timeout, interrupted()).await {
         Some(Ending::Done) => return Ok(()),

@@ -7,9 +7,9 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
-use fabkube_generate::desired::Desired;
 use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Error};
 use fabkube_live::engine::backup::BackupStore;
+use fabkube_live::reconcile::PlanInput;
 use fabkube_live::reconcile::backup::BackupIndex;
 use fabkube_model::words::{count, timestamp};
 use indicatif::HumanBytes;
@@ -147,7 +147,7 @@ impl Command {
                 let name = name.clone().unwrap_or_else(timestamp);
                 Box::pin(backups.create(&name, user)).await?;
             }
-            Self::List(_) => list(&backups.desired, &backups.store).await?,
+            Self::List(_) => list(&backups.input, &backups.store).await?,
             Self::Verify { name, .. } => backups.verify(name, user).await?,
             Self::Restore(restore) => {
                 let applied_by = if restore.skip_manifests {
@@ -166,7 +166,7 @@ impl Command {
     }
 }
 
-async fn list(desired: &Desired, store: &BackupStore) -> anyhow::Result<()> {
+async fn list(input: &PlanInput, store: &BackupStore) -> anyhow::Result<()> {
     let mut all = Vec::new();
     for (name, file) in store.list().await.map_err(Error::from)? {
         let index = file.and_then(|file| file.open(&name, store.key.as_ref()));
@@ -182,7 +182,7 @@ async fn list(desired: &Desired, store: &BackupStore) -> anyhow::Result<()> {
         let created = index.as_ref().map(BackupIndex::time).unwrap_or_default();
         let usable = index
             .clone()
-            .and_then(|index| index.check_network(desired).map(|()| index));
+            .and_then(|index| index.check_network(input).map(|()| index));
         let content = match usable {
             Ok(index) => content(&index),
             Err(problem) => problem

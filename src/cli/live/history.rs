@@ -27,7 +27,7 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load(project)?;
-        let desired = Desired::new(&network, &wallets);
+        let desired = live_args::desired(project, &network, &wallets)?;
         self.cluster.access(&network).run(project, async |cluster| {
             let entries = runs(&desired, &cluster).await?;
             let entries = &entries[entries.len().saturating_sub(self.max)..];

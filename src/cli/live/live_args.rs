@@ -8,7 +8,7 @@ use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use fabkube_generate::commands::{self, WantedCaller};
 use fabkube_generate::crypto::Wallet;
-use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::{Desired, ProjectFacts};
 use fabkube_generate::pipeline;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::engine::{Caller, Live};
@@ -45,10 +45,8 @@ pub(super) fn desired(
     wallets: &[Wallet],
 ) -> anyhow::Result<Desired> {
     let files = project.project(None);
-    Ok(Desired {
-        first_blocks: project.quietly(|problems| pipeline::locked_blocks(&files, problems))?,
-        ..Desired::new(network, wallets)
-    })
+    let first_blocks = project.quietly(|problems| pipeline::locked_blocks(&files, problems))?;
+    Ok(Desired::new(network, wallets, first_blocks))
 }
 
 /// Ends at Ctrl-C or SIGTERM. From its first poll on, these no longer end the program.
@@ -195,13 +193,19 @@ impl CallerArgs {
             chaincode,
         };
         let selected = wanted.select(&network, &wallets)?;
+        let desired = desired(project, &network, &wallets)?;
         if let Some(note) = &selected.note {
             report::line(format!("note: {note}"));
         }
 
         self.cluster.access(&network).run(project, async |cluster| {
-            let desired = Desired::new(&network, &wallets);
-            let live = Live::new(desired, wallets, cluster).into();
+            let live = Live::new(
+                desired,
+                ProjectFacts::new(&network, &wallets),
+                wallets,
+                cluster,
+            )
+            .into();
             command(Caller::new(live, selected)).await
         })
     }

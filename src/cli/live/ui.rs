@@ -8,6 +8,7 @@ use crate::cli::{print, report};
 use anyhow::Context;
 use fabkube_generate::commands::WantedCaller;
 use fabkube_generate::crypto::Wallet;
+use fabkube_generate::desired::ProjectFacts;
 use fabkube_generate::graph::Graph;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::deploy::{self, DeployTarget};
@@ -96,7 +97,12 @@ impl Args {
         cluster: &Cluster,
     ) -> anyhow::Result<Session<'a>> {
         let desired = live_args::desired(args, network, &wallets)?;
-        let live = Rc::new(Live::new(desired, wallets, cluster.clone()));
+        let live = Rc::new(Live::new(
+            desired,
+            ProjectFacts::new(network, &wallets),
+            wallets,
+            cluster.clone(),
+        ));
         let callers = live.desired.channels.iter().filter_map(|channel| {
             let wanted = WantedCaller {
                 channel: Some(&channel.name),

@@ -3,6 +3,7 @@
 use crate::support::{Project, read, root};
 use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::Wallet;
+use fabkube_generate::desired::{AgentBundle, SettingDigests};
 use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::{Problems, Stop};
@@ -143,6 +144,11 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
         .map(WantedConfig::subjects)
         .collect();
     let objects: String = objects.iter().map(Manifest::text).collect();
+    let bundle = AgentBundle {
+        bundle,
+        settings: SettingDigests::default(),
+        certificates: std::collections::BTreeMap::new(),
+    };
     Ok(format!("{objects}{settings:?}{}", bundle.into_text()))
 }
 

@@ -1,20 +1,33 @@
 //! Takes from the model what a running network must have.
 
+use super::project::volumes;
 use super::{
-    CertificateValidity, CouchDbLocation, Desired, DesiredChaincode, DesiredChannel, DesiredNode,
-    DesiredOrg, DesiredPort, DesiredVolume, DesiredWorkload, Digests, Key, Local, RetiredCaFacts,
-    RunLimits, Security,
+    CouchDbLocation, Desired, DesiredChaincode, DesiredChannel, DesiredNode, DesiredOrg,
+    DesiredPort, DesiredVolume, DesiredWorkload, Key, RetiredCaFacts, Security,
 };
 use crate::crypto::{self, Usage, Wallet};
 use fabkube_model::network::{
-    Consensus, CreatedBy, Defined, Lifecycle, Listener, Network, OrgId, PackageContent,
-    ServicePort, StateDatabase, Storage, Tls, backup, defined, names,
+    Consensus, CreatedBy, Defined, Lifecycle, Listener, Network, Node, OrgId, PackageContent,
+    ServicePort, StateDatabase, Tls, defined, names,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 impl Desired {
-    /// `wallets` are in the order of the network's orgs.
-    pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
+    /// The network with the keys that the project has saved. `wallets` are in the order of the
+    /// network's orgs, and `first_blocks` are those of the lock file.
+    pub fn new(network: &Network, wallets: &[Wallet], first_blocks: BTreeSet<String>) -> Self {
+        Self::with_tls_keys(network, wallets, first_blocks, |node| {
+            saved_tls_key(node, &wallets[node.id.org().index()])
+        })
+    }
+
+    /// Like [`Self::new`], for a build. `tls_key` returns the [`DesiredNode::tls_key`] of a node.
+    pub(crate) fn with_tls_keys(
+        network: &Network,
+        wallets: &[Wallet],
+        first_blocks: BTreeSet<String>,
+        tls_key: impl Fn(&Node) -> Option<String>,
+    ) -> Self {
         let names: Vec<_> = network
             .orgs
             .iter()
@@ -25,55 +38,32 @@ impl Desired {
             .iter()
             .zip(wallets)
             .map(|(own, wallet)| org(own, &names[own.id.index()], wallet));
-        let volumes = volumes(network);
-        let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
-        let certificates = entries.filter_map(|entry| {
-            Some(CertificateValidity {
-                holder: entry.name.clone(),
-                role: entry.role,
-                begins: entry.certificate.as_ref()?.not_before,
-                expires: entry.certificate.as_ref()?.not_after,
-            })
-        });
 
         Self {
             name: network.name.clone(),
             version: network.fabric_version,
             cluster_domain: network.cluster_domain.clone(),
             orgs: orgs.collect(),
-            workloads: workloads(network, &names, &volumes),
+            workloads: workloads(network, &names, &volumes(network)),
             nodes: network
                 .nodes()
                 .map(|member| {
-                    let org = member.id.org().index();
-                    node(network, member, &names[org], &wallets[org])
+                    let org = &names[member.id.org().index()];
+                    node(network, member, org, tls_key(member))
                 })
                 .collect(),
             channels: channels(network),
+            first_blocks,
             other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
-            first_blocks: BTreeSet::new(),
-            former_system_channel: None,
-            backup_key: None,
-            allowed: network.agents.allowed.clone(),
-            local: Local {
-                volumes,
-                certificates: certificates.collect(),
-                partner_namespaces: partner_namespaces(network),
-                job_secrets: job_secrets(network),
-                backup_claim: match &network.agents.backups.store {
-                    backup::BackupLocation::Claim { name } => Some(name.clone()),
-                    _ => None,
-                },
-                built_images: network
-                    .built_servers()
-                    .map(|server| server.image.reference.clone())
-                    .collect(),
-                jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
-                jobs: BTreeSet::new(),
-            },
-            limits: RunLimits::default(),
+            allowed_hazards: network.agents.allowed.clone(),
         }
     }
+}
+
+fn saved_tls_key(node: &Node, wallet: &Wallet) -> Option<String> {
+    let mut entries = wallet.certificates.iter();
+    let tls = entries.find(|entry| entry.usage == Usage::Tls && entry.name == node.common_name)?;
+    Some(tls.certificate.as_ref()?.key_fingerprint.clone())
 }
 
 fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> DesiredOrg {
@@ -86,14 +76,13 @@ fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> Desire
             .unwrap_or_default(),
         secret: Key::new(&org.namespace, &org.secrets.msp),
         authorities: wallet.authorities.clone(),
-        former: wallet.former.iter().map(former_ca).collect(),
+        retired_cas: wallet.former.iter().map(retired_ca).collect(),
         users: if wallet.former.is_empty() {
             Vec::new()
         } else {
             users(org).collect()
         },
-        revoked: wallet.revocations.names().collect(),
-        ..DesiredOrg::default()
+        current_revocations: wallet.revocations.names().collect(),
     }
 }
 
@@ -145,7 +134,6 @@ fn workload(
     DesiredWorkload {
         key: workload.into(),
         image: workload.image.reference.clone(),
-        settings: BTreeSet::new(),
         org: org.to_owned(),
         stateful_pods,
         component: component.cloned().unwrap_or_default(),
@@ -181,8 +169,6 @@ fn channels(network: &Network) -> Vec<DesiredChannel> {
                 .consenters()
                 .iter()
                 .any(|consenter| consenter.node().is_none()),
-        genesis: None,
-        digests: Digests::default(),
         others: channel.others(),
         without_anchors: channel
             .config
@@ -196,7 +182,7 @@ fn channels(network: &Network) -> Vec<DesiredChannel> {
     channels.collect()
 }
 
-fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
+fn retired_ca(former: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
     let successor = former.successor.as_ref();
     let described = RetiredCaFacts {
         successor: successor.map(|successor| successor.key_fingerprint.clone()),
@@ -206,7 +192,7 @@ fn former_ca(former: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
     (former.key().clone(), described)
 }
 
-/// See [`Org::users`].
+/// See [`DesiredOrg::users`].
 fn users(org: &fabkube_model::network::Org) -> impl Iterator<Item = String> {
     let generated = org.users.iter().map(|user| user.common_name.clone());
     let authorities = org.fabric_ca.iter();
@@ -222,20 +208,8 @@ fn other_namespaces(network: &Network) -> BTreeSet<String> {
     of_applications.chain(of_jobs).map(str::to_owned).collect()
 }
 
-/// See [`Local::job_secrets`].
-fn job_secrets(network: &Network) -> BTreeSet<Key> {
-    let mut all = BTreeSet::new();
-    if network.agents.has_jobs {
-        for org in &network.orgs {
-            all.insert(Key::new(&org.namespace, &org.secrets.admin_msp));
-            all.insert(Key::new(&org.namespace, &org.secrets.admin_tls));
-        }
-    }
-    all
-}
-
-/// See [`Local::partner_namespaces`].
-fn partner_namespaces(network: &Network) -> BTreeSet<String> {
+/// See [`super::ProjectFacts::partner_namespaces`].
+pub(super) fn partner_namespaces(network: &Network) -> BTreeSet<String> {
     let own = other_namespaces(network);
     network
         .partner_namespaces
@@ -260,24 +234,6 @@ pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::network::Ch
     orders(channel) || inherits_orderers && system.any(orders)
 }
 
-fn volumes(network: &Network) -> Vec<DesiredVolume> {
-    let volume =
-        |workload: &fabkube_model::network::Workload, name, storage: &Storage| DesiredVolume {
-            workload: workload.into(),
-            name,
-            storage: storage.clone(),
-        };
-    let of_nodes = network.nodes().flat_map(|node| {
-        node.claims
-            .iter()
-            .map(|claim| volume(&node.workload, claim.name, &claim.storage))
-    });
-    let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
-    of_nodes
-        .chain(authorities.map(|ca| volume(&ca.workload, "data", &ca.storage)))
-        .collect()
-}
-
 fn unique_name(network: &Network, org: &fabkube_model::network::Org) -> String {
     let is_ambiguous = network
         .orgs
@@ -293,7 +249,7 @@ fn unique_name(network: &Network, org: &fabkube_model::network::Org) -> String {
 /// `None` if fabkube does not call this port.
 fn port(
     network: &Network,
-    node: &fabkube_model::network::Node,
+    node: &Node,
     port: &fabkube_model::network::Port,
 ) -> Option<DesiredPort> {
     let security = match port.name {
@@ -312,27 +268,18 @@ fn port(
     })
 }
 
-fn node(
-    network: &Network,
-    node: &fabkube_model::network::Node,
-    org: &str,
-    wallet: &Wallet,
-) -> DesiredNode {
+fn node(network: &Network, node: &Node, org: &str, tls_key: Option<String>) -> DesiredNode {
     let channels = network
         .channels
         .iter()
         .filter(|channel| joins(network, node.id.org(), channel));
-    let mut entries = wallet.certificates.iter();
-    let tls = entries.find(|entry| entry.usage == Usage::Tls && entry.name == node.common_name);
     DesiredNode {
         key: Key::from(&node.workload),
         role: node.role,
         org: org.to_owned(),
         msp_id: node.msp_id.clone(),
         common_name: node.common_name.clone(),
-        tls_key: tls.and_then(|entry| Some(entry.certificate.as_ref()?.key_fingerprint.clone())),
-        signing_key: String::new(),
-        has_revoked_key: false,
+        tls_key,
         channels: channels.map(|channel| channel.name.clone()).collect(),
         join_by: node.join_by,
         couchdb: match node.state_database {
@@ -340,14 +287,12 @@ fn node(
             Some(StateDatabase::External(_)) => Some(CouchDbLocation::External),
             Some(StateDatabase::LevelDb) | None => None,
         },
-        packages: Vec::new(),
         host: node.host.clone(),
         ports: node
             .ports
             .iter()
             .filter_map(|own| port(network, node, own))
             .collect(),
-        secrets: BTreeMap::new(),
     }
 }
 
@@ -372,7 +317,6 @@ fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Desir
         upgrade_arguments: chaincode.upgrade_arguments.clone(),
         orgs: orgs.map(|org| org.msp_id.clone()).collect(),
         servers: servers.map(|server| Key::from(&server.workload)).collect(),
-        packages: BTreeMap::new(),
         place: chaincode.place.clone(),
     }
 }

@@ -1,7 +1,8 @@
 //! What a pod that runs fabkube knows about the files. It is kept in ConfigMaps, and contains no
 //! secrets.
 
-use super::{Desired, Digests, GenesisFacts};
+use super::wire::WireNetwork;
+use super::{ChannelFacts, Desired, Digests, GenesisFacts, PlanFacts, SettingDigests};
 use crate::channel::{RunningConfig, WantedConfig};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::diag::{Place, Problems, Stop};
@@ -27,57 +28,81 @@ pub struct Payload {
 /// The network in the files, with everything that leads there.
 pub struct Bundle {
     pub desired: Desired,
+    pub facts: PlanFacts,
     pub payload: Payload,
+}
+
+/// A bundle as agents get it, with what they cannot read from the project.
+pub struct AgentBundle {
+    pub bundle: Bundle,
+    pub settings: SettingDigests,
+    /// The certificates of each org, by [`super::DesiredOrg::name`].
+    pub certificates: BTreeMap<String, OrgCertificates>,
+}
+
+/// The certificates by which an agent recognizes the nodes and the administrator of an org.
+#[derive(Clone, Debug, Default)]
+pub struct OrgCertificates {
+    /// The certificates of the org's TLS CAs, as PEM.
+    pub tls_roots: String,
+    /// The [`super::digest`] of the administrator's certificate.
+    pub admin_digest: String,
 }
 
 /// The JSON of a bundle. Its maps are those of [`Payload`], in base64.
 #[derive(Serialize, Deserialize)]
 struct Json {
     format: u64,
-    network: Desired,
+    network: WireNetwork,
     configs: BTreeMap<String, String>,
     #[serde(rename = "beginnings")]
     genesis_artifacts: BTreeMap<String, String>,
     packages: BTreeMap<String, String>,
 }
 
-impl Payload {
-    /// Gives each channel its [`Digests`], and its [`GenesisFacts`] if it begins with a block.
-    pub fn add_blocks(&self, desired: &mut Desired, problems: &mut Problems) -> Result<(), Stop> {
-        let digests: Vec<_> = desired
-            .channels
-            .iter()
-            .map(|channel| Digests::new(channel, desired, self))
-            .collect();
-        for (channel, digests) in desired.channels.iter_mut().zip(digests) {
-            channel.digests = digests;
+impl Bundle {
+    /// Computes each channel's [`Digests`], and its [`GenesisFacts`] if it begins with a block.
+    pub fn channel_facts(&self, problems: &mut Problems) -> Result<ChannelFacts, Stop> {
+        let mut all = ChannelFacts::default();
+        for channel in &self.desired.channels {
+            let name = &channel.name;
+            all.digests
+                .insert(name.clone(), Digests::new(channel, self));
             if channel.created_by == CreatedBy::Transaction {
                 continue;
             }
-            let Some(block) = self.genesis_artifacts.get(&channel.name) else {
+            let Some(block) = self.payload.genesis_artifacts.get(name) else {
                 continue;
             };
             let current = RunningConfig::from_bytes(block, channel.place.clone(), problems)?;
-            let wanted = self.configs.get(&channel.name);
-            channel.genesis = Some(GenesisFacts {
+            let wanted = self.payload.configs.get(name);
+            let genesis = GenesisFacts {
                 hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
                 comparison: wanted.and_then(|wanted| current.compare(wanted).ok()),
-            });
+            };
+            all.genesis.insert(name.clone(), genesis);
         }
-        Ok(())
+        Ok(all)
     }
 }
 
-impl Bundle {
+impl AgentBundle {
+    /// The JSON of everything except the payload, on one line.
+    pub(crate) fn network_json(&self) -> Vec<u8> {
+        serde_json::to_vec(&WireNetwork::new(self)).unwrap_or_default()
+    }
+
     /// JSON with a line for each value, so that reviewers can read its diffs.
     pub fn into_text(self) -> String {
-        let configs = self.payload.configs.into_iter();
+        let network = WireNetwork::new(&self);
+        let payload = self.bundle.payload;
+        let configs = payload.configs.into_iter();
         let json = Json {
             format: FORMAT,
-            network: self.desired,
+            network,
             configs: encoded(configs.map(|(key, config)| (key, config.to_bytes()))),
-            genesis_artifacts: encoded(self.payload.genesis_artifacts),
-            packages: encoded(self.payload.packages),
+            genesis_artifacts: encoded(payload.genesis_artifacts),
+            packages: encoded(payload.packages),
         };
         serde_json::to_string_pretty(&json).unwrap_or_default() + "\n"
     }
@@ -97,12 +122,7 @@ impl Bundle {
             genesis_artifacts: decoded(json.genesis_artifacts)?,
             packages: decoded(json.packages)?,
         };
-
-        let mut desired = json.network;
-        payload
-            .add_blocks(&mut desired, &mut Problems::new())
-            .ok()?;
-        Some(Self { desired, payload })
+        Some(json.network.into_bundle(payload))
     }
 }
 

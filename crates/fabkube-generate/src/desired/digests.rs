@@ -3,7 +3,7 @@
 //! `render` gives them the digests of the files. Whoever has carried out these files writes the
 //! same digests to the cluster: the scripts, the operator or `apply`.
 
-use super::{Desired, DesiredChaincode, DesiredChannel, Payload, digest};
+use super::{Bundle, DesiredChaincode, DesiredChannel, OrgPackages, digest};
 use crate::channel::{consenter_identities, definition_digest, definition_json};
 use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,7 +28,12 @@ pub struct Digests(BTreeMap<String, String>);
 
 impl Digests {
     /// Everything about a channel that kubectl cannot change.
-    pub fn new(channel: &DesiredChannel, desired: &Desired, payload: &Payload) -> Self {
+    pub fn new(channel: &DesiredChannel, bundle: &Bundle) -> Self {
+        let Bundle {
+            desired,
+            facts,
+            payload,
+        } = bundle;
         let mut all = Self::default();
         if let Some(wanted) = payload.configs.get(&channel.name) {
             for (subject, value) in wanted.subjects() {
@@ -79,15 +84,15 @@ impl Digests {
         // These numbers only grow, so scripts can tell older files from an edit.
         let orgs: BTreeSet<_> = desired.members(channel).map(|node| &node.org).collect();
         for org in desired.orgs.iter().filter(|org| orgs.contains(&org.name)) {
-            let earlier = org.former.values().flat_map(|ca| &ca.revoked);
-            let revoked: BTreeSet<_> = earlier.chain(&org.revoked).collect();
-            let number = revoked.len() + org.former.len();
+            let earlier = org.retired_cas.values().flat_map(|ca| &ca.revoked);
+            let revoked: BTreeSet<_> = earlier.chain(facts.revocations_of(org)).collect();
+            let number = revoked.len() + org.retired_cas.len();
             let subject = plain(&format!("retired keys of {}", org.msp_id));
             all.0.insert(subject, number.to_string());
         }
 
         for chaincode in &channel.chaincodes {
-            all.add_chaincode(chaincode);
+            all.add_chaincode(chaincode, facts.packages_of(&channel.name, &chaincode.name));
         }
         all
     }
@@ -100,13 +105,13 @@ impl Digests {
         Self(all.collect())
     }
 
-    fn add_chaincode(&mut self, chaincode: &DesiredChaincode) {
+    fn add_chaincode(&mut self, chaincode: &DesiredChaincode, packages: &OrgPackages) {
         let DesiredChaincode {
             name, definition, ..
         } = chaincode;
         let subject = format!("chaincode {name}");
         self.add(&subject, &definition_digest(definition));
-        let rest = serde_json::json!([chaincode.packages, definition.sequence]);
+        let rest = serde_json::json!([packages, definition.sequence]);
         self.add(
             &format!("{subject} (packages or sequence)"),
             &rest.to_string(),

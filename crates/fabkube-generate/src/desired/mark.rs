@@ -35,7 +35,7 @@ impl Desired {
     /// The mark for the volume of a node. `None` if the project has no first block.
     pub fn mark(&self, node: &DesiredNode) -> Option<Mark> {
         let org = self.orgs.iter().find(|org| org.name == node.org)?;
-        let authorities = org.authorities.iter().chain(org.former.keys());
+        let authorities = org.authorities.iter().chain(org.retired_cas.keys());
         (!self.first_blocks.is_empty()).then(|| Mark {
             blocks: self.first_blocks.clone(),
             authorities: authorities.cloned().collect(),

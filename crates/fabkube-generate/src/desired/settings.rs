@@ -1,9 +1,47 @@
 //! Shows whether the manifest of a workload was applied, even if other tools have added to it.
 
+use super::{Desired, Key};
+use crate::render::Manifest;
 use fabkube_model::network::names;
 use fabkube_model::yaml::Value;
 use sha2::{Digest, Sha256};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The [`WorkloadSettings::digests`] that show whether others have applied the manifests.
+#[derive(Clone, Debug, Default)]
+pub struct SettingDigests {
+    /// The digests of each workload whose settings are compared.
+    pub by_workload: BTreeMap<Key, BTreeSet<String>>,
+}
+
+impl SettingDigests {
+    /// The digests of the network's workloads in these manifests.
+    pub fn new(objects: &[Manifest], desired: &Desired) -> Self {
+        let mut manifests = BTreeMap::new();
+        for object in objects.iter().filter(|object| object.is_workload()) {
+            let namespace = object.namespace.as_deref().unwrap_or_default();
+            manifests.insert(Key::new(namespace, &object.name), object);
+        }
+
+        let mut by_workload = BTreeMap::new();
+        for workload in &desired.workloads {
+            // The manifests of operators contain the checksum of the bundle instead.
+            if !workload.is_operator()
+                && let Some(object) = manifests.get(&workload.key)
+            {
+                let digests = WorkloadSettings::of_manifest(&object.value()).digests();
+                by_workload.insert(workload.key.clone(), digests);
+            }
+        }
+        Self { by_workload }
+    }
+
+    /// Whether a workload with the `found` digests has all the settings of its manifest.
+    pub fn are_applied(&self, workload: &Key, found: &BTreeSet<String>) -> bool {
+        let wanted = self.by_workload.get(workload);
+        wanted.is_none_or(|wanted| wanted.is_subset(found))
+    }
+}
 
 /// The parts of a StatefulSet or a Deployment that are compared between manifest and cluster.
 pub struct WorkloadSettings<'a> {

@@ -15,7 +15,6 @@ pub(crate) mod generate;
 pub(crate) mod build;
 pub(crate) mod save;
 
-pub use build::bundle::add_checksums;
 pub use build::{Build, build, build_despite_faults};
 pub use generate::{Generated, deployed_material, generate, imported_orderers};
 pub use load::environments::RenderedObjects;

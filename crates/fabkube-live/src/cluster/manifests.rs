@@ -2,7 +2,7 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::crypto::RetiredKeys;
-use fabkube_generate::desired::{DesiredNode, Key, ObjectKey};
+use fabkube_generate::desired::{DesiredNode, Key, ObjectKey, PlanFacts};
 use fabkube_generate::render::Manifest;
 use fabkube_model::network::names;
 use kube::core::{ApiResource, GroupVersionKind, Request};
@@ -96,12 +96,18 @@ impl Manifests {
 
     /// Gives an orderer keys that it had before. Its pod template changes too, so that a plan
     /// replaces them like any old keys.
-    pub fn use_former_keys(&mut self, orderer: &DesiredNode, keys: &RetiredKeys) {
+    pub fn use_former_keys(
+        &mut self,
+        orderer: &DesiredNode,
+        facts: &PlanFacts,
+        keys: &RetiredKeys,
+    ) {
+        let secrets = facts.secrets_of(orderer);
         for (object, manifest) in &mut self.all {
             if object.key.namespace != orderer.key.namespace {
                 continue;
             }
-            if object.kind == "Secret" && orderer.secrets.contains_key(&object.key.name) {
+            if object.kind == "Secret" && secrets.contains_key(&object.key.name) {
                 for (file, content) in keys.files() {
                     if let Some(value) = manifest["data"].get_mut(file) {
                         *value = BASE64_STANDARD.encode(content).into();

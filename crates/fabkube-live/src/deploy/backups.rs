@@ -4,16 +4,19 @@ use super::prepare::{DeployOptions, Prepared, former_keys};
 use super::{Error, Message, Question, UserInterface, quietly};
 use crate::cluster::{self, Cluster};
 use crate::engine::Live;
+use crate::engine::Loaded;
 use crate::engine::backup::{self, BackupStore, Run};
 use crate::reconcile::backup::BackupIndex;
+use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{BackupKey, Wallet};
-use fabkube_generate::desired::{Desired, Key, digest};
+use fabkube_generate::desired::{Key, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Network, backup as settings};
 use fabkube_model::words::timestamp;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 /// What a command does with the store, which decides the keys that it needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,7 +29,7 @@ pub enum BackupAccess {
 
 /// A project with its open store of backups.
 pub struct BackupSession {
-    pub desired: Desired,
+    pub input: Rc<PlanInput>,
     pub store: BackupStore,
     pub(super) options: DeployOptions,
     pub(super) network: Network,
@@ -45,12 +48,13 @@ impl BackupSession {
             options,
             generated,
             wallets,
-            desired,
+            input,
             ..
         } = prepared;
+        let input = Rc::new(input);
         let network = generated.network;
         if matches!(access, BackupAccess::Create | BackupAccess::Restore) {
-            check_administrators(&desired, &wallets)?;
+            check_administrators(input.scope(), &wallets)?;
         }
         let key = match access {
             BackupAccess::Delete => None,
@@ -70,12 +74,12 @@ impl BackupSession {
             settings::BackupLocation::Folder { path } => {
                 BackupStore::folder(&options.project.named(path))?
             }
-            _ => BackupStore::open(&location, &desired, &cluster).await?,
+            _ => BackupStore::open(&location, &input.desired, &cluster).await?,
         };
         store.key = key;
         Ok(Self {
-            live: cluster.map(|cluster| Live::new(desired.clone(), wallets, cluster)),
-            desired,
+            live: cluster.map(|cluster| Live::for_plans(&input, wallets, cluster)),
+            input,
             store,
             options,
             network,
@@ -100,7 +104,7 @@ impl BackupSession {
             self.store.key = Some(self.first_key(user).await?);
         }
         check_agreed(self.live()?, &self.store).await?;
-        create(self.live()?, &self.store, name, user).await?;
+        create(self.live()?, &self.input, &self.store, name, user).await?;
         if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy on another machine",
@@ -144,7 +148,7 @@ impl BackupSession {
         let index = self.store.index(name).await?;
         self.store.verify(&index, &user.copy_progress()).await?;
         user.tell(Message::Intact(&index));
-        if index.fit(&self.desired, &former)?.accepts_old_keys {
+        if index.fit(&self.input, &former)?.accepts_old_keys {
             user.note("note: you have replaced or revoked keys since; a restore does that again");
         }
         Ok(())
@@ -165,9 +169,9 @@ impl BackupSession {
         }
 
         let cluster = &self.announce(user)?.cluster;
-        let namespaces = self.desired.managed_namespaces();
+        let namespaces = self.input.scope().managed_namespaces();
         let restore = cluster
-            .unfinished_restore(&self.desired.name, &namespaces)
+            .unfinished_restore(&self.input.desired.name, &namespaces)
             .await?;
         if restore.is_some_and(|restore| restore.backup == name) {
             return Err(cluster::Error::Restoring(name.to_owned()).into());
@@ -183,9 +187,9 @@ impl BackupSession {
 
 /// Only the administrators' keys tie the key for backups to the network. A pull request could
 /// remove their sealed copies, and add an org of its own.
-fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Error> {
-    for (org, wallet) in desired.orgs.iter().zip(wallets) {
-        if desired.manages(&org.name) && !wallet.users.contains_key(&org.admin) {
+fn check_administrators(scope: RunScope<'_>, wallets: &[Wallet]) -> Result<(), Error> {
+    for (org, wallet) in scope.desired.orgs.iter().zip(wallets) {
+        if scope.manages(&org.name) && !wallet.users.contains_key(&org.admin) {
             let message = format!("the private key of `{}` was not found", org.admin);
             let help = advice!(
                 "run {}, or select another organization with `--org`",
@@ -203,7 +207,7 @@ fn check_administrators(desired: &Desired, wallets: &[Wallet]) -> Result<(), Err
 /// kubectl replaces the CronJob's Secret without asking.
 async fn check_agreed(live: &Live, store: &BackupStore) -> Result<(), Error> {
     let mut records = Vec::new();
-    for namespace in live.desired.managed_namespaces() {
+    for namespace in live.scope().managed_namespaces() {
         records.extend(live.cluster.notes(namespace).await?.records);
     }
     records
@@ -236,12 +240,13 @@ async fn check_agreed(live: &Live, store: &BackupStore) -> Result<(), Error> {
 /// The work of the CronJob: saves a backup with the keys in `secret`, and deletes all of its own
 /// but the newest `keep`.
 pub async fn scheduled_backup(
-    live: &Live,
+    loaded: &Loaded,
     secret: &Key,
     location: &settings::BackupLocation,
     keep: usize,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
+    let Loaded { input, live, .. } = loaded;
     let mut keys = live.cluster.secret(secret).await?;
     let recipient = keys.remove(settings::RECIPIENT).unwrap_or_default();
     let hmac_key = keys.remove(settings::HMAC_KEY).unwrap_or_default();
@@ -255,7 +260,14 @@ pub async fn scheduled_backup(
     let prefix = format!("scheduled-{:.6}-", digest(&recipient));
     // The remains of killed runs could fill the store.
     prune(live, &store, &prefix, keep, user).await?;
-    create(live, &store, &format!("{prefix}{}", timestamp()), user).await?;
+    create(
+        live,
+        input,
+        &store,
+        &format!("{prefix}{}", timestamp()),
+        user,
+    )
+    .await?;
     prune(live, &store, &prefix, keep, user).await
 }
 
@@ -266,7 +278,7 @@ async fn prune(
     keep: usize,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
-    let namespaces = live.desired.managed_namespaces();
+    let namespaces = live.scope().managed_namespaces();
     let work = store.prune(prefix, keep);
     let deleted = live
         .cluster
@@ -280,12 +292,13 @@ async fn prune(
 
 async fn create(
     live: &Live,
+    input: &PlanInput,
     store: &BackupStore,
     name: &str,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let index = Run::new(live, store, user.timeout(), &user.copy_progress())
-        .create(name, user.interrupted())
+        .create(input, name, user.interrupted())
         .await?;
     user.tell(Message::Saved(&index));
     Ok(())

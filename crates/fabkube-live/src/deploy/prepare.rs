@@ -2,9 +2,11 @@
 
 use crate::cluster::Manifests;
 use crate::engine::Deployment;
+use crate::reconcile::status::RenderedFiles;
+use crate::reconcile::{CliRun, PlanInput, RunLimits, RunMode};
 use fabkube_generate::crypto::{Credentials, RetiredKeys, Wallet};
-use fabkube_generate::desired::{self, Bundle, Desired, Key, RunLimits, WorkloadSettings};
-use fabkube_generate::pipeline::{self, Build, Generated, add_checksums};
+use fabkube_generate::desired::{Desired, Key, ProjectFacts, SettingDigests, WorkloadSettings};
+use fabkube_generate::pipeline::{self, Build, Generated};
 use fabkube_generate::render::{SecretsMode, Templates};
 use fabkube_model::clock;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
@@ -87,7 +89,7 @@ pub struct Prepared {
     pub generated: Generated,
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
-    pub desired: Desired,
+    pub input: PlanInput,
     pub deployment: Deployment,
 }
 
@@ -110,7 +112,7 @@ pub fn prepare_despite_faults(
 }
 
 /// The files as [`crate::reconcile::status::Status::require_files`] needs them. Needs no private keys of nodes.
-pub fn rendered(options: DeployOptions, problems: &mut Problems) -> Result<Desired, Stop> {
+pub fn rendered(options: DeployOptions, problems: &mut Problems) -> Result<RenderedFiles, Stop> {
     let options = DeployOptions {
         is_frozen: true,
         applied_by: AppliedBy::Others,
@@ -135,12 +137,15 @@ pub fn rendered(options: DeployOptions, problems: &mut Problems) -> Result<Desir
     }
 
     let jobs = build.job_names().map(str::to_owned).collect();
-    let mut desired = assemble(build, options, problems)?.desired;
-    desired.local.jobs = jobs;
-    for workload in &mut desired.workloads {
-        workload.settings = checksums.remove(&workload.key).unwrap_or_default();
-    }
-    Ok(desired)
+    let input = assemble(build, options, problems)?.input;
+    Ok(RenderedFiles {
+        desired: input.desired,
+        settings: SettingDigests {
+            by_workload: checksums,
+        },
+        digests: input.channels.digests,
+        jobs,
+    })
 }
 
 fn assemble(
@@ -160,26 +165,28 @@ fn assemble(
     )?;
     let only = only_org(network, &options, problems)?;
 
-    let Bundle {
-        mut desired,
-        payload,
-    } = build.bundle(&wallets, problems)?;
-    payload.add_blocks(&mut desired, problems)?;
-    if desired.backup_key.is_none() {
-        desired.backup_key = fabkube_generate::crypto::backup_recipient(store)?;
-    }
+    let bundle = build.bundle(&wallets, problems)?;
+    let desired = &bundle.desired;
+    let channels = bundle.channel_facts(problems)?;
+    let backup_key = match &bundle.facts.backup_key {
+        Some(key) => Some(key.clone()),
+        None => fabkube_generate::crypto::backup_recipient(store)?,
+    };
 
     let secrets = options.applied_by.secrets();
     let all = build.manifests_without_jobs(secrets, problems)?;
     let manifests = Manifests::new(&all, |namespace, org| {
         only.is_none_or(|only| org.map_or(only.namespace == namespace, |name| name == only.name))
     });
-    let mode = match options.applied_by {
-        AppliedBy::Fabkube => desired::RunMode::WithManifests(manifests.keys()),
-        AppliedBy::Others => {
-            add_checksums(&all, &mut desired);
-            desired::RunMode::WithoutManifests
-        }
+    let (mode, settings) = match options.applied_by {
+        AppliedBy::Fabkube => (
+            RunMode::WithManifests(manifests.keys()),
+            SettingDigests::default(),
+        ),
+        AppliedBy::Others => (
+            RunMode::WithoutManifests,
+            SettingDigests::new(&all, desired),
+        ),
     };
 
     let mut signers = signers(network, &wallets, only);
@@ -203,21 +210,28 @@ fn assemble(
             .map(|admin| admin.identity().mspid)
             .collect(),
         checksum: Manifests::bundle_checksum(&all),
-        unworkable: unworkable(&build, &desired, &options),
-        ..RunLimits::default()
+        unworkable: unworkable(&build, desired, &options),
+        chaincodes: None,
     };
+    let run = CliRun {
+        limits,
+        project: ProjectFacts::new(network, &wallets),
+        settings,
+        backup_key,
+    };
+    let input = PlanInput::for_cli(&bundle, channels, run);
     let deployment = Deployment {
-        authorities: authorities(&stores.old_lock, &desired),
+        authorities: authorities(&stores.old_lock, desired),
         administrators,
         further_admins,
         manifests,
-        payload,
+        payload: bundle.payload,
     };
     Ok(Prepared {
         options,
         generated: build.generated,
         wallets,
-        desired: desired.within(limits),
+        input,
         deployment,
     })
 }
@@ -298,7 +312,7 @@ fn authorities(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
     let current = desired
         .orgs
         .iter()
-        .flat_map(|org| org.authorities.iter().chain(org.former.keys()));
+        .flat_map(|org| org.authorities.iter().chain(org.retired_cas.keys()));
     locked.chain(current).cloned().collect()
 }
 

@@ -114,7 +114,7 @@ pub(super) async fn sign(
     fs::named::write(&file, &proposal.to_envelope(), FileMode::Public).map_err(Stop::from)?;
     let missing: BTreeSet<_> = missing.into_iter().map(str::to_owned).collect();
     Ok(Some(Waiting {
-        own: &missing & &target.live.desired.limits.signers,
+        own: &missing & &target.live.limits.signers,
         missing,
         changes: review.changes,
         file: file.to_path_buf(),

@@ -31,7 +31,7 @@ async fn take_turns(
     state: &mut State,
     user: &impl UserInterface,
 ) -> Result<Option<()>, Error> {
-    let desired = target.live.desired.clone();
+    let input = Rc::clone(&target.input);
     let mut done = Vec::new();
     let mut last_ending = None;
     // The user may know of damage that nothing shows, such as a changed value in CouchDB.
@@ -39,7 +39,7 @@ async fn take_turns(
     loop {
         target.live.check_no_restore().await?;
         let observed = target.live.survey(&target.deployment).await?;
-        let mut plan = reconcile::plan(&target.live.desired, &observed);
+        let mut plan = reconcile::plan(&target.input, &observed);
         if !plan.refusals.is_empty() {
             return Err(Error::Refused(plan.refusals));
         }
@@ -49,7 +49,7 @@ async fn take_turns(
         }
 
         let damage = damage_to_cure(&plan, node, suspect.take());
-        let cures = damage::cures(&desired, &observed, &damage, &done)?;
+        let cures = damage::cures(input.scope(), &observed, &damage, &done)?;
         match (last_ending.take(), &cures[..]) {
             (Some(ending), []) => return Err(Error::Ended(ending.into(), user.timeout())),
             (None, []) if plan.is_empty() => break,
@@ -77,7 +77,7 @@ async fn take_turns(
     state.summary = (RunOutcome::Done, None);
     user.note(&format!(
         "the network `{}` shows no damage, and equals your files",
-        desired.name
+        input.desired.name
     ));
     Ok(Some(()))
 }
@@ -148,7 +148,7 @@ async fn cure(
         state.journal.add(&step.title, &step.subject);
         user.note(&format!("done: {}", step.label()));
         if let Some(live) = Rc::get_mut(&mut target.live) {
-            live.desired.limits.emptied.insert(node.clone());
+            live.emptied_databases.insert(node.clone());
         }
     }
     Ok(all)

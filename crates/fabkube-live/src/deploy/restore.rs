@@ -25,18 +25,18 @@ impl BackupSession {
         user: &impl UserInterface,
     ) -> Result<(), Error> {
         let live = self.announce(user)?;
-        let desired = &self.desired;
+        let input = &*self.input;
         let former = former_keys(&self.options.project, &self.network)?;
         let index = self.store.index(name).await?;
-        let fit = index.fit(desired, &former)?;
+        let fit = index.fit(input, &former)?;
         let progress = user.copy_progress();
         let deployed = Run::new(live, &self.store, user.timeout(), &progress)
             .deployed()
             .await?;
-        let later = backup::later_nodes(desired, &deployed, &index);
-        let targets = backup::targets(desired, &index, &later)?;
+        let later = backup::later_nodes(&input.desired, &deployed, &index);
+        let targets = backup::targets(input, &index, &later)?;
 
-        let sets = desired.stateful_sets().map(|set| &set.key);
+        let sets = input.scope().stateful_sets().map(|set| &set.key);
         let missing: BTreeSet<_> = sets
             .filter(|key| !deployed.workloads.contains_key(*key))
             .collect();
@@ -57,7 +57,7 @@ impl BackupSession {
 
         // Otherwise, a restore needs neither the keys of nodes nor the right to apply manifests.
         let needs_manifests = !fit.former_keys.is_empty()
-            || desired.stateful_sets().any(|set| {
+            || input.scope().stateful_sets().any(|set| {
                 let found = deployed.workloads.get(&set.key);
                 found.is_some_and(|found| found.image != set.image)
             });
@@ -71,9 +71,9 @@ impl BackupSession {
             _ => Manifests::default(),
         };
         for (orderer, keys) in &fit.former_keys {
-            manifests.use_former_keys(orderer, keys);
+            manifests.use_former_keys(orderer, &input.facts, keys);
         }
-        user.confirm(Question::Loss(&loss(desired, &index, &targets)))
+        user.confirm(Question::Loss(&loss(&input.desired, &index, &targets)))
             .await?;
 
         let restoration = Restoration {
@@ -100,7 +100,7 @@ impl BackupSession {
             && let Some(mut files) = files
         {
             // An older backup needs an older key, which is not meant for new ones.
-            files.desired.backup_key = None;
+            files.input.facts.backup_key = None;
             return replace_old_keys(&DeployTarget::new(files, live.cluster.clone()), user).await;
         }
         let apply = match applied_by {

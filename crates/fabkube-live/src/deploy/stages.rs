@@ -14,9 +14,10 @@ use fabkube_model::words::first_few;
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed(target: &DeployTarget) -> impl Iterator<Item = (String, &DesiredOrg)> {
     let desired = &target.live.desired;
+    let scope = target.live.scope();
     let keys = target.network.orgs.iter().map(|org| lock::key(&org.dir()));
     let orgs = keys.zip(&desired.orgs);
-    orgs.filter(|(_, org)| desired.manages(&org.name))
+    orgs.filter(move |(_, org)| scope.manages(&org.name))
 }
 
 /// The earliest stage of these orgs.
@@ -43,12 +44,12 @@ impl DeployTarget {
     /// overwrite the Secret, so a later stage in the records counts.
     pub async fn follow_cluster(&mut self) -> Result<(), Error> {
         let mut replacing = self.replacing.clone();
-        for (key, org) in managed(self).filter(|(_, org)| !org.former.is_empty()) {
+        for (key, org) in managed(self).filter(|(_, org)| !org.retired_cas.is_empty()) {
             let secret = match self.live.cluster.secret(&org.secret).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
                 secret => secret?,
             };
-            let former = org.former.keys().cloned().collect();
+            let former = org.retired_cas.keys().cloned().collect();
             match fabkube_generate::crypto::stage_in_cluster(
                 &secret,
                 &(&org.authorities - &former),

@@ -45,6 +45,7 @@ impl State {
     ) -> Result<Ending, Error> {
         let run = Run {
             driver: &ClusterDriver {
+                input: &target.input,
                 live: &target.live,
                 deployment: &target.deployment,
                 journal: &self.journal,

@@ -5,7 +5,7 @@ use super::{Error, UserInterface};
 use crate::cluster::{Cluster, IN_CLUSTER};
 use crate::engine::{Deployment, Live};
 use crate::reconcile::action::{Action, Effect, Step};
-use crate::reconcile::{self, Observed, Plan};
+use crate::reconcile::{self, Observed, Plan, PlanInput};
 use fabkube_generate::chaincode::image;
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::{DesiredOrg, Key};
@@ -23,6 +23,7 @@ use std::rc::Rc;
 pub struct DeployTarget {
     pub(super) options: DeployOptions,
     pub(super) network: Network,
+    pub(super) input: Rc<PlanInput>,
     pub live: Rc<Live>,
     pub(super) deployment: Deployment,
     /// With the keys and blocks that exist only in memory; `None` once they are saved.
@@ -38,16 +39,18 @@ impl DeployTarget {
             options,
             generated,
             wallets,
-            desired,
+            input,
             deployment,
         } = prepared;
+        let input = Rc::new(input);
         Self {
             options,
 
             network: generated.network,
             replacing: generated.stores.old_lock.replacing.clone(),
             unsaved: Some(generated.stores),
-            live: Rc::new(Live::new(desired, wallets, cluster)),
+            live: Rc::new(Live::for_plans(&input, wallets, cluster)),
+            input,
             deployment,
         }
     }
@@ -57,7 +60,7 @@ impl DeployTarget {
     pub async fn plan(&self) -> Result<(Plan, Vec<ChaincodeServer>), Error> {
         self.live.check_no_restore().await?;
         let observed = self.live.survey(&self.deployment).await?;
-        let mut plan = reconcile::plan(&self.live.desired, &observed);
+        let mut plan = reconcile::plan(&self.input, &observed);
         plan.refusals.extend(self.early_certificate());
 
         let servers: Vec<_> = self.unbuilt(&observed).cloned().collect();
@@ -83,7 +86,7 @@ impl DeployTarget {
 
     /// The certificate that begins last, if that is in the cluster's future.
     fn early_certificate(&self) -> Option<Problem> {
-        let all = self.live.desired.local.certificates.iter();
+        let all = self.live.project.certificates.iter();
         let last = all.max_by_key(|certificate| certificate.begins)?;
         let message = format!(
             "the certificate of `{}` is not valid before {}",
@@ -107,7 +110,7 @@ impl DeployTarget {
     fn unbuilt(&self, observed: &Observed) -> impl Iterator<Item = &ChaincodeServer> {
         let managed: BTreeSet<_> = self
             .live
-            .desired
+            .scope()
             .managed_workloads()
             .map(|workload| &workload.key)
             .collect();
@@ -123,7 +126,9 @@ impl DeployTarget {
     /// Observes the network. Fails if the cluster has another one.
     pub(super) async fn survey_own(&self) -> Result<Observed, Error> {
         let observed = self.live.survey(&self.deployment).await?;
-        match reconcile::other_network(&self.live.desired, &observed) {
+        let refusal = reconcile::other_network(&self.input.desired, &observed)
+            .or_else(|| reconcile::other_channel(&self.input, &observed));
+        match refusal {
             Some(refusal) => Err(refusal.into()),
             None => Ok(observed),
         }
@@ -137,7 +142,9 @@ impl DeployTarget {
         if self.network.kube_context.is_none()
             && cluster.context != IN_CLUSTER
             && !image::is_local(&cluster.context)
-            && (cluster.history(&desired.name, desired.home()).await)
+            && (cluster
+                .history(&desired.name, self.live.scope().home())
+                .await)
                 .is_ok_and(|runs| runs.is_empty())
         {
             user.note(&format!(
@@ -151,7 +158,7 @@ impl DeployTarget {
     /// Whether a later stage follows.
     pub fn is_replacing_ca(&self) -> bool {
         self.live
-            .desired
+            .scope()
             .managed_orgs()
             .any(DesiredOrg::is_replacing_ca)
     }

@@ -3,13 +3,13 @@
 use super::metrics::Metrics;
 use super::{ClusterDriver, Deployment, Journal, Live, Route, Run, RunEvent, summary};
 use crate::cluster::{self, Cluster, EventKind, Manifests, Outdated};
-use crate::reconcile::Plan;
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
 use crate::reconcile::retry::RETRY_LIMIT;
+use crate::reconcile::{AgentRun, AgentTask, Plan, PlanInput};
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{Bundle, DesiredOrg, Key, RunLimits, RunMode, digest};
+use fabkube_generate::desired::{AgentBundle, DesiredOrg, Key, OrgCertificates, digest};
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::fs::NamedPath;
 use fabkube_model::network::agent::KEYS;
@@ -72,56 +72,46 @@ struct Line {
 
 /// A bundle, and the keys of a pod.
 pub struct Loaded {
+    pub input: Rc<PlanInput>,
     pub live: Live,
     pub deployment: Deployment,
 }
 
-impl Loaded {
-    /// Limits it to the orgs in the namespace of its bundle, and to these `chaincodes` if there is
-    /// a selection. Without this, it covers the whole network, as backups do.
-    pub fn for_agent(mut self, bundle: &Key, chaincodes: Option<BTreeSet<String>>) -> Self {
-        let desired = &mut self.live.desired;
-        let own = desired
-            .orgs
-            .iter()
-            .filter(|org| org.secret.namespace == bundle.namespace);
-        desired.limits = RunLimits {
-            mode: RunMode::Agent {
-                bundle: bundle.clone(),
-            },
-            orgs: Some(own.map(|org| org.name.clone()).collect()),
-            chaincodes,
-            ..desired.limits.clone()
-        };
-        self
-    }
-}
-
 /// Reads a bundle, and the administrators' keys that the pod mounts. Fails with the reason why it
 /// has to try again.
-pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loaded, String> {
+pub async fn load(
+    cluster: &Cluster,
+    bundle: &Key,
+    checksum: &str,
+    task: &AgentTask,
+) -> Result<Loaded, String> {
     let text = cluster
         .bundle(bundle, checksum)
         .await
         .map_err(|error| error.to_string())?
         .ok_or_else(|| format!("the ConfigMaps of `{bundle}` were rendered from other files"))?;
-    let Bundle { desired, payload } = Bundle::from_text(&text).ok_or(
+    let read = AgentBundle::from_text(&text).and_then(|files| {
+        let channels = files.bundle.channel_facts(&mut Problems::new()).ok()?;
+        Some((files, channels))
+    });
+    let (files, channels) = read.ok_or(
         "another version of fabkube has rendered the manifests: set `fabkube.image` to an image \
          of that version",
     )?;
 
     let mut wallets = Vec::new();
     let mut administrators = Vec::new();
-    for org in &desired.orgs {
+    for org in &files.bundle.desired.orgs {
+        let certificates = &files.certificates[&org.name];
         let mut wallet = Wallet {
             authorities: org.authorities.clone(),
-            tls_roots: org.tls_roots.clone().into_bytes(),
+            tls_roots: certificates.tls_roots.clone().into_bytes(),
             ..Wallet::default()
         };
         let dir = Path::new(KEYS).join(&org.secret.name);
         if org.secret.namespace == bundle.namespace && dir.is_dir() {
             let name = &org.admin;
-            let (admin, identities) = mounted_admin(org, &dir)
+            let (admin, identities) = mounted_admin(org, certificates, &dir)
                 .ok_or_else(|| format!("the Secrets of `{name}` have other keys than the files"))?;
             wallet.users.insert(name.clone(), admin.into());
             administrators.extend(identities);
@@ -129,44 +119,52 @@ pub async fn load(cluster: &Cluster, bundle: &Key, checksum: &str) -> Result<Loa
         wallets.push(wallet);
     }
 
-    let limits = RunLimits {
+    let run = AgentRun {
+        bundle,
         signers: administrators
             .iter()
             .map(|admin| admin.msp_id().to_owned())
             .collect(),
-        checksum: checksum.to_owned(),
-        ..RunLimits::default()
+        checksum,
+        task,
     };
+    let input = Rc::new(PlanInput::for_agent(&files, channels, run));
     Ok(Loaded {
         live: Live {
             route: Route::Services,
-            ..Live::new(desired.within(limits), wallets, cluster.clone())
+            ..Live::for_plans(&input, wallets, cluster.clone())
         },
         deployment: Deployment {
             manifests: Manifests::default(),
-            payload,
+            payload: files.bundle.payload,
             administrators,
             further_admins: Vec::new(),
             authorities: BTreeSet::new(),
         },
+        input,
     })
 }
 
 /// The credentials of an org's administrator in a folder, and all identities by which channels may
 /// know that administrator. `None` unless the newest one is that of the files.
-fn mounted_admin(org: &DesiredOrg, dir: &Path) -> Option<(Credentials, Vec<SigningIdentity>)> {
+fn mounted_admin(
+    org: &DesiredOrg,
+    certificates: &OrgCertificates,
+    dir: &Path,
+) -> Option<(Credentials, Vec<SigningIdentity>)> {
     let dir = NamedPath::without_project(dir);
     let msp = Store::with_keys(&dir.join("msp")).ok()?;
     let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new()).ok()?;
     let newest = identities
         .last()
-        .filter(|identity| digest(&identity.certificate().pem) == org.admin_certificate)?;
+        .filter(|identity| digest(&identity.certificate().pem) == certificates.admin_digest)?;
     let admin = Credentials::mounted(newest, &dir.join("tls")).ok()?;
     Some((admin, identities))
 }
 
-/// The operator or a flow. See [`Loaded::for_agent`].
+/// The operator, a Job or a flow. See [`AgentTask::Converge`].
 pub struct AgentLoop {
+    input: Rc<PlanInput>,
     live: Rc<Live>,
     deployment: Deployment,
     command: RunKind,
@@ -187,6 +185,7 @@ pub struct AgentLoop {
 impl AgentLoop {
     pub fn new(loaded: Loaded, command: RunKind) -> Self {
         Self {
+            input: loaded.input,
             live: loaded.live.into(),
             deployment: loaded.deployment,
             command,
@@ -284,7 +283,7 @@ impl AgentLoop {
     fn awaits_partners(&self, plan: &Plan) -> bool {
         let others: BTreeSet<_> = plan.steps.iter().flat_map(|step| &step.others).collect();
         self.live
-            .desired
+            .scope()
             .partners()
             .any(|org| others.contains(&org.msp_id))
     }
@@ -298,6 +297,7 @@ impl AgentLoop {
     ) -> Ending {
         let run = Run {
             driver: &ClusterDriver {
+                input: &self.input,
                 live: &self.live,
                 deployment: &self.deployment,
                 journal: &self.journal,
@@ -344,7 +344,7 @@ impl AgentLoop {
     fn report(&self, event: RunEvent<'_>) {
         match event {
             RunEvent::Planned(observed, plan) => {
-                self.metrics.update(&self.live.desired, observed, plan);
+                self.metrics.update(self.live.scope(), observed, plan);
                 self.explain(plan);
             }
             RunEvent::Done(steps) => {
@@ -469,7 +469,7 @@ impl AgentLoop {
                 self.journal.write(live, outcome, reason).await;
             }
             for Line { reason, message } in self.unsent.take() {
-                if let Some(deployment) = live.desired.agent() {
+                if let Some(deployment) = live.scope().agent() {
                     // The log has it too.
                     let _ = live
                         .cluster

@@ -5,15 +5,15 @@ use super::execute::{self, Executor};
 use super::journal::Journal;
 use super::{Deployment, Live};
 use crate::cluster;
-use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
-use fabkube_generate::desired::Desired;
+use crate::reconcile::{Observed, PlanInput};
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
 /// Carries out the requests of the loop, and notes them in the history.
 pub(crate) struct ClusterDriver<'a> {
+    pub input: &'a PlanInput,
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
     pub journal: &'a Journal,
@@ -22,13 +22,13 @@ pub(crate) struct ClusterDriver<'a> {
 }
 
 impl Driver for ClusterDriver<'_> {
-    fn desired(&self) -> &Desired {
-        &self.live.desired
+    fn input(&self) -> &PlanInput {
+        self.input
     }
 
     async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error> {
         let observed = self.live.survey_with(self.deployment, objects).await?;
-        let desired = self.desired();
+        let desired = &self.input.desired;
         // No channel can start before a node runs. A deployment that has written digests has worked.
         if observed.inventory.digests.is_empty()
             && let Some(node) = desired.nodes.iter().find(|node| {

@@ -134,7 +134,7 @@ impl<O: Driver> Run<'_, O> {
     /// Steps that still run when it returns are dropped, as if the process had been killed. The
     /// next observation shows how far they have come.
     async fn rounds(&self, progress: &mut RunState, lease: Lease) -> Result<Next, cluster::Error> {
-        let desired = self.driver.desired();
+        let input = self.driver.input();
         let mut running = Running::new(self.driver);
         let mut objects = None;
         loop {
@@ -142,7 +142,7 @@ impl<O: Driver> Run<'_, O> {
             let observed = running
                 .meanwhile(self.driver.observe(objects.take()))
                 .await?;
-            let plan = plan(desired, &observed);
+            let plan = plan(input, &observed);
             log(&plan);
             (self.report)(RunEvent::Planned(&observed, &plan));
             if let Some(ending) = progress.note_plan(plan, self.consent) {
@@ -157,9 +157,9 @@ impl<O: Driver> Run<'_, O> {
                 continue;
             }
 
-            progress.note_lags(desired, &observed, self.now());
-            let status = Status::new(desired, &observed, clock::now());
-            for fault in progress.note_pods(desired, status.problems, self.now()) {
+            progress.note_lags(input.scope(), &observed, self.now());
+            let status = Status::new(input.scope(), &input.project, &observed, clock::now());
+            for fault in progress.note_pods(input.scope(), status.problems, self.now()) {
                 (self.report)(RunEvent::Fault(&fault));
             }
             if lease == Lease::NotHeld && progress.plan.ready().next().is_some() {
@@ -209,7 +209,7 @@ impl<O: Driver> Run<'_, O> {
     }
 
     fn is_agent(&self) -> bool {
-        self.driver.desired().agent().is_some()
+        self.driver.input().scope().agent().is_some()
     }
 
     fn now(&self) -> Duration {

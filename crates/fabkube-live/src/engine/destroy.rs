@@ -62,6 +62,7 @@ impl Live {
     /// an earlier one with the same name, but only together with its volumes.
     pub async fn teardown(&self, volumes: VolumeFate) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
+        let scope = self.scope();
         let observed = self.without_nodes().await?;
         let completed = observed.with_marked_authorities(desired);
         let other_network = reconcile::other_network(&completed, &observed);
@@ -80,7 +81,7 @@ impl Live {
         }
 
         let inventory = &observed.inventory;
-        let former = inventory.former_namespaces(desired);
+        let former = inventory.former_namespaces(scope);
         let mut teardown = Teardown {
             objects: found.objects.into_keys().collect(),
             copies: found.copies,
@@ -92,8 +93,8 @@ impl Live {
             other_network,
         };
         // The namespaces of partners only get redirections.
-        let mut namespaces = desired.named_namespaces();
-        namespaces.retain(|namespace| desired.can_own(namespace, ""));
+        let mut namespaces = scope.named_namespaces();
+        namespaces.retain(|namespace| self.project.can_own(desired, namespace, ""));
         self.add_claims(&namespaces, inventory, &mut teardown)
             .await?;
 
@@ -130,7 +131,7 @@ impl Live {
         for namespace in namespaces {
             for (key, claim) in self.cluster.claims(namespace, &[]).await? {
                 // It may have the labels of a copied claim, and must outlive the ledgers.
-                if self.desired.local.backup_claim.as_ref() == Some(&key.name) {
+                if self.project.backup_claim.as_ref() == Some(&key.name) {
                     continue;
                 }
                 let workload = Key::new(namespace, &claim.app);
@@ -156,13 +157,16 @@ impl Live {
     /// The objects of this project in the namespaces that the files name.
     async fn deletable(&self) -> Result<FoundObjects<String>, Error> {
         let desired = &self.desired;
+        let scope = self.scope();
         let namespaces = Searched {
-            all: desired.named_namespaces(),
-            of_nodes: desired.managed_namespaces(),
+            all: scope.named_namespaces(),
+            of_nodes: scope.managed_namespaces(),
         };
         let mut all = self.cluster.all_objects(&desired.name, &namespaces).await?;
-        all.objects
-            .retain(|object, component| desired.can_own(&object.key.namespace, component));
+        all.objects.retain(|object, component| {
+            self.project
+                .can_own(desired, &object.key.namespace, component)
+        });
         Ok(all)
     }
 

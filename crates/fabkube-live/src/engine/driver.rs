@@ -2,10 +2,10 @@
 
 use super::execute;
 use crate::cluster;
-use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use crate::reconcile::observed::ObjectState;
-use fabkube_generate::desired::{Desired, ObjectKey};
+use crate::reconcile::{Observed, PlanInput};
+use fabkube_generate::desired::ObjectKey;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ pub(crate) type Objects = BTreeMap<ObjectKey, ObjectState>;
 
 /// The cluster with its network, or a simulation of them.
 pub(crate) trait Driver {
-    fn desired(&self) -> &Desired;
+    fn input(&self) -> &PlanInput;
 
     /// Everything that a plan needs. It may reuse the `objects` of an earlier observation.
     async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error>;

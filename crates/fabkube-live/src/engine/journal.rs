@@ -124,7 +124,7 @@ impl Journal {
         }));
         let write = live
             .cluster
-            .write_history(&live.desired.name, live.desired.home(), &entry);
+            .write_history(&live.desired.name, live.scope().home(), &entry);
         match tokio::time::timeout(WRITE_DEADLINE, write).await {
             Ok(Ok(())) => {
                 if outcome == RunOutcome::Done {

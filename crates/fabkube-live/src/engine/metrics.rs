@@ -1,8 +1,7 @@
 //! The operator's port: its probes, and its metrics in Prometheus' text format.
 
 use crate::reconcile::action::Effect;
-use crate::reconcile::{Observed, Plan};
-use fabkube_generate::desired::Desired;
+use crate::reconcile::{Observed, Plan, RunScope};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
@@ -27,9 +26,9 @@ struct MetricValues {
 
 impl Metrics {
     /// Notes the newest plan.
-    pub(super) fn update(&self, desired: &Desired, observed: &Observed, plan: &Plan) {
+    pub(super) fn update(&self, scope: RunScope<'_>, observed: &Observed, plan: &Plan) {
         let mut lags = Vec::new();
-        for node in desired.managed_nodes() {
+        for node in scope.managed_nodes() {
             for (name, channel) in &observed.channels {
                 if let Some(ledger) = observed.ledger(node, name) {
                     let labels = format!(r#"{{channel="{name}",member="{}"}}"#, node.key);

@@ -37,12 +37,14 @@ pub use peers::Peers;
 pub use transactions::{Reply, TransactionOutcome};
 
 use crate::cluster::{self, Cluster, Manifests, REQUEST_DEADLINE};
-use crate::reconcile::Observed;
 use crate::reconcile::action::Step;
 use crate::reconcile::record::Record;
+use crate::reconcile::{Observed, PlanInput, RunLimits, RunScope};
 use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, Key, Payload, Security};
+use fabkube_generate::desired::{
+    Desired, DesiredNode, DesiredOrg, Key, Payload, ProjectFacts, Security,
+};
 use fabkube_model::clock;
 use fabkube_model::network::{Listener, Role, addresses};
 use fabkube_model::words::first_few;
@@ -55,11 +57,19 @@ use fabric_proto::configtx::Config;
 use futures_util::future::LocalBoxFuture;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, btree_map};
+use std::rc::Rc;
 use std::sync::Arc;
 
 /// A network, and all that is needed to reach its nodes.
 pub struct Live {
     pub desired: Desired,
+    pub project: ProjectFacts,
+    pub limits: RunLimits,
+    /// The input of this run's plans, for which observations ask more. `None` if the command only
+    /// inspects or destroys the network.
+    plan_input: Option<Rc<PlanInput>>,
+    /// The nodes whose databases this run has emptied so far.
+    pub(crate) emptied_databases: BTreeSet<Key>,
     /// In the order of the network's orgs.
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
@@ -145,10 +155,19 @@ pub struct Deployment {
 }
 
 impl Live {
-    /// Does not connect yet.
-    pub fn new(desired: Desired, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
+    /// Access to the whole network, for a command that makes no plan. Does not connect yet.
+    pub fn new(
+        desired: Desired,
+        project: ProjectFacts,
+        wallets: Vec<Wallet>,
+        cluster: Cluster,
+    ) -> Self {
         Self {
             desired,
+            project,
+            limits: RunLimits::default(),
+            plan_input: None,
+            emptied_databases: BTreeSet::new(),
             wallets,
             cluster,
             nodes: Box::new(Fabric),
@@ -157,9 +176,31 @@ impl Live {
         }
     }
 
+    /// Access for a run with this input. Does not connect yet.
+    pub fn for_plans(input: &Rc<PlanInput>, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
+        Self {
+            limits: input.limits.clone(),
+            plan_input: Some(Rc::clone(input)),
+            ..Self::new(
+                input.desired.clone(),
+                input.project.clone(),
+                wallets,
+                cluster,
+            )
+        }
+    }
+
+    /// The part of the network that this run may change.
+    pub fn scope(&self) -> RunScope<'_> {
+        RunScope {
+            desired: &self.desired,
+            limits: &self.limits,
+        }
+    }
+
     /// Names the network, the context and the namespaces.
     pub fn heading(&self) -> String {
-        let namespaces = first_few(3, self.desired.managed_namespaces().iter());
+        let namespaces = first_few(3, self.scope().managed_namespaces().iter());
         format!(
             "network `{}` (context {}, namespace {namespaces})",
             self.desired.name, self.cluster.context
@@ -169,16 +210,17 @@ impl Live {
     /// The namespaces whose Leases this run needs. All agents share that of the first namespace.
     pub fn leases(&self) -> BTreeSet<&str> {
         let desired = &self.desired;
-        if desired.agent().is_none() {
-            return desired.managed_namespaces();
+        let scope = self.scope();
+        if scope.agent().is_none() {
+            return scope.managed_namespaces();
         }
         let first = desired.orgs.first().map(|org| &*org.secret.namespace);
-        first.into_iter().chain([desired.home()]).collect()
+        first.into_iter().chain([scope.home()]).collect()
     }
 
     /// Fails if a restore is unfinished in a namespace that this run may change.
     pub async fn check_no_restore(&self) -> std::result::Result<(), cluster::Error> {
-        let namespaces = self.desired.managed_namespaces();
+        let namespaces = self.scope().managed_namespaces();
         self.cluster
             .check_no_restore(&self.desired.name, &namespaces)
             .await
@@ -187,12 +229,13 @@ impl Live {
     /// The agent of each namespace has its own record, and must know what this run has done.
     async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
         let desired = &self.desired;
-        let mut namespaces: BTreeSet<_> = desired
+        let scope = self.scope();
+        let mut namespaces: BTreeSet<_> = scope
             .managed_orgs()
             .map(|org| &*org.secret.namespace)
             .collect();
-        namespaces = &namespaces & &desired.managed_namespaces();
-        namespaces.insert(desired.home());
+        namespaces = &namespaces & &scope.managed_namespaces();
+        namespaces.insert(scope.home());
         for namespace in namespaces {
             self.cluster
                 .write_record(desired, namespace, record)
@@ -206,7 +249,7 @@ impl Live {
         &self,
         outdated: cluster::Outdated,
     ) -> std::result::Result<(), cluster::Error> {
-        let namespaces = self.desired.managed_namespaces();
+        let namespaces = self.scope().managed_namespaces();
         self.cluster
             .delete_outdated_jobs(&self.desired.name, &namespaces, outdated)
             .await
@@ -228,9 +271,9 @@ impl Live {
 
     /// The same for an orderer. An agent calls those of its partners as a member of `channel`.
     fn own_orderer(&self, node: &DesiredNode, channel: &str) -> Result<OrdererClient> {
-        let is_partner = self.desired.is_partner(&node.key.namespace);
+        let is_partner = self.scope().is_partner(&node.key.namespace);
         let caller = self
-            .desired
+            .scope()
             .managed_nodes()
             .find(|other| is_partner && other.channels.iter().any(|name| name == channel));
         let org = &caller.unwrap_or(node).org;

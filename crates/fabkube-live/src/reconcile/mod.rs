@@ -1,11 +1,12 @@
-//! Compares the network in the files (`Desired`) with the one that runs ([`Observed`]). Both are
-//! plain data, and nothing here does I/O.
+//! Compares the network in the files ([`PlanInput`]) with the one that runs ([`Observed`]). Both
+//! are plain data, and nothing here does I/O.
 
 pub mod action;
 pub mod backup;
 pub(crate) mod damage;
 pub(crate) mod hazard;
 pub mod history;
+mod input;
 pub mod observed;
 pub mod older;
 mod owner;
@@ -14,8 +15,12 @@ pub mod progress;
 mod quorum;
 pub(crate) mod record;
 pub(crate) mod retry;
+mod scope;
 pub mod status;
 
+pub(crate) use input::{AgentRun, CliRun};
+pub use input::{AgentTask, PlanInput};
 pub use observed::Observed;
-pub(crate) use plan::other_network;
 pub use plan::{Plan, plan};
+pub(crate) use plan::{other_channel, other_network};
+pub use scope::{RunLimits, RunMode, RunScope};

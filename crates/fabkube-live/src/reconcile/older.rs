@@ -4,6 +4,7 @@
 use super::Observed;
 use super::observed::Inventory;
 use super::record::Retirement;
+use crate::reconcile::PlanInput;
 use fabkube_generate::crypto::Revocations;
 use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, Key};
 use fabkube_model::advice::Advice;
@@ -23,13 +24,18 @@ pub fn remedy() -> Advice {
 
 /// Why a plan refuses the files. A person can consent to undoing a revocation, and takes the stage
 /// of a new CA from the cluster.
-pub(super) fn refusal(desired: &Desired, inventory: &Inventory) -> Option<Problem> {
-    let org = desired.managed_orgs().find(|org| match desired.agent() {
-        Some(_) => {
-            inventory.is_in_later_stage(org) || inventory.revokes_more(desired, org, &org.revoked)
-        }
-        None => inventory.has_newer_ca(org),
-    })?;
+pub(super) fn refusal(input: &PlanInput, inventory: &Inventory) -> Option<Problem> {
+    let org = input
+        .scope()
+        .managed_orgs()
+        .find(|org| match input.scope().agent() {
+            Some(_) => {
+                let known = input.facts.revocations_of(org);
+                inventory.is_in_later_stage(org)
+                    || inventory.revokes_more(&input.desired, org, known)
+            }
+            None => inventory.has_newer_ca(org),
+        })?;
     let message = format!(
         "these files are older than the network, which has revoked or replaced keys of {} since",
         org.msp_id
@@ -50,7 +56,7 @@ impl Inventory {
 
     /// Whether the files lack a CA or a revocation of an org.
     pub(super) fn is_newer_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
-        self.has_newer_ca(org) || self.revokes_more(desired, org, &org.revoked)
+        self.has_newer_ca(org) || self.revokes_more(desired, org, &org.current_revocations)
     }
 
     fn retirement(&self, ca: &str) -> Option<Retirement> {
@@ -63,7 +69,7 @@ impl Inventory {
 
     fn has_newer_ca(&self, org: &DesiredOrg) -> bool {
         let mut all = org.authorities.iter();
-        all.any(|ca| !org.former.contains_key(ca) && self.retirement(ca).is_some())
+        all.any(|ca| !org.retired_cas.contains_key(ca) && self.retirement(ca).is_some())
     }
 
     fn is_in_later_stage(&self, org: &DesiredOrg) -> bool {
@@ -83,7 +89,7 @@ impl Inventory {
             .filter(|record| !record.authorities.is_disjoint(&org.authorities))
             .filter_map(|record| record.revoked.get(&org.msp_id))
             .flat_map(|revoked| revoked.difference(known))
-            .any(|name| !org.former.values().any(|ca| ca.revoked.contains(name)))
+            .any(|name| !org.retired_cas.values().any(|ca| ca.revoked.contains(name)))
     }
 }
 

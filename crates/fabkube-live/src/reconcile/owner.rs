@@ -133,7 +133,7 @@ impl Observed {
             found.and_then(|found| found.ledgers.as_ref().err().or(found.admin_error.as_ref()));
         let mut orgs = desired.orgs.iter();
         matches!(error, Some(Error::UnknownAuthority))
-            && orgs.any(|org| org.name == node.org && org.former.is_empty())
+            && orgs.any(|org| org.name == node.org && org.retired_cas.is_empty())
             && self.owner(desired) == Owner::Files
     }
 }

@@ -8,7 +8,8 @@ use super::hazard::HazardId;
 use super::retry::RETRY_LIMIT;
 use super::status::{Cause, Finding};
 use super::{Observed, Plan};
-use fabkube_generate::desired::{Desired, Key};
+use crate::reconcile::RunScope;
+use fabkube_generate::desired::Key;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -155,11 +156,11 @@ impl RunState {
     /// cannot run, each only once.
     pub(crate) fn note_pods(
         &mut self,
-        desired: &Desired,
+        scope: RunScope<'_>,
         findings: Vec<Finding>,
         now: Duration,
     ) -> Vec<Finding> {
-        let subjects: BTreeSet<_> = desired
+        let subjects: BTreeSet<_> = scope
             .managed_workloads()
             .map(|workload| &workload.key.name)
             .collect();
@@ -176,7 +177,7 @@ impl RunState {
 
         // An agent makes the edits that it can, and then says which node is missing.
         let mut changes = self.plan.changes();
-        let waits_for_machines = desired.agent().is_none()
+        let waits_for_machines = scope.agent().is_none()
             || changes.any(|step| step.action.kind() != ActionKind::Restart);
 
         self.faults
@@ -225,8 +226,8 @@ impl RunState {
     }
 
     /// Notes how far the nodes lag.
-    pub(crate) fn note_lags(&mut self, desired: &Desired, observed: &Observed, now: Duration) {
-        for node in desired.managed_nodes() {
+    pub(crate) fn note_lags(&mut self, scope: RunScope<'_>, observed: &Observed, now: Duration) {
+        for node in scope.managed_nodes() {
             for (name, channel) in &observed.channels {
                 let Some(ledger) = observed.ledger(node, name) else {
                     continue;

@@ -2,8 +2,9 @@
 
 use super::Observed;
 use super::observed::{ObservedLedger, PodState};
+use crate::reconcile::RunScope;
 use fabkube_generate::channel::Membership;
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode};
+use fabkube_generate::desired::{DesiredChannel, DesiredNode};
 use fabkube_model::network::Role;
 use fabric_client::Error;
 
@@ -53,13 +54,14 @@ pub(super) fn is_consenter(
 impl<'a> Quorum<'a> {
     /// `membership` is that of the running configuration, if it is known.
     pub(super) fn new(
-        desired: &'a Desired,
+        scope: RunScope<'a>,
         observed: &Observed,
         channel: &'a DesiredChannel,
         membership: Option<&Membership>,
     ) -> Self {
         let has_consenters = membership.is_none_or(|membership| membership.quorum().is_some());
-        let own: Vec<_> = desired
+        let own: Vec<_> = scope
+            .desired
             .orderers_of(channel)
             .filter(|node| !has_consenters || is_consenter(node, channel, membership))
             .collect();
@@ -78,7 +80,7 @@ impl<'a> Quorum<'a> {
         let least = height.saturating_sub(tolerated);
         let votes: Vec<_> = own
             .iter()
-            .map(|node| vote(desired, observed, node, &channel.name, least))
+            .map(|node| vote(scope, observed, node, &channel.name, least))
             .collect();
         let reliable: Vec<&ObservedLedger> = own
             .iter()
@@ -135,13 +137,13 @@ impl<'a> Quorum<'a> {
 
 /// `least` is the height of a ledger that does not lag.
 fn vote(
-    desired: &Desired,
+    scope: RunScope<'_>,
     observed: &Observed,
     node: &DesiredNode,
     channel: &str,
     least: u64,
 ) -> Vote {
-    if desired.is_partner(&node.key.namespace) {
+    if scope.is_partner(&node.key.namespace) {
         return observed
             .ledger(node, channel)
             .map_or(Vote::Unseen, |_| Vote::Elsewhere);

@@ -2,7 +2,7 @@
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
 use fabkube_generate::channel::{Edit, RunningConfig, WantedConfig};
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, digest};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, PlanFacts, digest};
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -102,7 +102,7 @@ pub struct PublishedSignature {
     pub channel: String,
     /// Of the configuration that the update changes.
     pub sequence: u64,
-    /// See [`fabkube_generate::desired::RunLimits::checksum`].
+    /// See [`super::RunLimits::checksum`].
     pub checksum: String,
     pub edit: Edit,
     pub msp_id: String,
@@ -145,8 +145,8 @@ fn tls_digest(node: &DesiredNode) -> String {
 }
 
 /// A value of [`Record::keys`]. It has both keys, because one in an HSM changes without the TLS key.
-pub(super) fn key_digest(node: &DesiredNode) -> String {
-    let signing = digest(node.signing_key.as_bytes());
+pub(super) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
+    let signing = digest(facts.signing_key_of(node).as_bytes());
     format!("{} {signing}", tls_digest(node))
 }
 

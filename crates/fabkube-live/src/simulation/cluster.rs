@@ -6,14 +6,14 @@ use super::api::{Api, Controller, Objects, client};
 use super::files::{Files, key, org};
 use super::world::World;
 use crate::cluster::{Cluster, REQUEST_DEADLINE};
-use crate::engine::{Deployment, Executor, Live, Nodes, StepError};
+use crate::engine::{Deployment, Executor, Live, Loaded, Nodes, StepError};
 use crate::ledger::NodeFailure;
-use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Step};
 use crate::reconcile::observed::PodState;
+use crate::reconcile::{Observed, RunMode};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::channel::WantedConfig;
-use fabkube_generate::desired::{Key, ObjectKey, Payload, RunMode};
+use fabkube_generate::desired::{Key, ObjectKey, Payload};
 use fabkube_model::network::names;
 use fabric_client::Error;
 use futures_util::future::{LocalBoxFuture, join_all};
@@ -173,11 +173,12 @@ impl Fake {
     }
 
     /// What a new process has. Without a `mode`, it applies the manifests.
-    pub(super) fn process(&self, mode: Option<RunMode>) -> (Live, Deployment) {
-        let mut desired = self.api().controller.desired();
-        desired.limits.mode = mode.unwrap_or(desired.limits.mode);
+    pub(super) fn process(&self, mode: Option<RunMode>) -> Loaded {
+        let mut input = self.api().controller.input();
+        input.limits.mode = mode.unwrap_or(input.limits.mode);
+        let input = std::rc::Rc::new(input);
         let cluster = Cluster::with_client("fake".to_owned(), "fake".to_owned(), client(&self.0));
-        let mut live = Live::new(desired, Vec::new(), cluster);
+        let mut live = Live::for_plans(&input, Vec::new(), cluster);
         live.nodes = Box::new(self.clone());
         let deployment = Deployment {
             further_admins: Vec::new(),
@@ -186,7 +187,11 @@ impl Fake {
             administrators: Vec::new(),
             authorities: BTreeSet::new(),
         };
-        (live, deployment)
+        Loaded {
+            input,
+            live,
+            deployment,
+        }
     }
 }
 

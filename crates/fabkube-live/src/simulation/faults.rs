@@ -7,11 +7,11 @@ use super::files::key;
 use super::world::World;
 use crate::engine::backup::{self, BackupStore};
 use crate::engine::{AgentLoop, ClusterDriver, Journal, Loaded, Run, VolumeFate, summary};
+use crate::reconcile::RunMode;
 use crate::reconcile::backup::VolumeArchive;
 use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
 use crate::reconcile::status::{Cause, Health, Status};
-use fabkube_generate::desired::RunMode;
 use fabkube_model::network::names;
 use rayon::prelude::*;
 use serde_json::json;
@@ -127,11 +127,16 @@ fn history(fake: &Fake) -> Vec<HistoryEntry> {
 }
 
 async fn apply(fake: &Fake) -> Exit {
-    let (live, deployment) = fake.process(None);
+    let Loaded {
+        input,
+        live,
+        deployment,
+    } = fake.process(None);
     let live = &Rc::new(live);
     let journal = &Journal::new(RunKind::Apply, None);
     let run = Run {
         driver: &ClusterDriver {
+            input: &input,
             live,
             deployment: &deployment,
             journal,
@@ -156,21 +161,22 @@ async fn apply(fake: &Fake) -> Exit {
 }
 
 async fn status(fake: &Fake) -> Result<Status, String> {
-    let (live, _) = fake.process(Some(RunMode::WithoutManifests));
+    let Loaded { live, .. } = fake.process(Some(RunMode::WithoutManifests));
     let observed = live.examine().await.map_err(|error| error.to_string())?;
     Ok(Status::new(
-        &live.desired,
+        live.scope(),
+        &live.project,
         &observed,
         OffsetDateTime::now_utc(),
     ))
 }
 
 async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
-    let (live, _) = fake.process(Some(RunMode::WithoutManifests));
+    let Loaded { input, live, .. } = fake.process(Some(RunMode::WithoutManifests));
     let mut store = BackupStore::empty();
     store.key = Some(fabkube_generate::crypto::BackupKey::random());
     let run = backup::Run::new(&live, &store, TIMEOUT, &());
-    let saved = Box::pin(run.create("one", stop)).await;
+    let saved = Box::pin(run.create(&input, "one", stop)).await;
     assert!(
         fake.api().controller.down.is_empty(),
         "a node stays stopped"
@@ -219,7 +225,7 @@ fn with_operator(mut api: Api<World>) -> Api<World> {
 
 /// Runs the operator until its history says that the network equals the files.
 async fn operate(fake: &Fake) -> Exit {
-    let (live, deployment) = fake.process(Some(RunMode::Agent {
+    let loaded = fake.process(Some(RunMode::Agent {
         bundle: key("operator"),
     }));
     let is_done = |entry: &HistoryEntry| {
@@ -230,7 +236,7 @@ async fn operate(fake: &Fake) -> Exit {
             sleep(Duration::from_secs(1)).await;
         }
     };
-    let agent = AgentLoop::new(Loaded { live, deployment }, RunKind::Operator);
+    let agent = AgentLoop::new(loaded, RunKind::Operator);
     timeout(TIMEOUT, Box::pin(agent.operate(done)))
         .await
         .map_err(|_| format!("{:?}", history(fake)))?;
@@ -266,7 +272,7 @@ fn destroy_survives_each_fault() {
     let mut api = deployed();
     api.put(&path("Pod", "stray"), stray_pod());
     survives_each_fault("destroy", &api, async |fake| {
-        let (live, _) = fake.process(Some(RunMode::WithoutManifests));
+        let Loaded { live, .. } = fake.process(Some(RunMode::WithoutManifests));
         let destroy = async {
             let teardown = live.teardown(VolumeFate::Delete).await?.unwrap();
             assert!(!teardown.is_empty(VolumeFate::Delete));
@@ -402,7 +408,7 @@ fn the_history_keeps_the_last_runs() {
     );
 
     block_on(async {
-        let (live, _) = fake.process(None);
+        let Loaded { live, .. } = fake.process(None);
         for number in 1..=40 {
             let entry = HistoryEntry {
                 time: first.time + Duration::from_secs(number),

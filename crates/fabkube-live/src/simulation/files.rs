@@ -1,10 +1,12 @@
 //! The files of a simulated network.
 
+use crate::reconcile::{PlanInput, RunLimits, RunMode};
 use fabkube_generate::channel::{
     ChannelSettings, Comparison, ConsensusState, Membership, Setting, SettingKey, SettingPart,
 };
 use fabkube_generate::desired::{
-    self, Desired, GenesisFacts, Key, ObjectKey, RunLimits, RunMode, digest,
+    self, ChannelFacts, Desired, GenesisFacts, Key, ObjectKey, PlanFacts, ProjectFacts,
+    SettingDigests, digest,
 };
 use fabkube_model::diag::Place;
 use fabkube_model::network::{
@@ -202,30 +204,23 @@ impl Files {
     }
 
     pub(crate) fn node(&self, name: &str) -> desired::DesiredNode {
-        let mut node = desired::DesiredNode {
+        desired::DesiredNode {
             key: key(name),
-            role: Role::Peer,
+            role: if org(name) == "o" {
+                Role::Orderer
+            } else {
+                Role::Peer
+            },
             org: org(name).into(),
             msp_id: org(name).into(),
             common_name: name.into(),
             tls_key: Some(self.key(name)),
-            signing_key: String::new(),
-            has_revoked_key: false,
             channels: self.channels.iter().map(ToString::to_string).collect(),
             couchdb: None,
             join_by: JoinBy::Genesis,
             host: String::new(),
             ports: Vec::new(),
-            secrets: BTreeMap::new(),
-            packages: Vec::new(),
-        };
-        if org(name) == "o" {
-            node.role = Role::Orderer;
-            node.secrets = [(format!("{name}-tls"), digest(self.key(name).as_bytes()))].into();
-        } else {
-            node.packages.push(self.server(org(name)));
         }
-        node
     }
 
     fn chaincode(&self, channel: &str) -> desired::DesiredChaincode {
@@ -241,26 +236,20 @@ impl Files {
             init_arguments: Vec::new(),
             upgrade_arguments: Some(Vec::new()),
             orgs: orgs.clone().map(str::to_owned).collect(),
-            servers: orgs.clone().map(|org| key(&self.server(org))).collect(),
-            packages: orgs.map(|org| (org.into(), self.server(org))).collect(),
+            servers: orgs.map(|org| key(&self.server(org))).collect(),
             place: Place::default(),
         }
     }
 
-    fn channel(&self, name: &str, genesis: &Config) -> desired::DesiredChannel {
+    fn channel(&self, name: &str) -> desired::DesiredChannel {
         let consenters = self.config().consenters;
         desired::DesiredChannel {
-            digests: desired::Digests::default(),
             name: name.to_string(),
             consenters: consenters.iter().map(|name| key(name)).collect(),
             chaincodes: vec![self.chaincode(name)],
             created_by: CreatedBy::Block,
             is_bft: self.consensus == "BFT",
             has_other_consenters: false,
-            genesis: Some(GenesisFacts {
-                hash: Vec::new(),
-                comparison: Some(genesis.compare(self)),
-            }),
             others: self
                 .has_partner
                 .then(|| PARTNER.to_owned())
@@ -297,8 +286,7 @@ impl Files {
         self.nodes().iter().map(volume).collect()
     }
 
-    /// `blocks` has the configuration in the genesis block of each channel.
-    pub(crate) fn desired(&self, blocks: &BTreeMap<&str, Config>) -> Desired {
+    fn desired(&self) -> Desired {
         let workloads = self.workloads();
         Desired {
             name: "fabric".into(),
@@ -306,7 +294,7 @@ impl Files {
             orgs: vec![desired::DesiredOrg {
                 secret: key("msp"),
                 authorities: ["ca".into()].into(),
-                revoked: self.revoked(),
+                current_revocations: self.revoked(),
                 ..Default::default()
             }],
             workloads: workloads.iter().map(|name| Self::workload(name)).collect(),
@@ -314,17 +302,56 @@ impl Files {
             channels: self
                 .channels
                 .iter()
-                .map(|name| self.channel(name, &blocks[name]))
+                .map(|name| self.channel(name))
                 .collect(),
             other_namespaces: BTreeSet::new(),
             first_blocks: BTreeSet::new(),
-            former_system_channel: None,
-            backup_key: None,
             cluster_domain: String::new(),
-            allowed: BTreeSet::new(),
-            local: desired::Local {
+            allowed_hazards: BTreeSet::new(),
+        }
+    }
+
+    fn facts(&self) -> PlanFacts {
+        let mut facts = PlanFacts::default();
+        facts.revocations.insert(String::new(), self.revoked());
+        for name in &self.nodes() {
+            if org(name) == "o" {
+                let secret = (format!("{name}-tls"), digest(self.key(name).as_bytes()));
+                facts.secrets.insert(key(name), [secret].into());
+            } else {
+                facts
+                    .installs
+                    .insert(key(name), vec![self.server(org(name))]);
+            }
+        }
+        for channel in &self.channels {
+            let orgs = self.peers.keys().copied();
+            let packages = orgs.map(|org| (org.into(), self.server(org))).collect();
+            facts
+                .packages
+                .insert(channel.to_string(), [("cc".into(), packages)].into());
+        }
+        facts
+    }
+
+    /// `blocks` has the configuration in the genesis block of each channel.
+    pub(crate) fn input(&self, blocks: &BTreeMap<&str, Config>) -> PlanInput {
+        let mut channels = ChannelFacts::default();
+        for name in &self.channels {
+            let genesis = GenesisFacts {
+                hash: Vec::new(),
+                comparison: Some(blocks[name].compare(self)),
+            };
+            channels.genesis.insert(name.to_string(), genesis);
+        }
+        PlanInput {
+            desired: self.desired(),
+            facts: self.facts(),
+            channels,
+            settings: SettingDigests::default(),
+            project: ProjectFacts {
                 volumes: self.volumes(),
-                ..desired::Local::default()
+                ..ProjectFacts::default()
             },
             limits: RunLimits {
                 mode: RunMode::WithManifests(self.objects()),

@@ -28,10 +28,10 @@ fn help_of(problem: &Problem) -> String {
 impl World {
     fn status(&mut self) -> Exit {
         self.tick(|| true);
-        let desired = self.desired();
-        let observed = self.observe(&desired);
+        let input = self.input();
+        let observed = self.observe(&input);
         let now = OffsetDateTime::UNIX_EPOCH;
-        let status = Status::new(&desired, &observed, now);
+        let status = Status::new(input.scope(), &input.project, &observed, now);
         match status.health {
             Health::Healthy => Ok(()),
             Health::Unhealthy | Health::Unknown => Err(status.problems[0].help.without_options()),
@@ -54,10 +54,10 @@ impl World {
     }
 
     fn run_repair(&mut self) -> Exit {
-        let desired = self.desired();
-        let observed = self.observe(&desired);
+        let input = self.input();
+        let observed = self.observe(&input);
         let damage = self.plan().damage;
-        for cure in cures(&desired, &observed, &damage, &[]).map_err(|why| help_of(&why))? {
+        for cure in cures(input.scope(), &observed, &damage, &[]).map_err(|why| help_of(&why))? {
             let Cure::QuorumRecovery(rescue) = cure else {
                 panic!("unexpected {cure:?}");
             };

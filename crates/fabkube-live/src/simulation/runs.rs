@@ -8,8 +8,7 @@ use crate::cluster;
 use crate::engine::{Driver, Objects, Run, RunEvent, StepError};
 use crate::reconcile::action::{ActionKind, Effect, Step};
 use crate::reconcile::progress::{self, Ending, RunState};
-use crate::reconcile::{Observed, Plan, plan};
-use fabkube_generate::desired::{Desired, RunMode};
+use crate::reconcile::{Observed, Plan, PlanInput, RunMode, plan};
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -47,7 +46,7 @@ impl Trouble for () {
 }
 
 struct Simulation<'a> {
-    desired: Desired,
+    input: PlanInput,
     world: RefCell<&'a mut World>,
     trouble: RefCell<&'a mut dyn Trouble>,
     consent: Consent,
@@ -55,8 +54,8 @@ struct Simulation<'a> {
 }
 
 impl Driver for Simulation<'_> {
-    fn desired(&self) -> &Desired {
-        &self.desired
+    fn input(&self) -> &PlanInput {
+        &self.input
     }
 
     async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error> {
@@ -65,7 +64,7 @@ impl Driver for Simulation<'_> {
         if !self.trouble.borrow_mut().pass_time(&mut world) {
             return Err(cluster::Error::Lease("killed".to_owned()));
         }
-        let mut observed = world.observe(&self.desired);
+        let mut observed = world.observe(&self.input);
         if let Some(objects) = objects {
             observed.inventory.objects = objects;
         }
@@ -77,7 +76,7 @@ impl Driver for Simulation<'_> {
         let is_lost_consenter = step.action.kind() == ActionKind::Update && step.hazards.is_empty();
         let removes = step.effect == Effect::Remove && !is_lost_consenter;
         assert!(
-            !removes || self.desired.agent().is_none(),
+            !removes || self.input.scope().agent().is_none(),
             "an agent removes: {}",
             step.label()
         );
@@ -116,19 +115,20 @@ impl World {
         consent: Consent,
         trouble: &mut dyn Trouble,
     ) -> Option<Ending> {
-        let mut desired = self.desired();
+        let mut input = self.input();
         if runner == Runner::Operator {
             self.apply_all();
-            desired.limits.mode = RunMode::Agent {
+            input.limits.mode = RunMode::Agent {
                 bundle: key("operator"),
             };
             if consent == Consent::Given {
-                let hazards = plan(&desired, &self.observe(&desired)).hazards();
-                desired.allowed = hazards.iter().map(|id| id.as_str().to_owned()).collect();
+                let hazards = plan(&input, &self.observe(&input)).hazards();
+                input.desired.allowed_hazards =
+                    hazards.iter().map(|id| id.as_str().to_owned()).collect();
             }
         }
         let simulation = Simulation {
-            desired,
+            input,
             world: RefCell::new(self),
             trouble: RefCell::new(trouble),
             consent,

@@ -5,7 +5,7 @@ use crate::reconcile::observed::{
     self, Approved, Changed, Compared, Fact, ObjectState, PackageUse, PodState, Runnable,
 };
 use crate::reconcile::record::Record;
-use crate::reconcile::{Observed, Plan, plan};
+use crate::reconcile::{Observed, Plan, PlanInput, plan};
 use fabkube_generate::channel::RunningConfig;
 use fabkube_generate::desired::{Desired, Key};
 use fabric_client::Error;
@@ -202,21 +202,21 @@ impl World {
         }
     }
 
-    pub(crate) fn desired(&mut self) -> Desired {
+    pub(crate) fn input(&mut self) -> PlanInput {
         for channel in &self.files.channels {
             self.blocks
                 .entry(channel)
                 .or_insert_with(|| self.files.config());
         }
-        self.files.desired(&self.blocks)
+        self.files.input(&self.blocks)
     }
 
     pub(crate) fn plan(&mut self) -> Plan {
-        let desired = self.desired();
-        plan(&desired, &self.observe(&desired))
+        let input = self.input();
+        plan(&input, &self.observe(&input))
     }
 
-    pub(crate) fn observe(&self, desired: &Desired) -> Observed {
+    pub(crate) fn observe(&self, input: &PlanInput) -> Observed {
         let mut observed = Observed::default();
         for (name, workload) in &self.workloads {
             observed
@@ -226,13 +226,13 @@ impl World {
 
         let inventory = &mut observed.inventory;
         let secrets = self.secrets.keys().map(|orderer| format!("{orderer}-tls"));
-        if desired.applies_manifests() {
+        if input.scope().applies_manifests() {
             for name in self.workloads.keys().cloned().chain(secrets) {
-                let state = self.object(&name, desired);
+                let state = self.object(&name, input);
                 inventory.objects.insert(object(&name), state);
             }
         }
-        if let Some(bundle) = desired.agent() {
+        if let Some(bundle) = input.scope().agent() {
             inventory.bundles.insert(bundle.clone(), String::new());
         }
         inventory.claims = self
@@ -242,7 +242,8 @@ impl World {
             .collect();
         inventory.records = self.records.clone();
 
-        let running = desired
+        let running = input
+            .desired
             .nodes
             .iter()
             .filter(|node| self.runs(&node.key.name));
@@ -253,13 +254,13 @@ impl World {
                 (node.key.clone(), Ok(()))
             }
         });
-        self.add_answers(desired, answers.collect(), &mut observed);
+        self.add_answers(&input.desired, answers.collect(), &mut observed);
         observed
     }
 
-    fn object(&self, name: &str, desired: &Desired) -> ObjectState {
+    fn object(&self, name: &str, input: &PlanInput) -> ObjectState {
         let is_same = match name.split_once('-') {
-            _ if !desired.objects().contains(&object(name)) => {
+            _ if !input.scope().objects().contains(&object(name)) => {
                 let org = org(name).into();
                 let component = Files::component(name).into();
                 return ObjectState::Extra { org, component };

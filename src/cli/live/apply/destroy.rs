@@ -9,6 +9,7 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::{ask, one_line};
 use crate::cli::{duration, report};
+use fabkube_generate::desired::ProjectFacts;
 use fabkube_generate::pipeline;
 use fabkube_live::engine::{Live, Teardown, VolumeFate};
 use fabkube_model::diag::{Code, Problem};
@@ -42,7 +43,7 @@ fn warn_of_rendered_namespaces(
     args: &ProjectArgs,
 ) -> anyhow::Result<()> {
     let project = args.project(None);
-    let named = live.desired.named_namespaces();
+    let named = live.scope().named_namespaces();
     for namespace in args.quietly(|problems| pipeline::locked_namespaces(&project, problems))? {
         if named.contains(namespace.as_str()) || teardown.former_namespaces.contains(&namespace) {
             continue;
@@ -63,7 +64,12 @@ impl Args {
         let (network, wallets) = live_args::load(args)?;
         let desired = live_args::desired(args, &network, &wallets)?;
         self.cluster.access(&network).run(args, async |cluster| {
-            let live = Live::new(desired, wallets, cluster);
+            let live = Live::new(
+                desired,
+                ProjectFacts::new(&network, &wallets),
+                wallets,
+                cluster,
+            );
             report::line(live.heading());
             self.destroy(&live, args).await
         })
@@ -116,7 +122,7 @@ impl Args {
             () = live_args::interrupted() => None,
         };
         let Some(ended) = ended else {
-            live.cluster.release(&live.desired.named_namespaces()).await;
+            live.cluster.release(&live.scope().named_namespaces()).await;
             return Err(live_args::interruption(
                 "\ninterrupted: a part of the network may be left\n  help: run the command again",
             ));

@@ -74,6 +74,7 @@ impl Args {
 
 fn as_json(plan: &Plan, target: &DeployTarget, args: &ProjectArgs) -> serde_json::Value {
     let desired = &target.live.desired;
+    let scope = target.live.scope();
     let mut steps = Vec::new();
     for step in text::visible(plan) {
         let mut fields = json!(step);
@@ -89,7 +90,7 @@ fn as_json(plan: &Plan, target: &DeployTarget, args: &ProjectArgs) -> serde_json
     json!({
         "network": desired.name,
         "context": target.live.cluster.context,
-        "namespaces": desired.managed_namespaces(),
+        "namespaces": scope.managed_namespaces(),
         "steps": steps,
         "problems": problems,
     })

@@ -6,8 +6,9 @@ use crate::cli::duration;
 use crate::cli::live::user::Terminal;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::template_args::TemplateArgs;
-use fabkube_generate::desired::{Desired, Key};
+use fabkube_generate::desired::Key;
 use fabkube_live::deploy::{self, DeployTarget};
+use fabkube_live::reconcile::RunScope;
 use fabkube_model::diag::{Code, Place, Problem, Stop};
 use fabkube_model::words::names_or;
 use std::time::Duration;
@@ -48,7 +49,7 @@ impl Args {
             ..PlanArgs::default()
         };
         let prepared = plan_args.prepare_despite_faults(args)?;
-        let node = self.node(&prepared.desired)?;
+        let node = self.node(prepared.input.scope())?;
         let user = Terminal {
             yes: self.yes,
             allow_destructive: self.allow_destructive,
@@ -62,15 +63,16 @@ impl Args {
         })
     }
 
-    fn node(&self, desired: &Desired) -> Result<Option<Key>, Stop> {
+    fn node(&self, scope: RunScope<'_>) -> Result<Option<Key>, Stop> {
         let Some(name) = &self.node else {
             return Ok(None);
         };
         let mut known = Vec::new();
-        for node in desired
+        for node in scope
+            .desired
             .nodes
             .iter()
-            .filter(|node| desired.manages(&node.org))
+            .filter(|node| scope.manages(&node.org))
         {
             if [&node.key.name, &node.common_name, &node.pod().name].contains(&name) {
                 return Ok(Some(node.key.clone()));

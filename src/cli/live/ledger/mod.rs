@@ -303,7 +303,7 @@ pub(super) fn cache(live: &Live) -> anyhow::Result<Dir> {
         .or_else(|| Some(std::env::home_dir()?.join(".cache")))
         .ok_or_else(|| anyhow!("no home folder found\n  help: set `XDG_CACHE_HOME`"))?;
 
-    let place = format!("{}\n{}", live.cluster.context, live.desired.home());
+    let place = format!("{}\n{}", live.cluster.context, live.scope().home());
     let digest = hex::encode(Sha256::digest(place));
     let name = format!("{}-{digest:.12}", live.desired.name);
     Ok(Dir::anywhere(&root.join("fabkube").join(name))?)

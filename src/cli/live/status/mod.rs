@@ -14,9 +14,9 @@ use crate::cli::template_args::TemplateArgs;
 use crate::cli::terminal::{self, Text, one_line};
 use crate::cli::{duration, print};
 use anyhow::anyhow;
-use fabkube_generate::desired::Desired;
+use fabkube_generate::desired::ProjectFacts;
 use fabkube_live::engine::Live;
-use fabkube_live::reconcile::status::{Health, Status};
+use fabkube_live::reconcile::status::{Health, RenderedFiles, Status};
 use fabkube_live::{cluster, deploy};
 use fabkube_model::clock;
 use fabkube_model::diag::Stop;
@@ -56,13 +56,13 @@ pub(crate) struct Args {
 struct Monitor {
     live: Live,
     /// With `--wait`: the files that the network must have.
-    rendered: Option<Desired>,
+    rendered: Option<RenderedFiles>,
     reporter: Reporter,
     format: TextOrJson,
 }
 
 impl Args {
-    fn render(&self, project: &ProjectArgs) -> anyhow::Result<Desired> {
+    fn render(&self, project: &ProjectArgs) -> anyhow::Result<RenderedFiles> {
         project.quietly(|problems| {
             let mut options = deploy::DeployOptions::new(project.project(None));
             options.templates = self.templates.load(&options.project, problems)?.into();
@@ -80,7 +80,12 @@ impl Args {
         let rendered = self.wait.then(|| self.render(project)).transpose()?;
         self.cluster.access(&network).run(project, async |cluster| {
             let monitor = Monitor {
-                live: Live::new(desired, wallets, cluster),
+                live: Live::new(
+                    desired,
+                    ProjectFacts::new(&network, &wallets),
+                    wallets,
+                    cluster,
+                ),
                 rendered,
                 format: self.output,
                 reporter: project.reporter.clone(),
@@ -112,7 +117,7 @@ pub(super) async fn current(live: &Live, reporter: &Reporter) -> Result<Status, 
     let observed = live.examine().await?;
     let now = clock::now();
     Ok(with_options(
-        Status::new(&live.desired, &observed, now),
+        Status::new(live.scope(), &live.project, &observed, now),
         reporter,
     ))
 }
@@ -129,7 +134,7 @@ impl Monitor {
     async fn status(&self) -> Result<Status, cluster::Error> {
         let observed = self.live.examine().await?;
         let now = clock::now();
-        let mut status = Status::new(&self.live.desired, &observed, now);
+        let mut status = Status::new(self.live.scope(), &self.live.project, &observed, now);
         if let Some(rendered) = &self.rendered {
             status.require_files(rendered, &observed);
         }
@@ -185,7 +190,12 @@ impl Monitor {
                 if let Ok((network, wallets)) = live_args::load(project)
                     && let Ok(desired) = live_args::desired(project, &network, &wallets)
                 {
-                    self.live = Live::new(desired, wallets, self.live.cluster);
+                    self.live = Live::new(
+                        desired,
+                        ProjectFacts::new(&network, &wallets),
+                        wallets,
+                        self.live.cluster,
+                    );
                 }
             }
             status = self.next(report::error).await;

@@ -3,9 +3,11 @@
 use crate::chaincode::{self, Package};
 use crate::channel::{self, AddressForm, Encoding, Faults, Signable, WantedConfig};
 use crate::crypto::{Material, OwnCertificates, RetiredCa, Revocations, Wallet};
-use crate::desired::{Bundle, Desired, Key, Payload, WorkloadSettings, digest};
+use crate::desired::{
+    AgentBundle, Bundle, Desired, Key, OrgCertificates, Payload, PlanFacts, SettingDigests, digest,
+};
 use crate::pipeline::Generated;
-use crate::render::{Manifest, Object};
+use crate::render::Object;
 use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::guard;
 use fabkube_model::network::{CreatedBy, Network, OrgId};
@@ -13,9 +15,8 @@ use std::collections::BTreeMap;
 
 /// The channels and chaincodes of a network, in Fabric's formats.
 pub(crate) struct BundleContent {
-    /// From public files only.
-    pub desired: Desired,
-    pub payload: Payload,
+    /// The bundle that follows from public files only.
+    pub public: Bundle,
     pub packages: Vec<Packed>,
     /// Its errors say why packages are missing.
     pub packing_problems: Problems,
@@ -41,11 +42,14 @@ impl BundleContent {
                 .map(|Packed { package, .. }| (package.id.clone(), package.bytes.clone()))
                 .collect(),
         };
-        let desired = desired(generated, &public_wallets(generated), &packages);
+        let desired = desired(generated, &public_wallets(generated));
+        let facts = plan_facts(generated, &desired, &packages);
         Ok(Self {
-            desired,
-
-            payload,
+            public: Bundle {
+                desired,
+                facts,
+                payload,
+            },
             packages,
             packing_problems,
         })
@@ -68,8 +72,9 @@ impl BundleContent {
         problems.append(of_packing.clone());
         problems.stop_on_errors()?;
         Ok(Bundle {
-            desired: desired(generated, wallets, &self.packages),
-            payload: self.payload.clone(),
+            desired: desired(generated, wallets),
+            facts: self.public.facts.clone(),
+            payload: self.public.payload.clone(),
         })
     }
 
@@ -83,25 +88,35 @@ impl BundleContent {
         let network = &generated.network;
         let public = generated.material.public();
         let wallets = public_wallets(generated);
-        let mut bundle = self.bundle(generated, &wallets, problems)?;
+        let bundle = self.bundle(generated, &wallets, problems)?;
         let workloads: Vec<_> = objects
             .iter()
             .filter(|object| object.manifest.is_workload())
             .map(Object::with_checksum)
             .collect();
-        add_checksums(&workloads, &mut bundle.desired);
-        for (org, wanted) in network.orgs.iter().zip(&mut bundle.desired.orgs) {
-            wanted.tls_roots = String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into();
+        let settings = SettingDigests::new(&workloads, &bundle.desired);
+        let mut certificates = BTreeMap::new();
+        for (org, wanted) in network.orgs.iter().zip(&bundle.desired.orgs) {
             let admin = public
                 .org(org.id)
                 .admin(org)
                 .map(|admin| &admin.certificate.pem);
-            wanted.admin_certificate = admin.map(|pem| digest(pem)).unwrap_or_default();
+            let own = OrgCertificates {
+                tls_roots: String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into(),
+                admin_digest: admin.map(|pem| digest(pem)).unwrap_or_default(),
+            };
+            certificates.insert(wanted.name.clone(), own);
         }
+        let bundle = AgentBundle {
+            bundle,
+            settings,
+            certificates,
+        };
 
-        let network = serde_json::to_vec(&bundle.desired).unwrap_or_default();
-        let configs = bundle.payload.configs.values().map(WantedConfig::to_bytes);
-        let genesis_artifacts = bundle.payload.genesis_artifacts.values().cloned();
+        let network = bundle.network_json();
+        let payload = &bundle.bundle.payload;
+        let configs = payload.configs.values().map(WantedConfig::to_bytes);
+        let genesis_artifacts = payload.genesis_artifacts.values().cloned();
         let mut parts = configs.chain(genesis_artifacts).chain([network]);
         if parts.any(|part| guard::holds_key(&part)) {
             return Err(Problem::private_key("the files of the operator").into());
@@ -127,21 +142,28 @@ fn pack(generated: &Generated, problems: &mut Problems) -> Result<Vec<Packed>, S
     Ok(all)
 }
 
-fn desired(generated: &Generated, wallets: &[Wallet], packages: &[Packed]) -> Desired {
+fn desired(generated: &Generated, wallets: &[Wallet]) -> Desired {
+    let first_blocks = generated.stores.new_lock.first_blocks();
+    Desired::with_tls_keys(&generated.network, wallets, first_blocks, |node| {
+        let public = generated.material.public().node(node.id);
+        Some(public.tls.certificate.key_fingerprint.clone())
+    })
+}
+
+fn plan_facts(generated: &Generated, desired: &Desired, packages: &[Packed]) -> PlanFacts {
     let network = &generated.network;
-    let mut desired = Desired::new(network, wallets);
-    desired.first_blocks = generated.stores.new_lock.first_blocks();
-    add_keys(generated, &mut desired);
-    add_packages(network, packages, &mut desired);
-    desired.backup_key = generated
-        .material
-        .backup_secret()
-        .map(|secret| secret.recipient.clone());
     let system_channel = &generated.stores.old_lock.system_channel;
-    if !system_channel.is_empty() && network.channel(system_channel).is_none() {
-        desired.former_system_channel = Some(system_channel.clone());
-    }
-    desired
+    let is_removed = !system_channel.is_empty() && network.channel(system_channel).is_none();
+    let backup_secret = generated.material.backup_secret();
+
+    let mut facts = PlanFacts {
+        former_system_channel: is_removed.then(|| system_channel.clone()),
+        backup_key: backup_secret.map(|secret| secret.recipient.clone()),
+        ..PlanFacts::default()
+    };
+    add_keys(generated, desired, &mut facts);
+    add_packages(network, desired, packages, &mut facts);
+    facts
 }
 
 /// Tries each channel and its chaincodes with the project's identities.
@@ -160,31 +182,34 @@ pub(crate) fn faults(
 }
 
 /// Adds the keys that nodes should run with, and the revocations of each org.
-fn add_keys(generated: &Generated, desired: &mut Desired) {
+fn add_keys(generated: &Generated, desired: &Desired, facts: &mut PlanFacts) {
     let network = &generated.network;
-    for (node, wanted) in network.nodes().zip(&mut desired.nodes) {
+    for node in network.nodes() {
+        let key = Key::from(&node.workload);
         let public = generated.material.public().node(node.id);
-        wanted.tls_key = Some(public.tls.certificate.key_fingerprint.clone());
-        wanted
-            .signing_key
-            .clone_from(&public.certificate.key_fingerprint);
+        let signing_key = public.certificate.key_fingerprint.clone();
+        facts.signing_keys.insert(key.clone(), signing_key);
         let org = generated.material.public().org(node.id.org());
-        wanted.has_revoked_key = org.revoked_nodes.contains(&node.common_name);
-        wanted.secrets = [
+        if org.revoked_nodes.contains(&node.common_name) {
+            facts.nodes_with_revoked_key.insert(key.clone());
+        }
+        let secrets = [
             (node.secrets.msp.clone(), digest(&public.certificate.pem)),
             (node.secrets.tls.clone(), digest(&public.tls.served_chain())),
-        ]
-        .into();
+        ];
+        facts.secrets.insert(key, secrets.into());
     }
-    for (org, wanted) in network.orgs.iter().zip(&mut desired.orgs) {
+    for (org, wanted) in network.orgs.iter().zip(&desired.orgs) {
         let public = generated.material.public().org(org.id);
         // Those of a dropped CA are not undone.
-        let former: Vec<_> = public.former.iter().map(RetiredCa::revocations).collect();
-        let all = former.iter().chain([&public.revocations]);
-        wanted.revoked = all.flat_map(Revocations::names).collect();
-        wanted.is_locked_out = public
-            .admin(org)
-            .is_some_and(|admin| public.revocations.has(&admin.certificate));
+        let retired: Vec<_> = public.former.iter().map(RetiredCa::revocations).collect();
+        let all = retired.iter().chain([&public.revocations]);
+        let revoked = all.flat_map(Revocations::names).collect();
+        facts.revocations.insert(wanted.name.clone(), revoked);
+        let admin = public.admin(org);
+        if admin.is_some_and(|admin| public.revocations.has(&admin.certificate)) {
+            facts.locked_out_orgs.insert(wanted.name.clone());
+        }
     }
 }
 
@@ -196,26 +221,6 @@ fn public_wallets(generated: &Generated) -> Vec<Wallet> {
         .iter()
         .map(Wallet::public)
         .collect()
-}
-
-/// Adds what shows whether others have applied the manifests.
-pub fn add_checksums(objects: &[Manifest], desired: &mut Desired) {
-    let mut manifests = BTreeMap::new();
-    for object in objects.iter().filter(|object| object.is_workload()) {
-        let key = Key {
-            namespace: object.namespace.clone().unwrap_or_default(),
-            name: object.name.clone(),
-        };
-        manifests.insert(key, object);
-    }
-    for workload in &mut desired.workloads {
-        // The manifests of operators contain the checksum of the bundle instead.
-        if !workload.is_operator()
-            && let Some(object) = manifests.get(&workload.key)
-        {
-            workload.settings = WorkloadSettings::of_manifest(&object.value()).digests();
-        }
-    }
 }
 
 /// The configuration of each channel in the files.
@@ -272,8 +277,8 @@ fn genesis_artifacts(
     Ok(all)
 }
 
-/// Adds the IDs of packages to the peers and the definitions.
-fn add_packages(network: &Network, packages: &[Packed], desired: &mut Desired) {
+/// Adds the IDs of the packages that peers install, and that definitions name.
+fn add_packages(network: &Network, desired: &Desired, packages: &[Packed], facts: &mut PlanFacts) {
     for Packed {
         chaincode,
         version,
@@ -282,18 +287,17 @@ fn add_packages(network: &Network, packages: &[Packed], desired: &mut Desired) {
     } in packages
     {
         let name = &desired.orgs[org.index()].name;
-        for peer in desired.nodes.iter_mut().filter(|node| node.org == *name) {
-            peer.packages.push(package.id.clone());
+        for peer in desired.nodes.iter().filter(|node| node.org == *name) {
+            let installs = facts.installs.entry(peer.key.clone()).or_default();
+            installs.push(package.id.clone());
         }
-        for defined in desired
-            .channels
-            .iter_mut()
-            .flat_map(|channel| &mut channel.chaincodes)
-        {
-            if defined.name == *chaincode && defined.definition.version == *version {
-                defined
-                    .packages
-                    .insert(network.org(*org).msp_id.clone(), package.id.clone());
+        for channel in &desired.channels {
+            for defined in &channel.chaincodes {
+                if defined.name == *chaincode && defined.definition.version == *version {
+                    let of_channel = facts.packages.entry(channel.name.clone()).or_default();
+                    let ids = of_channel.entry(defined.name.clone()).or_default();
+                    ids.insert(network.org(*org).msp_id.clone(), package.id.clone());
+                }
             }
         }
     }

@@ -25,7 +25,7 @@ impl BundleContent {
             let files = config_maps.entry(config_map).or_default();
             files.insert(format!("{name}.yaml"), text);
         };
-        for channel in &self.desired.channels {
+        for channel in &self.public.desired.channels {
             let name = &channel.name;
             let mut blocks = generated.artifacts.blocks.iter();
             let block = blocks.find(|block| block.channel == *name);
@@ -33,7 +33,9 @@ impl BundleContent {
             if let Some(block) = block {
                 let first = first_block(&block.bytes).map_err(Stop::Internal)?;
                 match &block.newest {
-                    None => content.extend(first.other_rights_than(&self.payload.configs[name])),
+                    None => {
+                        content.extend(first.other_rights_than(&self.public.payload.configs[name]))
+                    }
                     Some(newest) if newest.content.number > 0 => {
                         add("channel", name, "newest", newest.content.in_words().into());
                     }
@@ -56,7 +58,7 @@ impl BundleContent {
             );
         }
 
-        if let Some(key) = &self.desired.backup_key {
+        if let Some(key) = &self.public.facts.backup_key {
             let files = [("whoCanReadBackups".to_owned(), key.clone())];
             config_maps.insert(format!("{}-backup-config", network.name), files.into());
         }
@@ -91,6 +93,7 @@ impl BundleContent {
     fn channel(&self, channel: &desired::DesiredChannel, block: Option<&ChannelBlock>) -> Mapping {
         // All peers of an org join together, so a new one changes nothing here.
         let mut members: Vec<_> = self
+            .public
             .desired
             .members(channel)
             .map(|node| match node.role {
@@ -109,10 +112,11 @@ impl BundleContent {
             ("JoinedBy", members.into()),
             (
                 "Channel",
-                self.payload.configs[&channel.name].in_words().into(),
+                self.public.payload.configs[&channel.name].in_words().into(),
             ),
         ]);
         let by_snapshot: Vec<_> = self
+            .public
             .desired
             .members(channel)
             .filter(|node| node.join_by == JoinBy::Snapshot)

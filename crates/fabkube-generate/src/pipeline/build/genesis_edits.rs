@@ -180,10 +180,12 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
 
 /// A channel's genesis block beside its files; `None` if no update leads from one to the other.
 fn compare(channel: &Channel, content: &BundleContent) -> Option<Comparison> {
-    let block = &content.payload.genesis_artifacts[&channel.name];
+    let block = &content.public.payload.genesis_artifacts[&channel.name];
     let block =
         RunningConfig::from_bytes(block, channel.place.clone(), &mut Problems::new()).ok()?;
-    block.compare(&content.payload.configs[&channel.name]).ok()
+    block
+        .compare(&content.public.payload.configs[&channel.name])
+        .ok()
 }
 
 /// The [`part_name`]s of the changes that need a person's consent.

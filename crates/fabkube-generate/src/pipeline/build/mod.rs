@@ -79,7 +79,7 @@ pub fn build_despite_faults(
     let (channels, mut objects) = rayon::join(
         || {
             let content = BundleContent::new(&generated, problems)?;
-            let faults = bundle::faults(network, material, &content.payload.configs);
+            let faults = bundle::faults(network, material, &content.public.payload.configs);
             let descriptions = renderer
                 .scopes
                 .detached()

@@ -5,8 +5,8 @@ use super::archive::PART;
 use super::store::script;
 use super::{Error, INDEX, Run};
 use crate::cluster;
-use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, BackupIndex, BackupPart, VolumeArchive};
+use crate::reconcile::{Observed, PlanInput};
 use fabkube_generate::desired::{DesiredWorkload, Key};
 use fabkube_model::diag::{Code, Problem};
 use futures_util::stream;
@@ -24,12 +24,20 @@ const END: &[u8] = b"end of volume";
 
 impl<'a> Run<'a> {
     /// Saves the network under a new name. `stop` interrupts it.
-    pub(crate) async fn create(&self, name: &str, stop: impl Future) -> Result<BackupIndex, Error> {
-        backup::check_orderers(&self.live.desired)?;
+    pub(crate) async fn create(
+        &self,
+        input: &PlanInput,
+        name: &str,
+        stop: impl Future,
+    ) -> Result<BackupIndex, Error> {
+        backup::check_orderers(self.live.scope())?;
         // Runs with the same name must not mix their parts.
         let run = &format!("{:08x}", OsRng.next_u32());
         let result = self
-            .until(stop, self.exclusively(Box::pin(self.save(name, run))))
+            .until(
+                stop,
+                self.exclusively(Box::pin(self.save(input, name, run))),
+            )
             .await;
         if result.is_err() {
             self.recover().await;
@@ -46,12 +54,13 @@ impl<'a> Run<'a> {
         result
     }
 
-    async fn save(&self, name: &str, run: &str) -> Result<BackupIndex, Error> {
+    async fn save(&self, input: &PlanInput, name: &str, run: &str) -> Result<BackupIndex, Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
+        let scope = self.live.scope();
         self.live.check_no_restore().await?;
         // A killed run may have left one stopped.
-        for set in desired.stateful_sets() {
+        for set in scope.stateful_sets() {
             if cluster.stateful_set(&set.key).await?.replicas() == 0 {
                 cluster.scale(&set.key, set.stateful_pods).await?;
             }
@@ -69,23 +78,23 @@ impl<'a> Run<'a> {
         let trial = format!("{name}/{run}/network");
         self.store.put(&trial, desired.name.clone().into()).await?;
 
-        let mut index = BackupIndex::new(name, desired, OffsetDateTime::now_utc().unix_timestamp());
+        let mut index = BackupIndex::new(name, input, OffsetDateTime::now_utc().unix_timestamp());
         index.records = self.live.inventory().await?.records.into_values().collect();
         let mut observed = self.wait_to_stop(&Observed::default()).await?;
         self.report.note("one node stops at a time");
-        for set in backup::saved_first(desired) {
+        for set in backup::saved_first(scope) {
             self.copy(&[set], run, &mut index).await?;
             observed = self.wait_to_stop(&observed).await?;
         }
 
         let goal = backup::heights(&observed);
         let (orderer, observed) = self
-            .wait(|observed| backup::saved_orderer(desired, observed, &goal))
+            .wait(|observed| backup::saved_orderer(scope, observed, &goal))
             .await?;
         index.log_users = backup::log_users(desired, &observed);
-        index.describe(desired, &observed);
+        index.describe(scope, &observed);
         self.copy(orderer.as_slice(), run, &mut index).await?;
-        self.copy(&backup::saved_last(desired), run, &mut index)
+        self.copy(&backup::saved_last(scope), run, &mut index)
             .await?;
         self.store.put_index(&index).await?;
         if let Err(error) = self.wait_to_stop(&observed).await {
@@ -98,7 +107,7 @@ impl<'a> Run<'a> {
     async fn wait_to_stop(&self, before: &Observed) -> Result<Observed, Error> {
         Ok(self
             .wait(|observed: &Observed| {
-                backup::wait_to_stop(&self.live.desired, observed, before).map_or(Ok(()), Err)
+                backup::wait_to_stop(self.live.scope(), observed, before).map_or(Ok(()), Err)
             })
             .await?
             .1)

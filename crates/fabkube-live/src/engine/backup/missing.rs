@@ -51,7 +51,7 @@ impl Run<'_> {
                 }
             }
         }
-        for name in self.live.desired.managed_namespaces() {
+        for name in self.live.scope().managed_namespaces() {
             if cluster.lacks_namespace(name).await? {
                 let message = format!("the namespace `{name}` does not exist");
                 let help = advice!(

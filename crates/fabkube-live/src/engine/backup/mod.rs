@@ -137,7 +137,7 @@ impl<'a> Run<'a> {
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
         let live = self.live;
-        let namespaces = self.live.desired.managed_namespaces();
+        let namespaces = self.live.scope().managed_namespaces();
         let claims = self.claims(missing).await?;
         if let Some(refusal) = other_network(&live.desired, &live.without_nodes().await?) {
             return Err(refusal.into());
@@ -175,7 +175,7 @@ impl<'a> Run<'a> {
     /// The claims of all StatefulSets but the `missing` ones. Fails if one of these is not deployed.
     async fn claims(&self, missing: &BTreeSet<&Key>) -> Result<BTreeSet<Key>, Error> {
         let mut claims = BTreeSet::new();
-        let sets = self.live.desired.stateful_sets();
+        let sets = self.live.scope().stateful_sets();
         for wanted in sets.filter(|set| !missing.contains(&set.key)) {
             let set = &stateful_set(
                 &self.live.cluster,

@@ -99,7 +99,7 @@ impl Run<'_> {
             journal.begin(live).await;
             let workloads = nodes
                 .iter()
-                .filter_map(|node| live.desired.stateful_sets().find(|set| set.key == node.key));
+                .filter_map(|node| live.scope().stateful_sets().find(|set| set.key == node.key));
             let sets = self.stop(&workloads.collect::<Vec<_>>()).await?;
             let Some((first, others)) = sets.split_first() else {
                 return Ok(Cured::Yes);

@@ -88,8 +88,9 @@ impl<'a> Run<'a> {
     async fn check_covers(&self, restore: &RestoreMarker) -> Result<(), cluster::Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
+        let scope = self.live.scope();
         let earlier = cluster
-            .unfinished_restore(&desired.name, &desired.managed_namespaces())
+            .unfinished_restore(&desired.name, &scope.managed_namespaces())
             .await?;
         let mut left = desired
             .workloads
@@ -111,7 +112,8 @@ impl<'a> Run<'a> {
         let Restoration { index, targets, .. } = *restoration;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
-        let namespaces = desired.managed_namespaces();
+        let scope = self.live.scope();
+        let namespaces = scope.managed_namespaces();
         cluster
             .mark_restore(&desired.name, &namespaces, Some(restore))
             .await?;

@@ -182,11 +182,12 @@ impl Executor<'_> {
     async fn start(&self, workload: &Key, pods: usize) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
+        let scope = self.live.scope();
         let claims = self.observed.inventory.claims.keys().filter(|claim| {
             claim.namespace == workload.namespace && workload.is_owner_of(&claim.name)
         });
         // Agents may not delete the helper, but it soon ends without its backup.
-        if desired.agent().is_none() {
+        if scope.agent().is_none() {
             cluster
                 .unmount_all(&desired.name, &claims.cloned().collect(), TIME_TO_STOP)
                 .await?;

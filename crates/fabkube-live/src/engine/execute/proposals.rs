@@ -78,7 +78,7 @@ impl<'a> Proposals<'a> {
                 break;
             };
             if review.needs(id, certificate)
-                && live.desired.limits.signers.contains(id)
+                && live.limits.signers.contains(id)
                 && current.accepts(id, certificate)
             {
                 proposal
@@ -99,7 +99,7 @@ impl<'a> Proposals<'a> {
     ) -> Result<(), Error> {
         let Executor { live, observed, .. } = self.0;
         // A Lease needs its namespace, and new ones are not created yet.
-        let mut namespaces = live.desired.managed_namespaces();
+        let mut namespaces = live.scope().managed_namespaces();
         namespaces.retain(|namespace| {
             observed
                 .workloads

@@ -135,15 +135,16 @@ impl Executor<'_> {
     /// The signatures that agents have published for the same configuration and the same files.
     fn published(&self, update: &Update<'_>) -> impl Iterator<Item = &PublishedSignature> {
         let inventory = &self.observed.inventory;
-        let checksum = &self.live.desired.limits.checksum;
+        let checksum = &self.live.limits.checksum;
         inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
     pub(super) async fn publish(&self, update: &Update<'_>) -> Result<(), Error> {
         let desired = &self.live.desired;
+        let scope = self.live.scope();
         let mut own: Vec<_> = self
             .published(update)
-            .filter(|signature| desired.limits.signers.contains(&signature.msp_id))
+            .filter(|signature| scope.limits.signers.contains(&signature.msp_id))
             .cloned()
             .collect();
         for signer in self.signers(update.signers) {
@@ -152,7 +153,7 @@ impl Executor<'_> {
             own.push(PublishedSignature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
-                checksum: desired.limits.checksum.clone(),
+                checksum: scope.limits.checksum.clone(),
                 edit: update.edit.clone(),
                 msp_id: signer.identity().mspid,
                 header: hex::encode(signed.signature_header),
@@ -161,7 +162,7 @@ impl Executor<'_> {
         }
         let cluster = &self.live.cluster;
         Ok(cluster
-            .write_signatures(&desired.name, desired.home(), update.channel, &own)
+            .write_signatures(&desired.name, scope.home(), update.channel, &own)
             .await?)
     }
 
@@ -195,7 +196,7 @@ impl Executor<'_> {
         )
         .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
         // In maintenance mode, only orderers may send. Policies can also exclude administrators.
-        let all: Vec<_> = self.live.desired.limits.signers.iter().cloned().collect();
+        let all: Vec<_> = self.live.limits.signers.iter().cloned().collect();
         let senders = self.signers(senders).into_iter().chain(self.signers(&all));
         let submit = async |sender| {
             let signatures = update.signatures.clone();

@@ -6,7 +6,7 @@ use crate::reconcile::observed::{
     Approved, Compared, Definition, Fact, ObservedChaincode, ObservedChannel,
 };
 use fabkube_generate::channel::{Membership, RunningConfig, WantedConfig};
-use fabkube_generate::desired;
+use fabkube_generate::desired::{self, PlanFacts};
 use fabkube_model::network::Lifecycle;
 use fabric_client::Error;
 use fabric_client::peer::{Approvals, PeerClient};
@@ -26,6 +26,8 @@ struct QueriedPeers<'a> {
     has_partners: bool,
     /// Whether they can still show the chaincodes that Fabric 1.4 has instantiated.
     lists_instantiated: bool,
+    /// The facts that name the packages. `None` unless the observation is for a plan.
+    facts: Option<&'a PlanFacts>,
 }
 
 /// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
@@ -66,8 +68,9 @@ pub(super) async fn observe(
             channel: name,
             first,
             orgs: BTreeMap::new(),
+            facts: probe.live.plan_input.as_ref().map(|input| &input.facts),
             has_partners: !desired.others.is_empty()
-                || probe.live.desired.partners().next().is_some(),
+                || probe.live.scope().partners().next().is_some(),
             lists_instantiated: probe.live.desired.version.features().lists_instantiated,
         };
         for (probe, peer) in peers.filter(|(probe, _)| probe.height(name) >= Some(height)) {
@@ -153,7 +156,10 @@ async fn chaincode(
     let is_committed = committed.is_some_and(|committed| committed.is(desired));
     let has_content = committed.is_some_and(|committed| committed.has_content_of(desired));
     // Only a plan knows the packages.
-    if is_committed && desired.packages.is_empty() {
+    let packages = witnesses
+        .facts
+        .map(|facts| facts.packages_of(channel, &desired.name));
+    if is_committed && packages.is_none_or(BTreeMap::is_empty) {
         return Ok(found);
     }
 

@@ -2,11 +2,11 @@
 
 use crate::cluster::{self, concurrently};
 use crate::engine::{Deployment, Live, Objects};
-use crate::reconcile::Observed;
 use crate::reconcile::observed::{Inventory, ObjectState};
 use crate::reconcile::record::Record;
+use crate::reconcile::{Observed, RunScope};
 use fabkube_generate::crypto::key_fingerprint;
-use fabkube_generate::desired::{Desired, Key, ObjectKey};
+use fabkube_generate::desired::{Desired, Key, ObjectKey, ProjectFacts};
 use fabkube_model::network::names;
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
@@ -24,15 +24,15 @@ impl Live {
         deployment: &Deployment,
         objects: Option<Objects>,
     ) -> Result<Observed, cluster::Error> {
-        let desired = &self.desired;
+        let scope = self.scope();
         let inventory = async {
             let mut inventory = self.inventory().await?;
-            if !desired.applies_manifests() {
+            if !scope.applies_manifests() {
                 inventory.bundles = self.bundles().await?;
             }
             inventory.objects = match objects {
                 Some(objects) => objects,
-                None if !desired.applies_manifests() => BTreeMap::new(),
+                None if !scope.applies_manifests() => BTreeMap::new(),
                 None => self.compare_objects(deployment, &inventory).await?,
             };
             Ok(inventory)
@@ -40,7 +40,7 @@ impl Live {
         let (observed, mut inventory) =
             tokio::try_join!(self.observe(&deployment.payload.configs), inventory)?;
 
-        check_visible(desired, &observed)?;
+        check_visible(scope, &observed)?;
         inventory.signatures.retain(|signature| {
             let found = observed.channels.get(&signature.channel);
             let compared = found.and_then(|found| found.comparison.as_ref()?.as_ref().ok());
@@ -63,21 +63,22 @@ impl Live {
         inventory: &Inventory,
     ) -> Result<Objects, cluster::Error> {
         let desired = &self.desired;
-        let mut namespaces = desired.named_namespaces();
-        for namespace in inventory.former_namespaces(desired) {
+        let scope = self.scope();
+        let mut namespaces = scope.named_namespaces();
+        for namespace in inventory.former_namespaces(scope) {
             if self.may_be_own(namespace, deployment).await? {
                 namespaces.insert(namespace);
             }
         }
         let namespaces = cluster::Searched {
             all: namespaces,
-            of_nodes: desired.managed_namespaces(),
+            of_nodes: scope.managed_namespaces(),
         };
         let mut objects = self
             .cluster
             .objects(&desired.name, &namespaces, &deployment.manifests)
             .await?;
-        objects.retain(|object, state| !is_for_jobs(desired, object, state));
+        objects.retain(|object, state| !is_for_jobs(desired, &self.project, object, state));
         Ok(objects)
     }
 
@@ -103,7 +104,7 @@ impl Live {
     /// What Kubernetes and the records show without any call to a node.
     pub(in crate::engine) async fn without_nodes(&self) -> Result<Observed, cluster::Error> {
         let mut observed = super::objects(self).await?;
-        check_visible(&self.desired, &observed)?;
+        check_visible(self.scope(), &observed)?;
         observed.inventory = self.inventory().await?;
         Ok(observed)
     }
@@ -111,15 +112,16 @@ impl Live {
     /// Claims and records, without objects.
     pub(crate) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
         let desired = &self.desired;
-        let managed = &desired.managed_namespaces();
-        let volumes = if desired.applies_manifests() {
-            &desired.local.volumes[..]
+        let scope = self.scope();
+        let managed = &scope.managed_namespaces();
+        let volumes = if scope.applies_manifests() {
+            &self.project.volumes[..]
         } else {
             &[]
         };
-        let answers = readable(desired).map(|namespace| async move {
+        let answers = readable(scope).map(|namespace| async move {
             let claims = async {
-                if desired.is_partner(namespace) {
+                if scope.is_partner(namespace) {
                     Ok(BTreeMap::new())
                 } else {
                     self.cluster.claims(namespace, volumes).await
@@ -128,7 +130,7 @@ impl Live {
             match tokio::try_join!(claims, self.cluster.notes(namespace)) {
                 // An agent must know what its partners have recorded.
                 Err(cluster::Error::Forbidden(_))
-                    if !managed.contains(namespace) && desired.agent().is_none() =>
+                    if !managed.contains(namespace) && scope.agent().is_none() =>
                 {
                     Ok((namespace, Default::default()))
                 }
@@ -170,19 +172,19 @@ impl Live {
             inventory.signatures.extend(signatures);
         }
 
-        inventory.records = newest_records(desired, records);
+        inventory.records = newest_records(scope, &self.project, records);
         Ok(inventory)
     }
 
     /// See [`Inventory::bundles`].
     async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
-        let desired = &self.desired;
+        let scope = self.scope();
         let name = names::operator(&self.desired.name);
-        let operators = readable(desired).map(|namespace| Key::new(namespace, &name));
-        let keys: BTreeSet<_> = operators.chain(desired.agent().cloned()).collect();
+        let operators = readable(scope).map(|namespace| Key::new(namespace, &name));
+        let keys: BTreeSet<_> = operators.chain(scope.agent().cloned()).collect();
         let answers = keys.into_iter().map(|key| async move {
             let is_needed =
-                desired.agent().is_some() || desired.managed_namespaces().contains(&*key.namespace);
+                scope.agent().is_some() || scope.managed_namespaces().contains(&*key.namespace);
             match self.cluster.bundle_checksum(&key).await {
                 Err(cluster::Error::Forbidden(_)) if !is_needed => Ok(None),
                 checksum => Ok(checksum?.map(|checksum| (key, checksum))),
@@ -194,11 +196,16 @@ impl Live {
 }
 
 /// Whether an object without a manifest is one that `render` or `flow` prints for Jobs.
-fn is_for_jobs(desired: &Desired, object: &ObjectKey, state: &ObjectState) -> bool {
+fn is_for_jobs(
+    desired: &Desired,
+    project: &ProjectFacts,
+    object: &ObjectKey,
+    state: &ObjectState,
+) -> bool {
     let ObjectState::Extra { component, .. } = state else {
         return false;
     };
-    let secrets = &desired.local.job_secrets;
+    let secrets = &project.job_secrets;
     if component == names::FLOW {
         let of_flows = format!("{}-{}", desired.name, names::FLOW);
         return !secrets.is_empty() || object.key.name.starts_with(&of_flows);
@@ -207,12 +214,16 @@ fn is_for_jobs(desired: &Desired, object: &ObjectKey, state: &ObjectState) -> bo
 }
 
 /// One record for each channel, out of those in all namespaces.
-fn newest_records(desired: &Desired, mut records: Vec<(&str, Record)>) -> BTreeMap<String, Record> {
+fn newest_records(
+    scope: RunScope<'_>,
+    project: &ProjectFacts,
+    mut records: Vec<(&str, Record)>,
+) -> BTreeMap<String, Record> {
     // Each agent counts the revisions of its own record.
-    let is_agent = desired.agent().is_some();
+    let is_agent = scope.agent().is_some();
     let prefers_home =
-        is_agent || desired.local.jobs_run_loop || !desired.operated_namespaces().is_empty();
-    let home = desired.home();
+        is_agent || project.jobs_run_loop || !scope.desired.operated_namespaces().is_empty();
+    let home = scope.home();
     records.sort_by_key(|(namespace, record)| {
         Reverse((prefers_home && *namespace == home, record.revision))
     });
@@ -237,8 +248,8 @@ fn orgs_in<'a>(desired: &'a Desired, namespace: &str) -> impl Iterator<Item = &'
 }
 
 /// A run must see all that it may change.
-fn check_visible(desired: &Desired, observed: &Observed) -> Result<(), cluster::Error> {
-    let mut managed = desired.managed_namespaces().into_iter();
+fn check_visible(scope: RunScope<'_>, observed: &Observed) -> Result<(), cluster::Error> {
+    let mut managed = scope.managed_namespaces().into_iter();
     match managed.find_map(|namespace| observed.hidden.get(namespace)) {
         Some(reason) => Err(cluster::Error::Forbidden(reason.clone())),
         None => Ok(()),
@@ -246,8 +257,12 @@ fn check_visible(desired: &Desired, observed: &Observed) -> Result<(), cluster::
 }
 
 /// An agent has no rights in a namespace that has only Kafka.
-fn readable(desired: &Desired) -> impl Iterator<Item = &str> {
-    desired.namespaces().into_iter().filter(|namespace| {
-        !desired.is_partner(namespace) || orgs_in(desired, namespace).next().is_some()
-    })
+fn readable(scope: RunScope<'_>) -> impl Iterator<Item = &str> {
+    scope
+        .desired
+        .namespaces()
+        .into_iter()
+        .filter(move |namespace| {
+            !scope.is_partner(namespace) || orgs_in(scope.desired, namespace).next().is_some()
+        })
 }

@@ -12,7 +12,7 @@ use crate::reconcile::Observed;
 use crate::reconcile::observed::ObservedPod;
 use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::{Revocations, key_fingerprint};
-use fabkube_generate::desired::{Key, digest};
+use fabkube_generate::desired::{Key, PlanFacts, digest};
 use fabkube_model::network::Role;
 use futures_util::{StreamExt, stream};
 use node::NodeProbe;
@@ -43,18 +43,19 @@ pub(super) async fn ask_nodes(
     observed: &mut Observed,
 ) {
     let desired = &live.desired;
+    let scope = live.scope();
     let running = desired.nodes.iter().filter_map(|node| {
         let pod = observed.pod(node)?;
         pod.is_running.then(|| NodeProbe::new(live, node, pod))
     });
-    let channels = &desired
+    let channels = &scope
         .managed_nodes()
         .flat_map(|node| &node.channels)
         .collect::<BTreeSet<_>>();
     let of_partners = desired
         .nodes
         .iter()
-        .filter(|node| node.role == Role::Orderer && desired.is_partner(&node.key.namespace))
+        .filter(|node| node.role == Role::Orderer && scope.is_partner(&node.key.namespace))
         .map(|node| NodeProbe::of_partner(live, node, channels));
     let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
 
@@ -95,11 +96,15 @@ pub(super) async fn ask_nodes(
 /// What Kubernetes knows.
 pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let desired = &live.desired;
-    let mut observed = Observed::default();
+    let scope = live.scope();
+    let mut observed = Observed {
+        emptied_databases: live.emptied_databases.clone(),
+        ..Observed::default()
+    };
     let (of_partners, namespaces): (Vec<_>, Vec<_>) = desired
         .namespaces()
         .into_iter()
-        .partition(|namespace| desired.is_partner(namespace));
+        .partition(|namespace| scope.is_partner(namespace));
     for namespace in of_partners {
         let reason = "it has its own agent".to_owned();
         observed.hidden.insert(namespace.to_owned(), reason);
@@ -121,7 +126,7 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let secrets = desired
         .orgs
         .iter()
-        .filter(|org| !desired.is_partner(&org.secret.namespace))
+        .filter(|org| !scope.is_partner(&org.secret.namespace))
         .map(|org| async move { (org, live.cluster.secret(&org.secret).await) });
     for (org, files) in concurrently(secrets).await {
         let files = match files {
@@ -136,23 +141,29 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
         observed.revoked.insert(org.secret.clone(), revoked);
     }
 
-    if !desired.applies_manifests() {
-        find_other_secrets(live, &mut observed).await?;
+    if let Some(input) = &live.plan_input
+        && !scope.applies_manifests()
+    {
+        find_other_secrets(live, &input.facts, &mut observed).await?;
     }
     Ok(observed)
 }
 
 /// Fills in [`Observed::other_secrets`]. A node reads its Secrets only when it starts, so they only
 /// matter for nodes that are about to restart.
-async fn find_other_secrets(live: &Live, observed: &mut Observed) -> Result<(), cluster::Error> {
-    for node in live.desired.managed_nodes() {
+async fn find_other_secrets(
+    live: &Live,
+    facts: &PlanFacts,
+    observed: &mut Observed,
+) -> Result<(), cluster::Error> {
+    for node in live.scope().managed_nodes() {
         if !observed
             .pod(node)
             .is_some_and(ObservedPod::may_have_other_secrets)
         {
             continue;
         }
-        for (name, wanted) in &node.secrets {
+        for (name, wanted) in facts.secrets_of(node) {
             let secret = Key::new(&node.key.namespace, name);
             let files = match live.cluster.secret(&secret).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),

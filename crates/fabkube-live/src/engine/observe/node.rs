@@ -274,12 +274,11 @@ impl<'a> NodeProbe<'a> {
 
     /// Reads block 0 of the channels that have a genesis block in the project.
     pub(super) async fn ask_genesis(&mut self) {
-        let desired = &self.live.desired;
-        let Ok(ledgers) = &mut self.found.ledgers else {
+        let (Some(input), Ok(ledgers)) = (&self.live.plan_input, &mut self.found.ledgers) else {
             return;
         };
-        for channel in &desired.channels {
-            if channel.genesis.is_none() {
+        for channel in &input.desired.channels {
+            if !input.channels.genesis.contains_key(&channel.name) {
                 continue;
             }
             let name = &channel.name;
@@ -432,7 +431,7 @@ async fn has_other_key(live: &Live, node: &desired::DesiredNode, pod: &ObservedP
         // All nodes get new keys with a new CA.
         Err(Error::UnknownAuthority) => {
             let mut orgs = live.desired.orgs.iter();
-            orgs.any(|org| org.name == node.org && !org.former.is_empty())
+            orgs.any(|org| org.name == node.org && !org.retired_cas.is_empty())
         }
         Ok(None) | Err(_) => return false,
     };

@@ -1,9 +1,12 @@
 //! Whether the nodes in the files can run with the data in a backup.
 
 use super::BackupIndex;
+use crate::reconcile::PlanInput;
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::RetiredKeys;
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, DesiredOrg, digest};
+use fabkube_generate::desired::{
+    Desired, DesiredChannel, DesiredNode, DesiredOrg, PlanFacts, digest,
+};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::FabricVersion;
 use std::collections::BTreeSet;
@@ -22,11 +25,12 @@ impl BackupIndex {
     /// keys that the project has replaced.
     pub fn fit<'a>(
         &self,
-        desired: &'a Desired,
+        input: &'a PlanInput,
         former: &'a [RetiredKeys],
     ) -> Result<RestoreAdjustments<'a>, Problem> {
-        self.check_network(desired)?;
-        let goes_back = super::has_orderers(desired, self);
+        let desired = &input.desired;
+        self.check_network(input)?;
+        let goes_back = super::has_orderers(input.scope(), self);
         // Only peers of Fabric 2 can skip the stages of an upgrade.
         let wanted = desired.version;
         if let Some(saved) = FabricVersion::observed(&self.fabric_version)
@@ -46,19 +50,25 @@ impl BackupIndex {
             self.check_consensus(channel)?;
             self.add_former_keys(desired, channel, former, &mut fit)?;
         }
-        let has_revocations = desired.orgs.iter().all(|org| self.has_revocations_of(org));
+        let has_revocations = desired
+            .orgs
+            .iter()
+            .all(|org| self.has_revocations_of(org, &input.facts));
         fit.accepts_old_keys = !fit.former_keys.is_empty() || !has_revocations;
         Ok(fit)
     }
 
-    fn has_revocations_of(&self, org: &DesiredOrg) -> bool {
+    fn has_revocations_of(&self, org: &DesiredOrg, facts: &PlanFacts) -> bool {
         let saved: BTreeSet<_> = self
             .records
             .iter()
             .filter_map(|record| record.revoked.get(&org.msp_id))
             .flatten()
             .collect();
-        org.revoked.iter().all(|name| saved.contains(name))
+        facts
+            .revocations_of(org)
+            .iter()
+            .all(|name| saved.contains(name))
     }
 
     fn membership(&self, channel: &str) -> Option<Membership> {

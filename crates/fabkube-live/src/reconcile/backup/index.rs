@@ -1,11 +1,10 @@
 //! The list of a backup's content. It is written last, so a backup without it is incomplete.
 
-use crate::reconcile::Observed;
 use crate::reconcile::record::Record;
+use crate::reconcile::{Observed, PlanInput, RunScope};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_generate::crypto::BackupKey;
-use fabkube_generate::desired::Desired;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
 use serde::{Deserialize, Serialize};
@@ -160,17 +159,16 @@ impl BackupIndex {
     }
 
     /// A backup without volumes and records.
-    pub fn new(name: &str, desired: &Desired, created: i64) -> Self {
-        let orgs = desired.managed_orgs();
-        let blocks = desired.channels.iter().filter_map(|channel| {
-            Some((
-                channel.name.clone(),
-                hex::encode(&channel.genesis.as_ref()?.hash),
-            ))
-        });
+    pub fn new(name: &str, input: &PlanInput, created: i64) -> Self {
+        let orgs = input.scope().managed_orgs();
+        let blocks = input
+            .channels
+            .genesis
+            .iter()
+            .map(|(channel, genesis)| (channel.clone(), hex::encode(&genesis.hash)));
         Self {
             name: name.to_owned(),
-            network: desired.name.clone(),
+            network: input.desired.name.clone(),
             created,
             authorities: orgs
                 .map(|org| {
@@ -184,11 +182,11 @@ impl BackupIndex {
     }
 
     /// Notes what the files must fit at a restore.
-    pub fn describe(&mut self, desired: &Desired, observed: &Observed) {
-        let versions = desired
+    pub fn describe(&mut self, scope: RunScope<'_>, observed: &Observed) {
+        let versions = scope
             .managed_nodes()
             .filter_map(|node| observed.version(node));
-        self.fabric_version = versions.max().unwrap_or(desired.version).to_string();
+        self.fabric_version = versions.max().unwrap_or(scope.desired.version).to_string();
         let channels = observed.channels.iter().filter_map(|(name, found)| {
             let membership = observed.membership(name)?;
             let saved = SavedChannel {
@@ -225,14 +223,15 @@ impl BackupIndex {
     }
 
     /// Refuses a backup whose ledgers the project's nodes could not use.
-    pub fn check_network(&self, desired: &Desired) -> Result<(), Problem> {
-        let shared: Vec<_> = desired
+    pub fn check_network(&self, input: &PlanInput) -> Result<(), Problem> {
+        let shared: Vec<_> = input
+            .desired
             .orgs
             .iter()
             .filter_map(|org| Some((org, self.authorities.get(&org.name)?)))
             .collect();
         let has_other_cas = shared.iter().any(|(org, saved)| {
-            let mut own = org.authorities.iter().chain(org.former.keys());
+            let mut own = org.authorities.iter().chain(org.retired_cas.keys());
             !own.any(|ca| saved.contains(ca))
         });
         if shared.is_empty() || has_other_cas {
@@ -250,7 +249,7 @@ impl BackupIndex {
                  then, and trusts the old CA again (`fabkube explain backup`)",
             ));
         }
-        let own = Self::new("", desired, 0).blocks;
+        let own = Self::new("", input, 0).blocks;
         for (name, hash) in &self.blocks {
             if own.get(name).is_some_and(|own| own != hash) {
                 let reason =

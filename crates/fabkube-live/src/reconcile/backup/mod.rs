@@ -15,6 +15,7 @@ pub use index::{BackupIndex, IndexFile, VolumeArchive};
 
 use super::Observed;
 use super::observed::{ObservedLedger, PodState, Runnable};
+use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
@@ -26,19 +27,19 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) type Heights = BTreeMap<String, u64>;
 
 /// One orderer's data works for all only if all have the same channels.
-pub(crate) fn check_orderers(desired: &Desired) -> Result<(), Problem> {
-    let all: Vec<_> = desired.orderers().collect();
-    if !all.iter().any(|orderer| desired.manages(&orderer.org)) {
+pub(crate) fn check_orderers(scope: RunScope<'_>) -> Result<(), Problem> {
+    let all: Vec<_> = scope.desired.orderers().collect();
+    if !all.iter().any(|orderer| scope.manages(&orderer.org)) {
         return Ok(());
     }
-    let message = if desired.limits.orgs.is_some() {
+    let message = if scope.limits.orgs.is_some() {
         "orderers can only be saved and restored with the whole network".to_owned()
     } else if let Some(other) = all.iter().find(|node| node.channels != all[0].channels) {
         format!(
             "all orderers would get the same data, but `{}` and `{}` have different channels",
             all[0].key, other.key
         )
-    } else if candidates(desired).next().is_none() {
+    } else if candidates(scope).next().is_none() {
         "no orderer is a consenter of every channel".to_owned()
     } else {
         return Ok(());
@@ -49,27 +50,28 @@ pub(crate) fn check_orderers(desired: &Desired) -> Result<(), Problem> {
 }
 
 /// The orderers that are consenters of all their channels.
-fn candidates(desired: &Desired) -> impl Iterator<Item = &DesiredNode> {
-    desired.orderers().filter(|orderer| {
+fn candidates(scope: RunScope<'_>) -> impl Iterator<Item = &DesiredNode> {
+    let desired = scope.desired;
+    desired.orderers().filter(move |orderer| {
         let mut own = desired
             .channels
             .iter()
             .filter(|channel| orderer.channels.contains(&channel.name));
-        desired.manages(&orderer.org) && own.all(|channel| desired.is_consenter(orderer, channel))
+        scope.manages(&orderer.org) && own.all(|channel| desired.is_consenter(orderer, channel))
     })
 }
 
 /// Peers and Fabric CAs, which are saved first and one at a time.
-pub(crate) fn saved_first(desired: &Desired) -> impl Iterator<Item = &DesiredWorkload> {
-    desired
+pub(crate) fn saved_first(scope: RunScope<'_>) -> impl Iterator<Item = &DesiredWorkload> {
+    scope
         .stateful_sets()
         .filter(|set| !set.is_orderer() && !set.is_broker())
 }
 
 /// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages
 /// that the orderer has read.
-pub(crate) fn saved_last(desired: &Desired) -> Vec<&DesiredWorkload> {
-    desired
+pub(crate) fn saved_last(scope: RunScope<'_>) -> Vec<&DesiredWorkload> {
+    scope
         .stateful_sets()
         .filter(|set| set.is_broker())
         .collect()
@@ -87,14 +89,14 @@ pub(crate) fn heights(observed: &Observed) -> Heights {
 /// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none
 /// is saved, and the reason if it has to wait.
 pub(crate) fn saved_orderer<'a>(
-    desired: &'a Desired,
+    scope: RunScope<'a>,
     observed: &Observed,
     goal: &Heights,
 ) -> Result<Option<&'a DesiredWorkload>, String> {
-    if candidates(desired).next().is_none() {
+    if candidates(scope).next().is_none() {
         return Ok(None);
     }
-    let complete = candidates(desired).filter(|node| {
+    let complete = candidates(scope).filter(|node| {
         node.channels.iter().all(|name| {
             observed
                 .ledger(node, name)
@@ -104,7 +106,8 @@ pub(crate) fn saved_orderer<'a>(
     let best = complete
         .min_by_key(|node| node.channels.iter().any(|name| observed.leads(node, name)))
         .ok_or("no orderer is known to have all blocks")?;
-    Ok(desired
+    Ok(scope
+        .desired
         .workloads
         .iter()
         .find(|workload| workload.key == best.key))
@@ -112,11 +115,11 @@ pub(crate) fn saved_orderer<'a>(
 
 /// Why no pod may stop now: another one is not ready, or has not caught up with `before`.
 pub(crate) fn wait_to_stop(
-    desired: &Desired,
+    scope: RunScope<'_>,
     observed: &Observed,
     before: &Observed,
 ) -> Option<String> {
-    for set in desired.stateful_sets() {
+    for set in scope.stateful_sets() {
         let pods = observed
             .workloads
             .get(&set.key)
@@ -126,7 +129,7 @@ pub(crate) fn wait_to_stop(
             return Some(format!("{}: the pod is not ready", set.key));
         }
     }
-    for node in desired.managed_nodes() {
+    for node in scope.managed_nodes() {
         for channel in &node.channels {
             let Some(old) = before.ledger(node, channel) else {
                 continue;
@@ -188,8 +191,8 @@ impl BackupIndex {
 }
 
 /// Whether this run would restore orderers from a backup.
-fn has_orderers(desired: &Desired, index: &BackupIndex) -> bool {
-    desired
+fn has_orderers(scope: RunScope<'_>, index: &BackupIndex) -> bool {
+    scope
         .stateful_sets()
         .any(|set| set.is_orderer() && index.has(set))
 }
@@ -222,16 +225,18 @@ pub(crate) fn later_nodes(
 /// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
 /// lacks start empty, because they would be ahead. `later` are the [`later_nodes`].
 pub fn targets<'a>(
-    desired: &'a Desired,
+    input: &'a PlanInput,
     index: &'a BackupIndex,
     later: &'a [DesiredWorkload],
 ) -> Result<Vec<RestoreTarget<'a>>, Problem> {
-    index.check_network(desired)?;
-    let goes_back = has_orderers(desired, index);
+    let scope = input.scope();
+    index.check_network(input)?;
+    let goes_back = has_orderers(scope, index);
     if goes_back {
-        check_orderers(desired)?;
+        check_orderers(scope)?;
     }
-    if let Some(channel) = desired
+    if let Some(channel) = input
+        .desired
         .channels
         .iter()
         .find(|channel| goes_back && channel.has_other_consenters)
@@ -250,7 +255,7 @@ pub fn targets<'a>(
             .help(help));
     }
 
-    let sets = desired
+    let sets = scope
         .stateful_sets()
         .filter(|set| index.has(set) || goes_back && set.component != names::CA)
         .chain(if goes_back { later } else { &[] });

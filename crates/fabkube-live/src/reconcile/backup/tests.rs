@@ -3,15 +3,20 @@
 use super::*;
 use crate::reconcile::plan::tests::Case;
 use crate::reconcile::record::Record;
+use fabkube_generate::desired::Desired;
 
 /// A running network, and a backup of all its nodes.
 fn saved() -> (Case, BackupIndex) {
     let mut case = Case::running();
-    case.desired.workloads.truncate(case.desired.nodes.len());
+    case.input
+        .desired
+        .workloads
+        .truncate(case.input.desired.nodes.len());
 
-    let mut index = BackupIndex::new("monday", &case.desired, 0);
-    index.log_users = log_users(&case.desired, &case.observed);
+    let mut index = BackupIndex::new("monday", &case.input, 0);
+    index.log_users = log_users(&case.input.desired, &case.observed);
     let owners: BTreeSet<_> = case
+        .input
         .desired
         .workloads
         .iter()
@@ -27,7 +32,7 @@ fn saved() -> (Case, BackupIndex) {
 }
 
 fn orderer(case: &Case) -> Result<&str, String> {
-    let found = saved_orderer(&case.desired, &case.observed, &heights(&case.observed))?;
+    let found = saved_orderer(case.input.scope(), &case.observed, &heights(&case.observed))?;
     Ok(&found.unwrap().key.name)
 }
 
@@ -46,29 +51,32 @@ fn backup_prefers_an_up_to_date_orderer_that_is_not_the_leader() {
 fn next_node_stops_only_after_the_previous_one_is_back() {
     let (mut case, _) = saved();
     let before = case.observed.clone();
-    assert_eq!(wait_to_stop(&case.desired, &case.observed, &before), None);
+    assert_eq!(
+        wait_to_stop(case.input.scope(), &case.observed, &before),
+        None
+    );
     case.ledger("a0")
         .chaincodes
         .insert("cc".into(), Ok(Runnable::NoEndorsers));
-    assert!(wait_to_stop(&case.desired, &case.observed, &before).is_some());
+    assert!(wait_to_stop(case.input.scope(), &case.observed, &before).is_some());
 }
 
 #[test]
 fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
     let (mut case, mut index) = saved();
     index.volumes.retain(|volume| volume.owner != "a/a1-0");
-    assert_eq!(targets(&case.desired, &index, &[]).unwrap().len(), 7);
+    assert_eq!(targets(&case.input, &index, &[]).unwrap().len(), 7);
 
     index.authorities.insert("a".into(), ["ca".into()].into());
-    case.desired.limits.orgs = Some(["a".into()].into());
-    assert_eq!(targets(&case.desired, &index, &[]).unwrap().len(), 1);
+    case.input.limits.orgs = Some(["a".into()].into());
+    assert_eq!(targets(&case.input, &index, &[]).unwrap().len(), 1);
 }
 
 #[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");
-    let targets = targets(&case.desired, &index, &[]).unwrap();
+    let targets = targets(&case.input, &index, &[]).unwrap();
     let without = targets
         .iter()
         .filter(|target| !target.without_logs.is_empty());
@@ -83,9 +91,9 @@ fn a_later_orderer_gets_no_raft_log() {
 #[test]
 fn orderers_are_not_restored_without_those_of_other_companies() {
     let (mut case, index) = saved();
-    case.desired.channels[0].has_other_consenters = true;
+    case.input.desired.channels[0].has_other_consenters = true;
     assert_eq!(
-        targets(&case.desired, &index, &[]).unwrap_err().code,
+        targets(&case.input, &index, &[]).unwrap_err().code,
         Code::PartialOrdererRestore
     );
 }
@@ -101,7 +109,7 @@ fn a_backup_of_another_network_is_refused() {
     blocks.blocks.insert("one".into(), "00".into());
     for index in [keys, blocks] {
         assert_eq!(
-            targets(&case.desired, &index, &[]).unwrap_err().code,
+            targets(&case.input, &index, &[]).unwrap_err().code,
             Code::UnusableBackup
         );
     }
@@ -110,30 +118,30 @@ fn a_backup_of_another_network_is_refused() {
 #[test]
 fn restore_refuses_to_leave_nodes_ahead_of_the_orderers() {
     let (mut case, mut index) = saved();
-    let removed = case.desired.nodes.pop().unwrap();
-    case.desired.workloads.pop();
+    let removed = case.input.desired.nodes.pop().unwrap();
+    case.input.desired.workloads.pop();
     let found = case.observed.workloads.get_mut(&removed.key).unwrap();
     found.is_node = true;
-    found.network = case.desired.name.clone();
-    let targets = targets(&case.desired, &index, &[]).unwrap();
-    assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_err());
+    found.network = case.input.desired.name.clone();
+    let targets = targets(&case.input, &index, &[]).unwrap();
+    assert!(check_other_nodes(&case.input.desired, &case.observed, &targets).is_err());
 
     // One that was added after the backup starts empty.
     index.records.push(Record::default());
-    let later = later_nodes(&case.desired, &case.observed, &index);
-    let targets = super::targets(&case.desired, &index, &later).unwrap();
-    assert!(check_other_nodes(&case.desired, &case.observed, &targets).is_ok());
+    let later = later_nodes(&case.input.desired, &case.observed, &index);
+    let targets = super::targets(&case.input, &index, &later).unwrap();
+    assert!(check_other_nodes(&case.input.desired, &case.observed, &targets).is_ok());
 }
 
 #[test]
 fn restore_needs_the_version_the_consensus_and_a_quorum_of_the_keys() {
     let (case, mut index) = saved();
-    index.describe(&case.desired, &case.observed);
+    index.describe(case.input.scope(), &case.observed);
     let refusal = |change: fn(&mut Desired)| {
-        let mut desired = case.desired.clone();
-        change(&mut desired);
+        let mut input = case.input.clone();
+        change(&mut input.desired);
         index
-            .fit(&desired, &[])
+            .fit(&input, &[])
             .err()
             .map(|problem| problem.message)
             .unwrap_or_default()
@@ -154,7 +162,11 @@ fn restore_needs_the_version_the_consensus_and_a_quorum_of_the_keys() {
 #[test]
 fn backup_from_before_a_revocation_accepts_old_keys() {
     let (mut case, index) = saved();
-    assert!(!index.fit(&case.desired, &[]).unwrap().accepts_old_keys);
-    case.desired.orgs[0].revoked.insert("leaked".into());
-    assert!(index.fit(&case.desired, &[]).unwrap().accepts_old_keys);
+    assert!(!index.fit(&case.input, &[]).unwrap().accepts_old_keys);
+    let org = case.input.desired.orgs[0].name.clone();
+    case.input
+        .facts
+        .revocations
+        .insert(org, ["leaked".into()].into());
+    assert!(index.fit(&case.input, &[]).unwrap().accepts_old_keys);
 }

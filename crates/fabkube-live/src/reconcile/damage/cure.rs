@@ -1,10 +1,10 @@
 //! Chooses the cure that destroys least.
 
 use super::{Damage, NodeFault, is_empty};
-use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::quorum::Quorum;
+use crate::reconcile::{Observed, RunScope};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
@@ -60,13 +60,14 @@ impl NodeFault {
 /// The next cures for the damage of nodes that this run manages. A node that is still damaged after
 /// a cure in `done` gets the next stronger one. Fails if a node has had all.
 pub(crate) fn cures<'a>(
-    desired: &'a Desired,
+    scope: RunScope<'a>,
     observed: &Observed,
     damage: &[Damage],
     done: &[Cure<'_>],
 ) -> Result<Vec<Cure<'a>>, Problem> {
+    let desired = scope.desired;
     let mut cures: Vec<Cure<'a>> = Vec::new();
-    for node in desired.managed_nodes() {
+    for node in scope.managed_nodes() {
         let of_node = damage
             .iter()
             .filter(|damage| damage.is_of(&node.key))
@@ -117,7 +118,7 @@ pub(crate) fn cures<'a>(
             && !is_done
         {
             cures.push(Cure::QuorumRecovery(rescue(
-                desired, observed, channel, survivor,
+                scope, observed, channel, survivor,
             )?));
         }
     }
@@ -154,16 +155,17 @@ fn check_spare(desired: &Desired, observed: &Observed, node: &DesiredNode) -> Re
 }
 
 fn rescue<'a>(
-    desired: &'a Desired,
+    scope: RunScope<'a>,
     observed: &Observed,
     channel: &'a DesiredChannel,
     survivor: &'a DesiredNode,
 ) -> Result<QuorumRecovery<'a>, Problem> {
     let name = &channel.name;
-    let unknown: Vec<_> = desired
+    let unknown: Vec<_> = scope
+        .desired
         .members(channel)
         .filter(|node| observed.ledger(node, name).is_none())
-        .filter(|node| !is_empty(desired, observed, node, name))
+        .filter(|node| !is_empty(scope, observed, node, name))
         .map(|node| &node.key.name)
         .collect();
     if !unknown.is_empty() {
@@ -180,8 +182,8 @@ fn rescue<'a>(
     }
 
     let membership = observed.membership(name);
-    let mut others = Quorum::new(desired, observed, channel, membership).own;
-    if !others.iter().all(|node| desired.manages(&node.org)) {
+    let mut others = Quorum::new(scope, observed, channel, membership).own;
+    if !others.iter().all(|node| scope.manages(&node.org)) {
         let message = format!("the repair of `{name}` changes the orderers of other organizations");
         return Err(Problem::new(Code::Damage, message).help("leave out `--org`"));
     }

@@ -12,6 +12,7 @@ pub(crate) use forks::has_other_values;
 use super::Observed;
 use super::observed::PodState;
 use super::quorum::Quorum;
+use crate::reconcile::RunScope;
 use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
@@ -78,7 +79,8 @@ pub enum NodeFault {
 }
 
 /// All damage that an observation proves. Each cause is reported once.
-pub(crate) fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
+pub(crate) fn diagnose(scope: RunScope<'_>, observed: &Observed) -> Vec<Damage> {
+    let desired = scope.desired;
     let mut all: Vec<_> = desired
         .nodes
         .iter()
@@ -88,7 +90,7 @@ pub(crate) fn diagnose(desired: &Desired, observed: &Observed) -> Vec<Damage> {
         let forks = forks::find(desired, observed, channel);
         // Heights mean nothing if the blocks differ.
         if forks.iter().all(Damage::is_only_of_state) {
-            all.extend(of_ordering(desired, observed, channel));
+            all.extend(of_ordering(scope, observed, channel));
         }
         all.extend(forks);
     }
@@ -145,23 +147,32 @@ fn of_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> Option
     // Otherwise, it has emptied its CouchDB at its start, or when it left a former channel.
     let is_stale = desired.keeps_state(node)
         || !ledgers.is_empty() && observed.channels.contains_key(&channel);
-    (is_stale && !desired.limits.emptied.contains(&node.key))
+    (is_stale && !observed.emptied_databases.contains(&node.key))
         .then(|| damage(NodeFault::StaleState { channel }, &[]))
 }
 
 /// Whether it is certain that an orderer has no ledger of a channel.
-fn is_empty(desired: &Desired, observed: &Observed, orderer: &DesiredNode, channel: &str) -> bool {
+fn is_empty(
+    scope: RunScope<'_>,
+    observed: &Observed,
+    orderer: &DesiredNode,
+    channel: &str,
+) -> bool {
     let found = observed
         .nodes
         .get(&orderer.key)
         .filter(|found| found.anonymous.is_none());
     let ledgers = found.and_then(|found| found.ledgers.as_ref().ok());
     // The orderer of a partner may only have failed to answer.
-    !desired.is_partner(&orderer.key.namespace)
+    !scope.is_partner(&orderer.key.namespace)
         && ledgers.is_some_and(|ledgers| !ledgers.contains_key(channel))
 }
 
-fn of_ordering(desired: &Desired, observed: &Observed, channel: &DesiredChannel) -> Option<Damage> {
+fn of_ordering(
+    scope: RunScope<'_>,
+    observed: &Observed,
+    channel: &DesiredChannel,
+) -> Option<Damage> {
     let name = &channel.name;
     // A channel with only its genesis block has nothing to lose.
     let found = observed
@@ -173,9 +184,9 @@ fn of_ordering(desired: &Desired, observed: &Observed, channel: &DesiredChannel)
     if membership.is_kafka() {
         return None;
     }
-    let quorum = Quorum::new(desired, observed, channel, Some(membership));
+    let quorum = Quorum::new(scope, observed, channel, Some(membership));
     let height = |node: &DesiredNode| observed.ledger(node, name).map(|ledger| ledger.height);
-    let is_empty = |node: &DesiredNode| is_empty(desired, observed, node, name);
+    let is_empty = |node: &DesiredNode| is_empty(scope, observed, node, name);
     let highest = quorum.own.iter().max_by_key(|node| height(node))?;
     let is_all_known = quorum.own.len() == quorum.size
         && quorum
@@ -184,7 +195,8 @@ fn of_ordering(desired: &Desired, observed: &Observed, channel: &DesiredChannel)
             .all(|node| height(node).is_some() || is_empty(node));
 
     // A block reaches a peer only after a consenter has stored it.
-    let of_peers = desired
+    let of_peers = scope
+        .desired
         .members(channel)
         .filter(|node| node.role == Role::Peer)
         .filter_map(height)
@@ -212,7 +224,7 @@ fn of_ordering(desired: &Desired, observed: &Observed, channel: &DesiredChannel)
         return None;
     }
     let can_copy =
-        quorum.own.len() == quorum.size && !desired.has_system_channel() && of_orderers > 0;
+        quorum.own.len() == quorum.size && !scope.desired.has_system_channel() && of_orderers > 0;
     Some(Damage::LostQuorum {
         channel: name.clone(),
         empty,

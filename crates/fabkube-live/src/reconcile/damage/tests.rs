@@ -53,9 +53,9 @@ impl Case {
 
     /// The subjects of the damage. Neither the plan nor the status may hide it.
     fn damaged(&self) -> Vec<String> {
-        let plan = crate::reconcile::plan(&self.desired, &self.observed);
+        let plan = crate::reconcile::plan(&self.input, &self.observed);
         let now = time::OffsetDateTime::UNIX_EPOCH;
-        let status = Status::new(&self.desired, &self.observed, now);
+        let status = Status::new(self.input.scope(), &self.input.project, &self.observed, now);
         assert!(plan.damage.is_empty() || !plan.is_empty() && status.health == Health::Unhealthy);
         plan.damage
             .iter()
@@ -65,9 +65,9 @@ impl Case {
 
     fn cures(&self, done: &[Cure<'_>]) -> Result<Vec<Cure<'_>>, Problem> {
         cures(
-            &self.desired,
+            self.input.scope(),
             &self.observed,
-            &diagnose(&self.desired, &self.observed),
+            &diagnose(self.input.scope(), &self.observed),
             done,
         )
     }
@@ -76,7 +76,7 @@ impl Case {
         let cures = self.cures(done).unwrap();
         cures
             .iter()
-            .map(|cure| cure.step(&self.desired).label())
+            .map(|cure| cure.step(&self.input.desired).label())
             .collect()
     }
 }
@@ -102,7 +102,7 @@ fn a_majority_that_sees_conflicts_is_not_trusted() {
     for peer in ["a1", "b0", "b1"] {
         case.block(peer, 2).codes = vec![MVCC_READ_CONFLICT];
     }
-    let damage = diagnose(&case.desired, &case.observed);
+    let damage = diagnose(case.input.scope(), &case.observed);
     assert!(damage.len() == 4 && !damage.iter().any(Damage::is_certain));
 }
 
@@ -124,7 +124,8 @@ fn an_orderer_is_emptied_only_if_another_has_all_blocks() {
 #[test]
 fn a_peer_with_an_older_volume_does_not_join_with_its_newer_couchdb() {
     let mut case = agreeing();
-    case.desired
+    case.input
+        .desired
         .nodes
         .iter_mut()
         .for_each(|node| node.couchdb = Some(CouchDbLocation::InPod));
@@ -151,7 +152,11 @@ fn another_commit_hash_is_a_fork_unless_it_begins_with_equal_verdicts() {
     case.block("b0", 2).commit_hash = vec![7];
     assert_eq!(case.damaged(), [""; 0]);
     assert_eq!(
-        has_other_values(&case.desired, &case.observed, &case.desired.channels[0]),
+        has_other_values(
+            &case.input.desired,
+            &case.observed,
+            &case.input.desired.channels[0]
+        ),
         Some(2)
     );
     case.ledger("b0").blocks.remove(&1);
@@ -227,7 +232,8 @@ fn a_node_is_emptied_only_after_a_rebuild_has_failed() {
 #[test]
 fn a_peer_does_not_join_again_until_its_external_couchdb_is_empty() {
     let mut case = agreeing();
-    case.desired
+    case.input
+        .desired
         .nodes
         .iter_mut()
         .for_each(|node| node.couchdb = Some(CouchDbLocation::External));
@@ -237,6 +243,6 @@ fn a_peer_does_not_join_again_until_its_external_couchdb_is_empty() {
         (case.ready(), case.damaged()),
         (Vec::new(), vec!["a0".into()])
     );
-    case.desired.limits.emptied.insert(key("a0"));
+    case.observed.emptied_databases.insert(key("a0"));
     assert_eq!(case.ready(), ["join `one`: a0"]);
 }

@@ -7,8 +7,9 @@ pub use activity::{ClusterActivity, JobState, ObservedJob};
 pub use chaincode::{Approved, Definition, ObservedChaincode, collections};
 
 use super::record::{PublishedSignature, Record};
+use crate::reconcile::RunScope;
 use fabkube_generate::channel::{Comparison, Membership, RunningConfig};
-use fabkube_generate::desired::{self, Key, ObjectKey};
+use fabkube_generate::desired::{self, Key, ObjectKey, ProjectFacts};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::{FabricVersion, names, quantity};
 use fabric_proto::block::BlockHashes;
@@ -34,6 +35,8 @@ pub struct Observed {
     pub channels: BTreeMap<String, ObservedChannel>,
     /// The nodes that may restart, and whose Secrets are not known to match the files.
     pub other_secrets: BTreeSet<Key>,
+    /// The nodes whose databases this run has emptied. The network itself does not show that.
+    pub emptied_databases: BTreeSet<Key>,
     /// For the status, it has only [`Inventory::stopped`], the records, digests and claims.
     pub inventory: Inventory,
     /// Empty for a plan.
@@ -66,11 +69,11 @@ pub struct Inventory {
 
 impl Inventory {
     /// The namespaces that records name, but the files do not, such as those of removed orgs.
-    pub fn former_namespaces(&self, desired: &desired::Desired) -> BTreeSet<&str> {
-        if desired.limits.orgs.is_some() {
+    pub fn former_namespaces(&self, scope: RunScope<'_>) -> BTreeSet<&str> {
+        if scope.limits.orgs.is_some() {
             return BTreeSet::new();
         }
-        let named = desired.named_namespaces();
+        let named = scope.named_namespaces();
         self.records
             .values()
             .flat_map(|record| &record.namespaces)
@@ -207,9 +210,9 @@ impl Observed {
     /// The volumes to which the files give another size or class than their claims have.
     pub fn changed_volumes<'a>(
         &'a self,
-        desired: &'a desired::Desired,
+        project: &'a ProjectFacts,
     ) -> impl Iterator<Item = &'a desired::DesiredVolume> {
-        desired.local.volumes.iter().filter(|volume| {
+        project.volumes.iter().filter(|volume| {
             let wanted = &volume.storage;
             let claim = self
                 .inventory
@@ -232,7 +235,7 @@ impl Observed {
     /// Whether the Secret of an org has only CAs that the project has never had.
     pub fn is_foreign(&self, org: &desired::DesiredOrg) -> bool {
         let found = self.authorities.get(&org.secret);
-        let mut own = org.authorities.iter().chain(org.former.keys());
+        let mut own = org.authorities.iter().chain(org.retired_cas.keys());
         found.is_some_and(|found| !found.is_empty() && !own.any(|ca| found.contains(ca)))
     }
 

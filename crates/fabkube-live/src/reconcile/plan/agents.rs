@@ -2,9 +2,9 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
-use fabkube_generate::desired::{Desired, Key};
+use crate::reconcile::{Observed, RunScope};
+use fabkube_generate::desired::Key;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
 use fabkube_model::words::first_few;
@@ -13,20 +13,20 @@ use std::collections::BTreeSet;
 
 /// Two writers with different files would undo each other's work. A run that applies the manifests
 /// itself gives the operators its files first.
-pub(super) fn other_files(desired: &Desired, observed: &Observed) -> Option<Problem> {
+pub(super) fn other_files(scope: RunScope<'_>, observed: &Observed) -> Option<Problem> {
     let found = &observed.inventory.bundles;
-    let operator = names::operator(&desired.name);
-    let operated = desired.operated_namespaces();
+    let operator = names::operator(&scope.desired.name);
+    let operated = scope.desired.operated_namespaces();
     let operators = operated
         .iter()
         .map(|namespace| Key::new(namespace, &operator));
-    let missing = desired.agent().and_then(|own| {
+    let missing = scope.agent().and_then(|own| {
         let mut needed = [own.clone()].into_iter().chain(operators);
         needed.find(|bundle| !found.contains_key(bundle))
     });
     let other = found
         .iter()
-        .find(|(_, checksum)| **checksum != desired.limits.checksum);
+        .find(|(_, checksum)| **checksum != scope.limits.checksum);
     let key = other.map(|(key, _)| key).or(missing.as_ref())?;
 
     let message = format!("`{}` was rendered from other files", key.qualified());
@@ -84,7 +84,7 @@ impl Planner<'_> {
     /// repaired, and none restarts.
     fn until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
         let unapplied: Vec<_> = self
-            .desired
+            .scope
             .managed_workloads()
             .map(|workload| &workload.key)
             .filter(|key| match self.observed.workloads.get(key) {
@@ -138,7 +138,9 @@ impl Planner<'_> {
         let harms: Vec<_> = step
             .hazards
             .iter()
-            .filter(|hazard| !can_be_allowed || !self.desired.allowed.contains(hazard.id.as_str()))
+            .filter(|hazard| {
+                !can_be_allowed || !self.desired.allowed_hazards.contains(hazard.id.as_str())
+            })
             .map(|hazard| hazard.harm.to_string())
             .collect();
         let mut help = advice!("if you want this, run {}", command::apply());

@@ -43,7 +43,7 @@ impl<'a> Planner<'a> {
         for chaincode in &view.desired.chaincodes {
             if !self.is_selected(chaincode) || !has_peers {
                 // An agent without peers cannot see definitions, so its record would get outdated.
-                let is_blind = !has_peers && self.desired.agent().is_some();
+                let is_blind = !has_peers && self.scope.agent().is_some();
                 let known = if is_blind { None } else { view.recorded };
                 out.record.keep(known, record_key(chaincode));
                 continue;
@@ -150,14 +150,14 @@ impl<'a> Planner<'a> {
         // A partner shows its loss by approving the committed definition again.
         let is_lost_by_partner = view.desired.others.is_empty()
             && self
-                .desired
+                .scope
                 .partners()
                 .any(|partner| found.is_approved_by(&partner.msp_id));
         is_lost_here || is_lost_by_partner
     }
 
     pub(super) fn is_selected(&self, chaincode: &DesiredChaincode) -> bool {
-        let selected = self.desired.limits.chaincodes.as_ref();
+        let selected = self.scope.limits.chaincodes.as_ref();
         selected.is_none_or(|names| names.contains(&chaincode.name))
     }
 
@@ -201,7 +201,7 @@ impl<'a> Planner<'a> {
 
         let mut steps = Vec::new();
         for &org in orgs.keys().filter(|org| self.acts_for(rollout, org)) {
-            let wanted = approval(chaincode, org, sequence);
+            let wanted = self.approval(rollout, org, sequence);
             let approved = found
                 .approved
                 .get(org)
@@ -246,7 +246,7 @@ impl<'a> Planner<'a> {
             if let Some(next) = approved.next.as_ref().filter(is_reverted)
                 && self.acts_for(rollout, org)
             {
-                let step = self.approve(rollout, org, approval(chaincode, org, next.sequence));
+                let step = self.approve(rollout, org, self.approval(rollout, org, next.sequence));
                 steps.push(step.because("this withdraws its approval of a reverted definition"));
             }
         }
@@ -261,7 +261,7 @@ impl<'a> Planner<'a> {
         let sequence = committed.map_or(0, |committed| committed.sequence);
         let mut steps = Vec::new();
         for &org in orgs.keys().filter(|org| self.acts_for(rollout, org)) {
-            let wanted = approval(chaincode, org, sequence);
+            let wanted = self.approval(rollout, org, sequence);
             let mut committed = found.committed.iter();
             let is_counted = committed.any(|committed| committed.approvals.get(org) == Some(&true));
             // Only its own peers know an org's package, but all know whether it has approved.
@@ -362,12 +362,12 @@ impl<'a> Planner<'a> {
             ..chaincode.definition.clone()
         };
         let mut endorsers = enough.unwrap_or_else(|| of_each_org(1));
-        endorsers.sort_by_key(|peer| !self.desired.manages(&peer.org));
+        endorsers.sort_by_key(|peer| !self.scope.manages(&peer.org));
         let mut step = rollout.call(call, definition, &endorsers);
         // Transactions that were endorsed with the old definition are invalid after the commit.
         step.interrupts = found.committed.is_some();
         // A partner approves when its peers and its server are ready for the commit.
-        let partners = self.desired.partners().map(|partner| &*partner.msp_id);
+        let partners = self.scope.partners().map(|partner| &*partner.msp_id);
         let mut missing: BTreeSet<_> = partners.filter(|org| orgs.contains_key(org)).collect();
         let has_enough_approvals = policy.is_none_or(|rule| {
             rule.is_open_to(|who| who.role.is_of_peers() && has_approved(&who.msp_id))
@@ -406,12 +406,28 @@ impl<'a> Planner<'a> {
         Some(step.later_if(orgs.any(|org| self.awaits_package(rollout, org))))
     }
 
+    /// The definition that an org approves. Members that do not run the chaincode approve it too,
+    /// because the channel's policy may need them.
+    fn approval(&self, rollout: &Rollout<'_, 'a>, org: &str, sequence: i64) -> Definition {
+        let chaincode = rollout.chaincode;
+        let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
+        let package = packages.get(org).cloned();
+        Definition {
+            sequence,
+            source: Some(ChaincodeSource {
+                unavailable: package.is_none().then_some(Empty {}),
+                local_package: package.map(|package_id| LocalPackage { package_id }),
+            }),
+            ..chaincode.definition.clone()
+        }
+    }
+
     /// The peers of an org that have all blocks, and are not about to restart.
     fn endorsing(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Vec<&'a DesiredNode> {
         let peers = rollout.orgs.get(org).into_iter().flatten().copied();
         peers
             .filter(|peer| self.synced(peer, rollout.view).is_some())
-            .filter(|peer| !self.is_outdated(peer) || !self.desired.manages(&peer.org))
+            .filter(|peer| !self.is_outdated(peer) || !self.scope.manages(&peer.org))
             .collect()
     }
 
@@ -419,7 +435,8 @@ impl<'a> Planner<'a> {
     /// needs the new one, and its server must run.
     fn awaits_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
         let chaincode = rollout.chaincode;
-        let Some(package) = chaincode.packages.get(org) else {
+        let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
+        let Some(package) = packages.get(org) else {
             return false;
         };
         let peers = &rollout.orgs[org];
@@ -531,18 +548,4 @@ fn choose_endorsers<'a>(
         chosen.extend(own.take(org.len()));
     }
     Some(chosen)
-}
-
-/// The definition that an org approves. Members that do not run the chaincode approve it too,
-/// because the channel's policy may need them.
-fn approval(chaincode: &DesiredChaincode, org: &str, sequence: i64) -> Definition {
-    let package = chaincode.packages.get(org).cloned();
-    Definition {
-        sequence,
-        source: Some(ChaincodeSource {
-            unavailable: package.is_none().then_some(Empty {}),
-            local_package: package.map(|package_id| LocalPackage { package_id }),
-        }),
-        ..chaincode.definition.clone()
-    }
 }

@@ -43,7 +43,7 @@ impl<'a> Planner<'a> {
             };
             self.record_keys(view, out);
             if view.is_new
-                && let Some(problem) = self.desired.limits.unworkable.get(view.name())
+                && let Some(problem) = self.scope.limits.unworkable.get(view.name())
             {
                 out.plan.refuse(problem.clone());
             }
@@ -116,7 +116,7 @@ impl<'a> Planner<'a> {
             fabric_version: oldest
                 .map(|version| version.to_string())
                 .or(before.fabric_version),
-            backup_key: self.desired.backup_key.clone().or(before.backup_key),
+            backup_key: self.facts.backup_key.clone().or(before.backup_key),
             values: BTreeMap::new(),
             peers,
             ..before

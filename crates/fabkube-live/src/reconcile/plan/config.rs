@@ -68,7 +68,7 @@ impl<'a> Planner<'a> {
         view.orderers.iter().any(|node| {
             is_consenter_of(difference.key, node)
                 && view.has_old_key(node)
-                && !self.desired.manages(&node.org)
+                && !self.scope.manages(&node.org)
         })
     }
 

@@ -39,7 +39,7 @@ impl<'a> Planner<'a> {
     /// Whether a node that this run manages does not answer.
     fn is_away(&self, node: &DesiredNode, view: &View<'_>) -> bool {
         let presence = self.presence(node, view.name());
-        self.desired.manages(&node.org) && matches!(presence, Presence::Unknown | Presence::New)
+        self.scope.manages(&node.org) && matches!(presence, Presence::Unknown | Presence::New)
     }
 
     /// The Raft consenters that have lost their ledger, and that this run can replace. Also notes
@@ -82,7 +82,7 @@ impl<'a> Planner<'a> {
         let can_replace = view.is_raft()
             && !self.desired.has_system_channel()
             && quorum.size - lost.len() >= quorum.needed;
-        lost.retain(|node| can_replace && self.desired.manages(&node.org));
+        lost.retain(|node| can_replace && self.scope.manages(&node.org));
         lost
     }
 

@@ -97,7 +97,7 @@ impl<'a> Difference<'a> {
         let mut harms = Setting::hazards(self.key, self.running, self.wanted);
         // A root that a trusted CA has certified as its successor gives nobody new rights.
         if let Some((org, [old, new])) = self.roots(orgs) {
-            let trusted = old.iter().filter_map(|root| org.former.get(root));
+            let trusted = old.iter().filter_map(|root| org.retired_cas.get(root));
             let successors: Vec<_> = trusted.flat_map(|former| &former.successor).collect();
             if new.difference(old).all(|root| successors.contains(&root)) {
                 harms.retain(|harm| !matches!(harm, SettingHazard::AddsRoot(_)));

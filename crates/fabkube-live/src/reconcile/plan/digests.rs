@@ -11,7 +11,7 @@ impl<'a> Planner<'a> {
     /// Marks other digests than those of the files as unfinished before a channel or a pod changes,
     /// and replaces them when nothing else is left.
     pub(super) fn with_digests(&self, mut plan: Plan) -> Plan {
-        let desired = self.desired;
+        let scope = self.scope;
         let found = &self.observed.inventory.digests;
         let wanted = self.wanted_digests();
         if plan.is_empty() {
@@ -26,13 +26,13 @@ impl<'a> Planner<'a> {
             return plan;
         }
 
-        let managed = desired.managed_namespaces();
+        let managed = scope.managed_namespaces();
         let mut steps = Vec::new();
         for (key, digests) in found {
             let differs = match wanted.get(key) {
                 Some(wanted) => digests != wanted,
                 // Only a person removes a channel.
-                None => desired.agent().is_none(),
+                None => scope.agent().is_none(),
             };
             let marked = digests.unfinished();
             if differs && marked != *digests && managed.contains(&*key.namespace) {
@@ -52,18 +52,18 @@ impl<'a> Planner<'a> {
     fn wanted_digests(&self) -> BTreeMap<Key, Digests> {
         let desired = self.desired;
         let mut all = BTreeMap::new();
-        for channel in desired
-            .channels
-            .iter()
-            .filter(|channel| !channel.digests.is_empty())
-        {
+        for channel in &desired.channels {
+            let Some(digests) = self.input.channels.digests.get(&channel.name) else {
+                continue;
+            };
+            if digests.is_empty() {
+                continue;
+            }
             let name = names::digests(&desired.name, &channel.name);
             for node in desired.members(channel) {
                 all.entry(Key::new(&node.key.namespace, &name))
                     .or_insert_with_key(|key| {
-                        channel
-                            .digests
-                            .after(self.observed.inventory.digests.get(key))
+                        digests.after(self.observed.inventory.digests.get(key))
                     });
             }
         }
@@ -73,11 +73,12 @@ impl<'a> Planner<'a> {
     /// Whether an empty plan shows that the files are carried out in a namespace.
     fn has_seen_all(&self, namespace: &str) -> bool {
         let desired = self.desired;
-        desired.limits.chaincodes.is_none()
+        let scope = self.scope;
+        scope.limits.chaincodes.is_none()
             && desired
                 .orgs
                 .iter()
-                .all(|org| org.secret.namespace != namespace || desired.manages(&org.name))
+                .all(|org| org.secret.namespace != namespace || scope.manages(&org.name))
     }
 
     /// The digests of a channel in all namespaces.

@@ -58,7 +58,7 @@ impl<'a> Planner<'a> {
             if is_stale {
                 out.record.stale_gateways.insert(pod.uid.clone());
             }
-            if (is_stale || will_lose) && self.desired.manages(&peer.org) {
+            if (is_stale || will_lose) && self.scope.manages(&peer.org) {
                 out.has_stale_gateways |= is_stale;
                 // It must be in the record, and must have the new configuration when it starts.
                 let is_due = known.contains(&pod.uid) && self.synced(peer, view).is_some();

@@ -1,9 +1,9 @@
 //! Reasons to change nothing at all: another network, missing keys, or a jump between versions.
 
 use super::planner::Planner;
-use crate::reconcile::Observed;
 use crate::reconcile::observed::ObjectState;
 use crate::reconcile::owner::{Owner, remedy};
+use crate::reconcile::{Observed, PlanInput};
 use fabkube_generate::desired::{Desired, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{FabricVersion, Role};
@@ -11,7 +11,8 @@ use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
-/// Why the cluster has another project's network, if it has.
+/// Why the cluster has another project's network, if it has. If nodes were asked for their genesis
+/// blocks, [`other_channel`] can find more.
 pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
     let reason = match observed.owner(desired) {
         Owner::Other(volume) => {
@@ -21,10 +22,8 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
         Owner::Files => None,
         Owner::Unknown => other_keys(desired, observed),
     };
-    match reason.or_else(|| other_objects(desired, observed)) {
-        Some(reason) => Some(Problem::new(Code::OtherNetwork, reason).help(remedy())),
-        None => other_channel(desired, observed),
-    }
+    let reason = reason.or_else(|| other_objects(desired, observed))?;
+    Some(Problem::new(Code::OtherNetwork, reason).help(remedy()))
 }
 
 /// The evidence that is left if no volume has a mark.
@@ -98,10 +97,11 @@ fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
     })
 }
 
-fn other_channel(desired: &Desired, observed: &Observed) -> Option<Problem> {
-    desired.channels.iter().find_map(|channel| {
-        let own = &channel.genesis.as_ref()?.hash;
-        let node = desired.members(channel).find(|node| {
+/// Why a node has another channel than the files under the same name, if one has.
+pub(crate) fn other_channel(input: &PlanInput, observed: &Observed) -> Option<Problem> {
+    input.desired.channels.iter().find_map(|channel| {
+        let own = &input.channels.genesis.get(&channel.name)?.hash;
+        let node = input.desired.members(channel).find(|node| {
             let ledger = observed.ledger(node, &channel.name);
             ledger.is_some_and(|ledger| ledger.genesis.as_ref().is_some_and(|found| found != own))
         })?;
@@ -127,7 +127,11 @@ impl Planner<'_> {
     /// Without an administrator, a node's state is unknown, and stays so.
     pub(super) fn unusable_keys(&self) -> Vec<Problem> {
         let mut refusals = Vec::new();
-        for org in self.desired.managed_orgs().filter(|org| org.is_locked_out) {
+        for org in self
+            .scope
+            .managed_orgs()
+            .filter(|org| self.facts.is_locked_out(org))
+        {
             let message = format!(
                 "your files revoke `{}`, which would lock you out",
                 org.admin
@@ -210,7 +214,7 @@ impl Planner<'_> {
 
     /// Whether an orderer still has the system channel that the files no longer have.
     pub(super) fn has_former_system_channel(&self, orderer: &DesiredNode) -> bool {
-        let name = self.desired.former_system_channel.as_ref();
+        let name = self.facts.former_system_channel.as_ref();
         name.is_some_and(|name| self.observed.ledger(orderer, name).is_some())
     }
 }

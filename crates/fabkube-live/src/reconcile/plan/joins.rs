@@ -40,10 +40,10 @@ impl<'a> Planner<'a> {
         }
         let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
         // The policy for new channels is not observed, so all administrators sign.
-        let further = self.desired.limits.further_admins.iter();
+        let further = self.scope.limits.further_admins.iter();
         let mut step = Step {
             signers: members
-                .intersection(&self.desired.limits.signers)
+                .intersection(&self.scope.limits.signers)
                 .chain(further.filter(|msp_id| members.contains(*msp_id)))
                 .cloned()
                 .collect(),
@@ -57,7 +57,7 @@ impl<'a> Planner<'a> {
         step.signers.sort();
         if !step.signers.is_empty() {
             let is_starting = view.orderers.iter().any(|orderer| {
-                !self.is_ready(orderer) && !self.desired.is_partner(&orderer.key.namespace)
+                !self.is_ready(orderer) && !self.scope.is_partner(&orderer.key.namespace)
             });
             out.plan.add(step.after(wait).later_if(is_starting));
         }
@@ -75,7 +75,7 @@ impl<'a> Planner<'a> {
         if !(view.is_new || is_only_started) || !view.desired.others.is_empty() {
             return;
         }
-        let genesis = view.desired.genesis.as_ref();
+        let genesis = self.input.channels.genesis.get(view.name());
         let Some(comparison) = genesis.and_then(|genesis| genesis.comparison.as_ref()) else {
             return;
         };
@@ -262,7 +262,7 @@ impl<'a> Planner<'a> {
     }
 
     fn join_by_first_block(&self, peer: &DesiredNode, view: &View<'a>) -> Step {
-        if view.desired.genesis.is_some() {
+        if self.input.channels.genesis.contains_key(view.name()) {
             return self.join(peer, view, JoinSource::Genesis);
         }
         let source = view.source.map(|source| source.key.clone());

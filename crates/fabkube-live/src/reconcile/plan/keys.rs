@@ -146,7 +146,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a node's next pod would have the new key. Its present pod still votes.
     fn has_new_secret(&self, node: &DesiredNode) -> bool {
-        node.secrets.keys().any(|name| {
+        self.facts.secrets_of(node).keys().any(|name| {
             let secret = ObjectKey::new("Secret", &node.key.namespace, name);
             self.observed.inventory.objects.get(&secret) == Some(&ObjectState::Same)
         })
@@ -196,7 +196,7 @@ impl<'a> Planner<'a> {
             && quorum
                 .own
                 .iter()
-                .all(|consenter| self.desired.limits.signers.contains(&consenter.msp_id))
+                .all(|consenter| self.scope.limits.signers.contains(&consenter.msp_id))
     }
 
     /// Why a channel cannot get the new key of a consenter now.
@@ -236,7 +236,9 @@ impl<'a> Planner<'a> {
             .and_then(|record| record.keys.get(&node.key.name));
         let is_old = self.pod(node).is_some()
             && !self.is_current(node)
-            && recorded.map_or(node.has_revoked_key, |digest| *digest != key_digest(node));
+            && recorded.map_or(self.facts.has_revoked_key(node), |digest| {
+                *digest != key_digest(node, self.facts)
+            });
         is_old || view.has_old_key(node)
     }
 
@@ -245,19 +247,21 @@ impl<'a> Planner<'a> {
         let known = std::mem::take(&mut out.record.keys);
         for &node in view.orderers.iter().chain(&view.peers) {
             let is_current =
-                self.desired.manages(&node.org) && (self.is_new(node) || self.is_current(node));
+                self.scope.manages(&node.org) && (self.is_new(node) || self.is_current(node));
             let name = &node.key.name;
             if is_current {
-                out.record.keys.insert(name.clone(), key_digest(node));
+                out.record
+                    .keys
+                    .insert(name.clone(), key_digest(node, self.facts));
             } else if let Some(digest) = known.get(name) {
                 out.record.keys.insert(name.clone(), digest.clone());
             }
         }
-        for org in self.desired.managed_orgs() {
+        for org in self.scope.managed_orgs() {
             out.record
                 .revoked
-                .insert(org.msp_id.clone(), org.revoked.clone());
-            for ca in org.former.keys() {
+                .insert(org.msp_id.clone(), self.facts.revocations_of(org).clone());
+            for ca in org.retired_cas.keys() {
                 if let Some(reached) = Retirement::of(ca, org) {
                     let known = out.record.former_cas.entry(ca.clone()).or_insert(reached);
                     *known = reached.max(*known);

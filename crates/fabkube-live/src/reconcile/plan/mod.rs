@@ -35,24 +35,26 @@ mod signatures;
 pub(super) mod tests;
 
 pub use draft::Plan;
+pub(crate) use guards::other_channel;
 pub use guards::other_network;
 
 use super::damage::Damage;
 use super::{Observed, older};
-use fabkube_generate::desired::Desired;
+use crate::reconcile::PlanInput;
 use planner::Planner;
 use restarts::Reasons;
 
 /// Plans the next steps. Takes time in proportion to the number of nodes times channels.
-pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
-    let refusal = older::refusal(desired, &observed.inventory)
-        .or_else(|| other_network(desired, observed))
-        .or_else(|| agents::other_files(desired, observed));
+pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
+    let refusal = older::refusal(input, &observed.inventory)
+        .or_else(|| other_network(&input.desired, observed))
+        .or_else(|| other_channel(input, observed))
+        .or_else(|| agents::other_files(input.scope(), observed));
     if let Some(refusal) = refusal {
         return Plan::refused([refusal]);
     }
 
-    let planner = Planner::new(desired, observed);
+    let planner = Planner::new(input, observed);
     let views = planner.views();
     let planner = Planner {
         rotation: planner.rotation(&views),
@@ -84,7 +86,7 @@ pub fn plan(desired: &Desired, observed: &Observed) -> Plan {
     plan.append(planner.readiness(&plan));
     plan.append(planner.prune(&views, &plan));
 
-    if desired.agent().is_some() {
+    if input.scope().agent().is_some() {
         plan = planner.without_a_person(plan);
     }
     plan = planner.with_marks(plan);

@@ -37,7 +37,7 @@ impl<'a> Planner<'a> {
     /// Applies namespaces first, and workloads after everything that their pods mount.
     pub(super) fn objects(&self) -> Objects {
         let mut plan = Plan::default();
-        if self.desired.applies_manifests() {
+        if self.scope.applies_manifests() {
             self.volumes(&mut plan);
             self.check_templates(&mut plan);
         } else {
@@ -53,7 +53,7 @@ impl<'a> Planner<'a> {
             applied_by
         };
         let mut steps = Vec::new();
-        for object in self.desired.objects() {
+        for object in self.scope.objects() {
             let found = self
                 .observed
                 .inventory
@@ -62,7 +62,9 @@ impl<'a> Planner<'a> {
                 .unwrap_or(&ObjectState::Missing);
             plan.refusals.extend(refusal(object, found));
             match apply(object, found, advice) {
-                Some(step) if self.rotation.holds_object(object) => plan.add(step.later()),
+                Some(step) if self.rotation.holds_object(object, self.facts) => {
+                    plan.add(step.later())
+                }
                 Some(step) => steps.push((object, step)),
                 None => {}
             }
@@ -84,7 +86,7 @@ impl<'a> Planner<'a> {
 
     /// Other tools cannot apply a StatefulSet with other volumes, so waiting for them is useless.
     fn refused_volume(&self) -> Option<Problem> {
-        let volumes = self.observed.changed_volumes(self.desired);
+        let volumes = self.observed.changed_volumes(&self.input.project);
         let key = volumes
             .map(|volume| &volume.workload)
             .find(|key| self.unapplied.contains(key))?;
@@ -107,7 +109,7 @@ impl<'a> Planner<'a> {
 
     /// Not all peers can change their state database, and Kafka's volumes never change.
     fn check_templates(&self, plan: &mut Plan) {
-        let volumes = self.desired.local.volumes.iter();
+        let volumes = self.input.project.volumes.iter();
         let wanted: BTreeSet<_> = volumes
             .map(|volume| (&volume.workload, volume.name))
             .collect();
@@ -136,12 +138,12 @@ impl<'a> Planner<'a> {
     }
 
     fn volumes(&self, plan: &mut Plan) {
-        let desired = self.desired;
-        let managed: BTreeSet<_> = desired
+        let scope = self.scope;
+        let managed: BTreeSet<_> = scope
             .managed_workloads()
             .map(|workload| &workload.key)
             .collect();
-        for volume in &desired.local.volumes {
+        for volume in &self.input.project.volumes {
             let workload = &volume.workload;
             let storage = &volume.storage;
             if !managed.contains(workload) {
@@ -185,8 +187,12 @@ impl<'a> Planner<'a> {
         let extra: Vec<_> = objects
             .filter_map(|(object, found)| match found {
                 ObjectState::Extra { org, component }
-                    if self.desired.manages(org)
-                        && self.desired.can_own(&object.key.namespace, component) =>
+                    if self.scope.manages(org)
+                        && self.input.project.can_own(
+                            self.desired,
+                            &object.key.namespace,
+                            component,
+                        ) =>
                 {
                     Some((object, component))
                 }
@@ -198,7 +204,7 @@ impl<'a> Planner<'a> {
         }
 
         let uses = self.package_uses();
-        let named = self.desired.named_namespaces();
+        let named = self.scope.named_namespaces();
         let mut is_early = !other.steps.is_empty() || !other.obstacles.is_empty();
         let mut steps = Vec::new();
         for (object, component) in extra {

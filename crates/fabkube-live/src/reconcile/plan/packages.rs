@@ -9,16 +9,22 @@ use std::collections::BTreeSet;
 impl Planner<'_> {
     pub(super) fn packages(&self) -> Plan {
         let mut plan = Plan::default();
-        let selected: BTreeSet<_> = self
-            .desired
-            .chaincodes()
-            .filter(|chaincode| self.is_selected(chaincode))
-            .flat_map(|chaincode| chaincode.packages.values())
-            .collect();
-        let has_selection = self.desired.limits.chaincodes.is_some();
+        let mut selected = BTreeSet::new();
+        for channel in &self.desired.channels {
+            for chaincode in &channel.chaincodes {
+                if self.is_selected(chaincode) {
+                    selected.extend(
+                        self.facts
+                            .packages_of(&channel.name, &chaincode.name)
+                            .values(),
+                    );
+                }
+            }
+        }
+        let has_selection = self.scope.limits.chaincodes.is_some();
         for peer in self
             .managed_nodes()
-            .filter(|node| !node.packages.is_empty())
+            .filter(|node| !self.facts.installs_of(node).is_empty())
         {
             let found = self.observed.nodes.get(&peer.key);
             let wait = match found.and_then(|found| found.packages.as_ref()) {
@@ -31,7 +37,7 @@ impl Planner<'_> {
                 None if self.is_new(peer) => Some(Wait::Earlier),
                 _ => continue,
             };
-            for package in &peer.packages {
+            for package in self.facts.installs_of(peer) {
                 if self.has_package(peer, package) || has_selection && !selected.contains(package) {
                     continue;
                 }

@@ -1,16 +1,19 @@
 //! The input of a plan, and the questions about nodes that all stages ask.
 
-use crate::reconcile::Observed;
 use crate::reconcile::damage::{Damage, diagnose};
 use crate::reconcile::observed::{Changed, ObjectState, ObservedLedger, ObservedPod, PodState};
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey};
+use crate::reconcile::{Observed, PlanInput, RunScope};
+use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey, PlanFacts};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Labels and annotations of a workload do not affect its pods.
 const POD_TEMPLATE: &str = "spec.template.";
 
 pub(super) struct Planner<'a> {
+    pub input: &'a PlanInput,
     pub desired: &'a Desired,
+    pub facts: &'a PlanFacts,
+    pub scope: RunScope<'a>,
     pub observed: &'a Observed,
     /// Workloads whose pod template is about to change.
     pub changing: BTreeSet<&'a Key>,
@@ -38,12 +41,12 @@ impl Rotation<'_> {
         self.held.iter().any(|other| other.key == node.key)
     }
 
-    pub(super) fn holds_object(&self, object: &ObjectKey) -> bool {
+    pub(super) fn holds_object(&self, object: &ObjectKey, facts: &PlanFacts) -> bool {
         self.held.iter().any(|node| match &*object.kind {
             "StatefulSet" => object.key == node.key,
             "Secret" => {
                 object.key.namespace == node.key.namespace
-                    && node.secrets.contains_key(&object.key.name)
+                    && facts.secrets_of(node).contains_key(&object.key.name)
             }
             _ => false,
         })
@@ -61,18 +64,23 @@ pub(super) enum Presence<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(desired: &'a Desired, observed: &'a Observed) -> Self {
+    pub(super) fn new(input: &'a PlanInput, observed: &'a Observed) -> Self {
+        let desired = &input.desired;
+        let scope = input.scope();
         let mut planner = Self {
+            input,
             desired,
+            facts: &input.facts,
+            scope,
             observed,
             changing: BTreeSet::new(),
             unapplied: BTreeSet::new(),
             starting: BTreeMap::new(),
             rotation: Rotation::default(),
-            damage: diagnose(desired, observed),
+            damage: diagnose(scope, observed),
         };
 
-        for object in desired.objects() {
+        for object in scope.objects() {
             if let Some(ObjectState::Changed(Changed { fields, .. })) =
                 observed.inventory.objects.get(object)
                 && object.is_workload()
@@ -84,7 +92,7 @@ impl<'a> Planner<'a> {
         for workload in &desired.workloads {
             let key = &workload.key;
             if let Some(found) = observed.workloads.get(key)
-                && !workload.settings.is_subset(&found.settings)
+                && !input.settings.are_applied(key, &found.settings)
             {
                 planner.unapplied.insert(key);
             }
@@ -96,7 +104,7 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn managed_nodes(&self) -> impl Iterator<Item = &'a DesiredNode> + use<'a> {
-        self.desired.managed_nodes()
+        self.scope.managed_nodes()
     }
 
     /// Those of `nodes` that this run may change.
@@ -107,7 +115,7 @@ impl<'a> Planner<'a> {
         nodes
             .iter()
             .copied()
-            .filter(|node| self.desired.manages(&node.org))
+            .filter(|node| self.scope.manages(&node.org))
     }
 
     pub(super) fn manages_any(&self, nodes: &[&'a DesiredNode]) -> bool {
@@ -157,7 +165,7 @@ impl<'a> Planner<'a> {
         match found.and_then(|found| Some(found.ledgers.as_ref().ok()?.get(channel))) {
             Some(Some(Ok(ledger))) => Presence::Has(ledger),
             // Only its own agent can tell a follower from an empty orderer.
-            _ if self.desired.is_partner(&node.key.namespace) => Presence::Unknown,
+            _ if self.scope.is_partner(&node.key.namespace) => Presence::Unknown,
             Some(None) if self.is_damaged(node) => Presence::Unknown,
             Some(None) => Presence::Lacks,
             None if self.is_new(node) => Presence::New,

@@ -12,7 +12,7 @@ impl Planner<'_> {
     /// steps only run if it has died, or if a restore has left the peers to this plan.
     pub(super) fn starts(&self) -> Plan {
         let mut plan = Plan::default();
-        for set in self.desired.stateful_sets() {
+        for set in self.scope.stateful_sets() {
             let key = &set.key;
             if !self.observed.is_stopped_by_backup(key) {
                 continue;
@@ -36,7 +36,7 @@ impl Planner<'_> {
 
     /// Waits for each workload that does not work, unless one of the `other` steps explains that.
     pub(super) fn readiness(&self, other: &Plan) -> Plan {
-        let desired = self.desired;
+        let scope = self.scope;
         let observed = self.observed;
         let mut explained: BTreeSet<_> =
             other.steps.iter().flat_map(|step| &step.explains).collect();
@@ -50,9 +50,9 @@ impl Planner<'_> {
             }
         }
 
-        for workload in desired.managed_workloads() {
+        for workload in scope.managed_workloads() {
             // Without all chaincodes, a peer or a server may never be ready.
-            let is_needed = desired.limits.chaincodes.is_none()
+            let is_needed = scope.limits.chaincodes.is_none()
                 || workload.component == Role::Orderer.as_str()
                 || workload.component == Role::Peer.as_str()
                     && !observed.nodes.contains_key(&workload.key);

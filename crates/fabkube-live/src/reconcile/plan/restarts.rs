@@ -330,7 +330,7 @@ impl<'a> Planner<'a> {
     /// revocation stops reading gossip's list of peers at that key (`handleStateInfSnapshot` in
     /// Fabric), so in an idle channel it may never find the endorsers.
     fn hides_endorsers(&self, node: &DesiredNode, view: &View<'a>) -> bool {
-        node.has_revoked_key
+        self.facts.has_revoked_key(node)
             && self.observed.ledger(node, view.name()).is_some()
             && self.may_use_old_key(node, view)
     }

@@ -20,14 +20,14 @@ impl<'a> Planner<'a> {
     /// An MSP ID for each administrator who signs here, and for one of each of `others`. Further
     /// administrators come first.
     fn admins_with(&self, others: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
-        let own = self.desired.limits.signers.iter().map(String::as_str);
+        let own = self.scope.limits.signers.iter().map(String::as_str);
         let orgs: BTreeSet<_> = own.chain(others).collect();
-        let further = self.desired.limits.further_admins.iter();
+        let further = self.scope.limits.further_admins.iter();
         further.map(String::as_str).chain(orgs).collect()
     }
 
     pub(super) fn signs_for(&self, msp_id: &str) -> bool {
-        self.desired.limits.signers.contains(msp_id)
+        self.scope.limits.signers.contains(msp_id)
     }
 
     /// An update with the signatures that its `guards` need.
@@ -56,7 +56,7 @@ impl<'a> Planner<'a> {
             .map(str::to_owned)
             .collect();
         // Further administrators sign only if that makes a difference.
-        for i in (0..self.desired.limits.further_admins.len()).rev() {
+        for i in (0..self.scope.limits.further_admins.len()).rev() {
             let msp_id = admins.remove(i);
             if missing(&admins) != others {
                 admins.push(msp_id);
@@ -67,13 +67,13 @@ impl<'a> Planner<'a> {
 
         // An agent has no second administrator, so it asks for one only if no other org can help.
         if let Some(others) = &mut others
-            && self.desired.agent().is_some()
+            && self.scope.agent().is_some()
             && missing(&self.admins_with(named)).is_none()
         {
             others.retain(|msp_id| !self.signs_for(msp_id));
         }
 
-        let partners = self.desired.partners().map(|partner| &*partner.msp_id);
+        let partners = self.scope.partners().map(|partner| &*partner.msp_id);
         let asks_partners = others.is_some()
             && missing(&self.admins_with(partners.chain(published.iter().copied()))).is_none()
             && signers.iter().any(|id| !published.contains(&**id));
@@ -102,10 +102,10 @@ impl<'a> Planner<'a> {
 
     /// The signatures that fit these files and the running configuration. Only agents use them.
     fn published(&self, view: &View<'a>) -> impl Iterator<Item = &'a PublishedSignature> {
-        let checksum = &self.desired.limits.checksum;
+        let checksum = &self.scope.limits.checksum;
         let inventory = &self.observed.inventory;
         let signatures = self
-            .desired
+            .scope
             .agent()
             .map(|_| inventory.signatures_for(view.name(), view.sequence(), checksum));
         signatures.into_iter().flatten()
@@ -118,7 +118,7 @@ impl<'a> Planner<'a> {
         key: &SettingKey,
     ) -> Option<&'a DesiredNode> {
         view.orderers.iter().copied().find(|orderer| {
-            is_consenter_of(key, orderer) && self.desired.is_partner(&orderer.key.namespace)
+            is_consenter_of(key, orderer) && self.scope.is_partner(&orderer.key.namespace)
         })
     }
 
@@ -173,7 +173,7 @@ impl<'a> Planner<'a> {
             Edit::RemoveConsenter(key) => {
                 let key = SettingKey::new(&["Orderer"], SettingPart::Consenter(key.clone()));
                 let owner = &self.partner_consenter(view, &key)?.key.namespace;
-                let mut orgs = self.desired.partners();
+                let mut orgs = self.scope.partners();
                 orgs.find(|org| org.msp_id == request.msp_id && org.secret.namespace == *owner)?;
                 Some(vec![&view.comparison?.running.get(&key)?.guard])
             }

@@ -6,7 +6,7 @@ use crate::reconcile::observed::{self, ObservedLedger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
 use crate::reconcile::record::{DifferenceOrigin, Record};
 use fabkube_generate::channel::{Comparison, Membership};
-use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests};
+use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
 use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
 
@@ -151,10 +151,11 @@ impl<'a> Planner<'a> {
     /// have.
     pub(super) fn views(&self) -> Vec<View<'a>> {
         let desired = self.desired;
+        let scope = self.scope;
         let mut views = Vec::new();
         for channel in &desired.channels {
             let mut members = desired.members(channel);
-            if desired.agent().is_none() || members.any(|node| desired.manages(&node.org)) {
+            if scope.agent().is_none() || members.any(|node| scope.manages(&node.org)) {
                 views.push(self.view(channel));
             }
         }
@@ -178,7 +179,7 @@ impl<'a> Planner<'a> {
         let is_unused = recorded.is_none_or(|record| record.orderers.is_empty());
         let are_empty = nodes.clone().all(|node| match self.presence(node, name) {
             Presence::Lacks | Presence::New => true,
-            Presence::Unknown => is_unused && self.desired.is_partner(&node.key.namespace),
+            Presence::Unknown => is_unused && self.scope.is_partner(&node.key.namespace),
             Presence::Has(_) => false,
         });
         let is_new = found.is_none() && (is_founding || are_empty);
@@ -190,7 +191,9 @@ impl<'a> Planner<'a> {
                 .flatten()
                 .next()
                 .map(|compared| &compared.comparison),
-            None if is_new && desired.others.is_empty() => genesis_comparison(desired, &orderers),
+            None if is_new && desired.others.is_empty() => {
+                genesis_comparison(self.input.channels.genesis.get(&desired.name), &orderers)
+            }
             None => None,
         };
         let membership = comparison.map(|comparison| &comparison.membership);
@@ -210,8 +213,8 @@ impl<'a> Planner<'a> {
             comparison,
             recorded,
             digests: self.found_digests(name),
-            sees_all_digests: self.desired.agent().is_none() && desired.others.is_empty(),
-            quorum: Quorum::new(self.desired, self.observed, desired, membership),
+            sees_all_digests: self.scope.agent().is_none() && desired.others.is_empty(),
+            quorum: Quorum::new(self.scope, self.observed, desired, membership),
             is_damaged: self.damage.iter().any(|damage| damage.stops(name)),
             orderers,
             peers,
@@ -241,7 +244,7 @@ impl<'a> Planner<'a> {
     pub(super) fn others(&self, view: &View<'a>) -> BTreeSet<String> {
         let members = view.orderers.iter().chain(&view.peers);
         let own = members
-            .filter(|node| !self.desired.manages(&node.org))
+            .filter(|node| !self.scope.manages(&node.org))
             .map(|node| &node.msp_id);
         own.chain(&view.desired.others).cloned().collect()
     }
@@ -250,10 +253,10 @@ impl<'a> Planner<'a> {
 /// The configuration of a channel that none of its `orderers` has yet. It is unknown if the genesis
 /// block has other consenters too, because these may have run the channel for years.
 fn genesis_comparison<'a>(
-    channel: &'a DesiredChannel,
+    genesis: Option<&'a GenesisFacts>,
     orderers: &[&DesiredNode],
 ) -> Option<&'a Comparison> {
-    let comparison = channel.genesis.as_ref()?.comparison.as_ref()?;
+    let comparison = genesis?.comparison.as_ref()?;
     let own: Vec<_> = orderers.iter().flat_map(|node| &node.tls_key).collect();
     let consenters = &comparison.membership.consenters;
     let are_own = consenters.iter().all(|key| own.contains(&key));

@@ -31,7 +31,7 @@ impl Diagnosis<'_> {
 
         let mut rows = BTreeSet::new();
         let limit = now + Duration::days(NOTICE_DAYS);
-        for certificate in &self.desired.local.certificates {
+        for certificate in &self.project.certificates {
             if certificate.expires >= limit {
                 continue;
             }

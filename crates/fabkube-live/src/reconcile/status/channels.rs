@@ -149,7 +149,7 @@ impl Diagnosis<'_> {
 
     fn quorum(&mut self, channel: &DesiredChannel, config: &Membership) -> Option<QuorumStatus> {
         let needed = config.quorum()?;
-        let quorum = quorum::Quorum::new(self.desired, self.observed, channel, Some(config));
+        let quorum = quorum::Quorum::new(self.scope, self.observed, channel, Some(config));
         self.consenters(channel, &quorum);
 
         let consenters = quorum.size;
@@ -194,7 +194,9 @@ impl Diagnosis<'_> {
     fn revocations(&mut self, channel: &DesiredChannel, config: &Membership) {
         for org in &self.desired.orgs {
             let applied = config.revoked.get(&org.msp_id);
-            let missing = applied.map_or(0, |applied| org.revoked.difference(applied).count());
+            let missing = applied.map_or(0, |applied| {
+                org.current_revocations.difference(applied).count()
+            });
             if missing > 0 {
                 let certificates = count(missing, "revoked certificate");
                 let message = format!("still accepts {certificates} of {}", org.msp_id);

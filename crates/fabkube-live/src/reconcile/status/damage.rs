@@ -9,7 +9,7 @@ impl Diagnosis<'_> {
     pub(super) fn damage(&mut self) {
         let desired = self.desired;
         let observed = self.observed;
-        let all = damage::diagnose(desired, observed);
+        let all = damage::diagnose(self.scope, observed);
         for damage in &all {
             let mut finding = Cause::Damaged.finding(damage.message(), damage.help());
             if let Damage::Node { details, .. } = damage {

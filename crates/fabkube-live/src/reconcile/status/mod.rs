@@ -19,9 +19,11 @@ pub use chaincodes::ChaincodeStatus;
 pub use channels::{ChannelStatus, LedgerStatus, QuorumStatus};
 pub use findings::{Cause, Finding, FindingSeverity};
 pub use nodes::NodeStatus;
+pub use rendered::RenderedFiles;
 
 use super::Observed;
-use fabkube_generate::desired::{Desired, DesiredNode};
+use crate::reconcile::RunScope;
+use fabkube_generate::desired::{Desired, DesiredNode, ProjectFacts};
 use fabkube_model::command;
 use findings::Findings;
 use serde::Serialize;
@@ -56,6 +58,8 @@ pub enum Health {
 /// The input of all checks, and their findings so far.
 struct Diagnosis<'a> {
     desired: &'a Desired,
+    scope: RunScope<'a>,
+    project: &'a ProjectFacts,
     observed: &'a Observed,
     findings: Findings,
 }
@@ -74,9 +78,17 @@ impl Diagnosis<'_> {
 
 impl Status {
     /// Checks an observation. `now` decides which certificates have expired.
-    pub fn new(desired: &Desired, observed: &Observed, now: OffsetDateTime) -> Self {
+    pub fn new(
+        scope: RunScope<'_>,
+        project: &ProjectFacts,
+        observed: &Observed,
+        now: OffsetDateTime,
+    ) -> Self {
+        let desired = scope.desired;
         let mut diagnosis = Diagnosis {
             desired,
+            scope,
+            project,
             observed,
             findings: Findings::default(),
         };

@@ -114,7 +114,7 @@ impl Diagnosis<'_> {
                 );
                 Cause::Crashing.finding("the chaincode starts no server", help)
             }
-            PodState::NoImage { image } if self.desired.local.built_images.contains(image) => {
+            PodState::NoImage { image } if self.project.built_images.contains(image) => {
                 Self::not_built(pod, image)
             }
             PodState::NoImage { image } => Self::no_image(pod, image),

@@ -5,15 +5,25 @@ use super::findings::Findings;
 use super::{Cause, Finding, Health, Status};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::JobState;
-use fabkube_generate::desired::{Desired, Key};
+use fabkube_generate::desired::{Desired, Digests, Key, SettingDigests};
 use fabkube_model::network::names;
 use fabkube_model::{advice, command};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The files as `render` prints them, for a status that waits until the network has them.
+pub struct RenderedFiles {
+    pub desired: Desired,
+    pub settings: SettingDigests,
+    /// The digests of each channel, by channel name.
+    pub digests: BTreeMap<String, Digests>,
+    /// The names of the Jobs that carry out these files.
+    pub jobs: BTreeSet<String>,
+}
 
 impl Status {
-    /// Adds an error for each part of the files that the network does not have yet. `rendered` has
-    /// the settings of workloads and the digests of channels. Other errors come first, because they
-    /// usually explain the difference.
-    pub fn require_files(&mut self, rendered: &Desired, observed: &Observed) {
+    /// Adds an error for each part of the files that the network does not have yet. Other errors
+    /// come first, because they usually explain the difference.
+    pub fn require_files(&mut self, rendered: &RenderedFiles, observed: &Observed) {
         let help = advice!(
             "deploy your files, or wait for the tool that does; give `status` the same options as \
              `render`; {} shows what is left",
@@ -33,11 +43,14 @@ impl Status {
         }
 
         let mut findings = Findings::default();
-        for workload in &rendered.workloads {
+        for workload in &rendered.desired.workloads {
             let Some(found) = observed.workloads.get(&workload.key) else {
                 continue;
             };
-            let message = if !workload.settings.is_subset(&found.settings) {
+            let message = if !rendered
+                .settings
+                .are_applied(&workload.key, &found.settings)
+            {
                 "the cluster has other manifests than your files"
             } else if found.is_node && found.pods.iter().any(|pod| pod.is_outdated) {
                 "the node has not been restarted with its new manifest"
@@ -46,17 +59,20 @@ impl Status {
             };
             findings.add(&workload.key, Cause::NotApplied.finding(message, &help));
         }
-        for channel in &rendered.channels {
-            let name = names::digests(&rendered.name, &channel.name);
-            let differs = rendered.members(channel).any(|node| {
+        for channel in &rendered.desired.channels {
+            let Some(digests) = rendered.digests.get(&channel.name) else {
+                continue;
+            };
+            let name = names::digests(&rendered.desired.name, &channel.name);
+            let differs = rendered.desired.members(channel).any(|node| {
                 let key = Key::new(&node.key.namespace, &name);
                 let found = observed.inventory.digests.get(&key);
                 // A restore marks the digests as unfinished, although the files are the same.
                 found.is_some_and(|found| {
-                    channel.digests.after(Some(found)).unfinished() != found.unfinished()
+                    digests.after(Some(found)).unfinished() != found.unfinished()
                 })
             });
-            if differs && awaits_apply(rendered, observed) {
+            if differs && awaits_apply(&rendered.desired, observed) {
                 let message = "an earlier change is unfinished, and no Job can finish it";
                 let help = advice!("run {}", command::apply());
                 findings.add(&channel.name, Cause::NoRecord.finding(message, help));
@@ -67,7 +83,7 @@ impl Status {
         }
         // Only a Job's name shows changes to other objects, such as network policies. `apply`
         // deletes the Job when it changes anything.
-        let wanted = &rendered.local.jobs;
+        let wanted = &rendered.jobs;
         for (namespace, job) in &observed.activity.jobs {
             if job.state == JobState::Complete && !wanted.is_empty() && !wanted.contains(&job.name)
             {
@@ -84,7 +100,10 @@ impl Status {
         if has_lost_records(rendered, observed) {
             let message = "the records of the channels are missing; a tool may have pruned them";
             let help = advice!("run {}", command::on_cluster("apply --skip-manifests"));
-            findings.add(&rendered.name, Cause::NoRecord.finding(message, help));
+            findings.add(
+                &rendered.desired.name,
+                Cause::NoRecord.finding(message, help),
+            );
         }
 
         let mut errors = findings.into_sorted();
@@ -97,13 +116,17 @@ impl Status {
 }
 
 /// Whether a failure that would end the wait is that of manifests which these files replace.
-fn is_of_other_files(finding: &Finding, rendered: &Desired, observed: &Observed) -> bool {
+fn is_of_other_files(finding: &Finding, rendered: &RenderedFiles, observed: &Observed) -> bool {
     finding.subjects.iter().all(|name| match finding.cause {
-        Cause::JobFailed | Cause::JobHeld => !rendered.local.jobs.contains(name),
-        Cause::NoImage | Cause::Crashing => rendered.workloads.iter().any(|workload| {
+        Cause::JobFailed | Cause::JobHeld => !rendered.jobs.contains(name),
+        Cause::NoImage | Cause::Crashing => rendered.desired.workloads.iter().any(|workload| {
             let found = observed.workloads.get(&workload.key);
             workload.key.name == *name
-                && found.is_some_and(|found| !workload.settings.is_subset(&found.settings))
+                && found.is_some_and(|found| {
+                    !rendered
+                        .settings
+                        .are_applied(&workload.key, &found.settings)
+                })
         }),
         _ => false,
     })
@@ -111,7 +134,7 @@ fn is_of_other_files(finding: &Finding, rendered: &Desired, observed: &Observed)
 
 /// Whether a working network has no records at all. A run that acts for only some orgs, or waits
 /// for other companies, writes no digests.
-fn has_lost_records(rendered: &Desired, observed: &Observed) -> bool {
+fn has_lost_records(rendered: &RenderedFiles, observed: &Observed) -> bool {
     let mut jobs = observed.activity.jobs.values();
     observed.inventory.digests.is_empty()
         && observed.inventory.records.is_empty()
@@ -119,7 +142,9 @@ fn has_lost_records(rendered: &Desired, observed: &Observed) -> bool {
         && observed.activity.unread.is_empty()
         && observed.activity.holders.is_empty()
         && jobs.all(|job| job.state == JobState::Complete)
-        && rendered.channels.iter().any(|channel| {
-            !channel.digests.is_empty() && rendered.members(channel).next().is_some()
+        && rendered.desired.channels.iter().any(|channel| {
+            let digests = rendered.digests.get(&channel.name);
+            digests.is_some_and(|digests| !digests.is_empty())
+                && rendered.desired.members(channel).next().is_some()
         })
 }

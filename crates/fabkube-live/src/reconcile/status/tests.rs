@@ -1,20 +1,22 @@
 //! Each test breaks a healthy network, and expects only the cause to be reported.
 
 mod pods;
+mod waiting;
 
 use super::*;
 use crate::reconcile::observed::{
     self, Definition, JobState, ObservedLedger, ObservedPod, PodState, Runnable,
 };
+use crate::reconcile::{PlanInput, RunLimits};
 use crate::simulation::files::{Files, key};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::crypto::EntryRole;
-use fabkube_generate::desired;
+use fabkube_generate::desired::{self, ChannelFacts, PlanFacts, ProjectFacts, SettingDigests};
 use fabkube_model::diag::Place;
 use fabkube_model::network::{CreatedBy, FabricVersion, Lifecycle};
 use fabric_client::Error;
 use fabric_proto::rpc::lifecycle;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 const NOW: OffsetDateTime = OffsetDateTime::UNIX_EPOCH;
 const ORDERERS: [&str; 3] = ["o0", "o1", "o2"];
@@ -23,7 +25,9 @@ const PEERS: [&str; 2] = ["a", "b"];
 
 /// The channel `trade`, with the chaincode `assets` and its `server`.
 struct Case {
-    desired: Desired,
+    input: PlanInput,
+    /// The names of the Jobs in the rendered files.
+    jobs: BTreeSet<String>,
     observed: Observed,
 }
 
@@ -51,7 +55,6 @@ fn desired() -> Desired {
         upgrade_arguments: Some(Vec::new()),
         orgs: PEERS.map(String::from).into(),
         servers: [key("server")].into(),
-        packages: BTreeMap::new(),
         place: Place::default(),
     };
     let nodes = || ORDERERS.into_iter().chain(PEERS);
@@ -75,21 +78,15 @@ fn desired() -> Desired {
             created_by: CreatedBy::Block,
             is_bft: false,
             has_other_consenters: false,
-            genesis: None,
-            digests: fabkube_generate::desired::Digests::default(),
             others: BTreeSet::new(),
             without_anchors: Vec::new(),
             place: Place::default(),
         }],
-        local: desired::Local::default(),
         version: FabricVersion::new(2, 5, 16),
         other_namespaces: BTreeSet::new(),
         first_blocks: BTreeSet::new(),
-        former_system_channel: None,
-        backup_key: None,
         cluster_domain: String::new(),
-        allowed: BTreeSet::new(),
-        limits: desired::RunLimits::default(),
+        allowed_hazards: BTreeSet::new(),
     }
 }
 
@@ -146,7 +143,19 @@ fn healthy() -> Case {
             chaincodes,
         },
     );
-    Case { desired, observed }
+    let input = PlanInput {
+        desired,
+        facts: PlanFacts::default(),
+        channels: ChannelFacts::default(),
+        settings: SettingDigests::default(),
+        project: ProjectFacts::default(),
+        limits: RunLimits::default(),
+    };
+    Case {
+        input,
+        jobs: BTreeSet::new(),
+        observed,
+    }
 }
 
 impl Case {
@@ -180,13 +189,22 @@ impl Case {
             .unwrap()
     }
 
+    fn rendered(&self) -> RenderedFiles {
+        RenderedFiles {
+            desired: self.input.desired.clone(),
+            settings: self.input.settings.clone(),
+            digests: self.input.channels.digests.clone(),
+            jobs: self.jobs.clone(),
+        }
+    }
+
     fn freeze(&mut self, name: &str) {
         self.node(name).ledgers = Err(Error::Timeout(std::time::Duration::ZERO));
     }
 
     #[track_caller]
     fn expect(&self, summary: &str) -> Status {
-        let status = Status::new(&self.desired, &self.observed, NOW);
+        let status = Status::new(self.input.scope(), &self.input.project, &self.observed, NOW);
         let problems = status
             .problems
             .iter()
@@ -267,7 +285,7 @@ fn a_broken_tunnel_in_the_middle_of_the_questions_is_no_lost_quorum() {
         let lost = Err(Error::NoRoute(String::new()));
         case.node(orderer).ledgers = Ok([("trade".into(), lost)].into());
     }
-    let status = Status::new(&case.desired, &case.observed, NOW);
+    let status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
     assert_eq!(status.health, Health::Unknown);
 }
 
@@ -316,9 +334,9 @@ fn missing_anchor_peers_explain_missing_endorsers() {
 #[test]
 fn a_revocation_is_reported_until_the_channel_has_it() {
     let mut case = healthy();
-    let org = &mut case.desired.orgs[0];
+    let org = &mut case.input.desired.orgs[0];
     org.msp_id = "a".into();
-    org.revoked.insert("01 of ca".into());
+    org.current_revocations.insert("01 of ca".into());
     case.expect("Healthy");
     case.config().revoked.insert("a".into(), [].into());
     case.expect("Healthy; OldKeys trade");
@@ -327,7 +345,7 @@ fn a_revocation_is_reported_until_the_channel_has_it() {
 #[test]
 fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
     let mut case = healthy();
-    case.desired.orgs[0].msp_id = "a".into();
+    case.input.desired.orgs[0].msp_id = "a".into();
     let revoked = BTreeSet::from(["01 of ca".to_owned()]);
     let record = crate::reconcile::record::Record {
         authorities: ["ours".into()].into(),
@@ -340,7 +358,7 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
     case.expect("Healthy; OlderFiles a");
     case.observed.revoked = [(key("msp"), BTreeSet::new())].into();
     case.expect("Unhealthy; OlderFiles a; OlderSecrets a");
-    case.desired.orgs[0].revoked = revoked;
+    case.input.desired.orgs[0].current_revocations = revoked;
     case.expect("Unhealthy; OlderSecrets a");
 }
 
@@ -356,8 +374,8 @@ fn unreadable_records_are_a_warning() {
 fn an_expired_certificate_is_reported_once() {
     let mut case = healthy();
     let expires = NOW + time::Duration::DAY;
-    case.desired
-        .local
+    case.input
+        .project
         .certificates
         .push(desired::CertificateValidity {
             begins: OffsetDateTime::UNIX_EPOCH,
@@ -367,10 +385,10 @@ fn an_expired_certificate_is_reported_once() {
         });
     case.expect("Healthy; CertificateExpiring a.example.com");
 
-    case.desired.local.certificates[0].expires = NOW;
+    case.input.project.certificates[0].expires = NOW;
     case.node("a").ledgers = Err(Error::CertificateExpired);
     case.expect("Unhealthy; CertificateExpired a.example.com");
-    case.desired.local.certificates.clear();
+    case.input.project.certificates.clear();
     case.expect("Unhealthy; CertificateExpired a");
 }
 
@@ -402,7 +420,7 @@ fn a_changed_collection_is_not_committed() {
     let config = vec![lifecycle::CollectionConfig {
         static_collection_config: Some(lifecycle::StaticCollectionConfig::default()),
     }];
-    case.desired.channels[0].chaincodes[0]
+    case.input.desired.channels[0].chaincodes[0]
         .definition
         .collections = Some(lifecycle::CollectionConfigPackage { config });
     let status = case.expect("Unhealthy; NotCommitted assets");
@@ -438,7 +456,9 @@ fn waiting_lasts_until_the_job_has_ended() {
 #[test]
 fn the_committed_version_needs_a_server_until_it_is_replaced() {
     let mut case = healthy();
-    case.desired.channels[0].chaincodes[0].definition.version = "2".into();
+    case.input.desired.channels[0].chaincodes[0]
+        .definition
+        .version = "2".into();
     let used = observed::PackageUse {
         channel: "trade".into(),
         chaincode: "assets".into(),
@@ -469,25 +489,6 @@ fn the_remedy_for_unbound_claims_names_all_of_them() {
         help.contains("pvc/data-a-0") && help.contains("pvc/data-b-0"),
         "{help}"
     );
-}
-
-#[test]
-fn waiting_lasts_until_the_network_has_the_files() {
-    let awaited = |case: &Case| {
-        let mut status = case.expect("Healthy");
-        status.require_files(&case.desired, &case.observed);
-        status.awaited().map(|finding| finding.subjects.join(" "))
-    };
-    let mut case = healthy();
-    let record = key(&fabkube_model::network::names::digests("sample", "trade"));
-    let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
-    case.observed.inventory.digests.insert(record, digests);
-    case.desired.channels[0].digests = desired::Digests::parse("1 BatchTimeout");
-    assert_eq!(awaited(&case), None);
-    case.desired.channels[0].digests = desired::Digests::parse("7 BatchTimeout");
-    assert_eq!(awaited(&case).as_deref(), Some("trade"));
-    case.desired.workloads[0].settings.insert("new".into());
-    assert_eq!(awaited(&case).as_deref(), Some("o0"));
 }
 
 #[test]
@@ -522,64 +523,4 @@ fn a_job_that_refuses_the_genesis_block_leads_to_a_new_network() {
     let status = case.expect("Unhealthy; JobFailed job");
     let help = status.problems[0].help.without_options();
     assert!(help.contains("render --new-network"), "{help}");
-}
-
-#[test]
-fn only_the_job_of_these_files_ends_the_wait() {
-    for (state, summary) in [
-        (
-            JobState::Failed("set `clusterDomain: a`".into()),
-            "Unhealthy; JobFailed job",
-        ),
-        (JobState::Held("proxy".into()), "Unhealthy; JobHeld job"),
-        (JobState::Complete, "Healthy"),
-    ] {
-        let mut case = healthy();
-        let job = observed::ObservedJob {
-            name: "job".into(),
-            state,
-        };
-        case.observed.activity.jobs.insert("fabric".into(), job);
-        let ends = ["job", "newer"].map(|rendered| {
-            case.desired.local.jobs = [rendered.to_owned()].into();
-            let mut status = case.expect(summary);
-            status.require_files(&case.desired, &case.observed);
-            status.awaited().is_none() || status.is_stuck()
-        });
-        assert_eq!(ends, [true, false], "{summary}");
-    }
-}
-
-#[test]
-fn pruned_records_end_the_wait() {
-    let mut case = healthy();
-    case.desired.channels[0].digests = desired::Digests::parse("1 BatchTimeout");
-    let mut status = case.expect("Healthy");
-    status.require_files(&case.desired, &case.observed);
-    assert!(status.is_stuck());
-
-    case.observed
-        .inventory
-        .records
-        .entry("trade".into())
-        .or_default();
-    let mut status = case.expect("Healthy");
-    status.require_files(&case.desired, &case.observed);
-    assert!(status.awaited().is_none());
-}
-
-#[test]
-fn an_unfinished_change_ends_the_wait_and_needs_apply() {
-    let mut case = healthy();
-    case.desired.channels[0].digests = desired::Digests::parse("2 BatchTimeout");
-    let found = desired::Digests::parse("1 BatchTimeout").unfinished();
-    let name = fabkube_model::network::names::digests(&case.desired.name, "trade");
-    case.observed.inventory.digests = [(key(&name), found)].into();
-    let mut status = Status::new(&case.desired, &case.observed, NOW);
-    status.require_files(&case.desired, &case.observed);
-    assert!(status.is_stuck());
-    assert_eq!(
-        status.problems[0].help.without_options(),
-        "run `fabkube apply`"
-    );
 }

@@ -163,7 +163,7 @@ impl Diagnosis<'_> {
             );
             self.report(key, Cause::MissingMount.finding(message, help));
         }
-        for volume in self.observed.changed_volumes(self.desired) {
+        for volume in self.observed.changed_volumes(self.project) {
             let message = "has a volume with another size or class than your files say";
             let help = advice!(
                 "restore its `storage` in values.yaml, or enlarge it with {}; for other changes, \

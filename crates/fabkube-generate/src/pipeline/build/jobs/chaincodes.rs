@@ -54,17 +54,26 @@ pub(super) struct JobChaincode<'a> {
     initializers: Vec<Vec<JobEndpoint>>,
 }
 
+/// A channel in the files, with the facts that name the packages of its chaincodes.
+#[derive(Clone, Copy)]
+struct WantedChannel<'a> {
+    desired: &'a desired::DesiredChannel,
+    facts: &'a desired::PlanFacts,
+}
+
 /// The chaincodes of a channel, in the order of the files.
 pub(super) fn entries<'a>(
     network: &'a Network,
     channel: &'a Channel,
     desired: &'a desired::DesiredChannel,
+    facts: &'a desired::PlanFacts,
     namespace: &str,
 ) -> Vec<JobChaincode<'a>> {
+    let wanted = WantedChannel { desired, facts };
     let installed: Vec<_> = network.installed_chaincodes().collect();
     defined(&installed, Some(&channel.name))
         .into_iter()
-        .filter_map(|defined| entry(network, channel, desired, defined, namespace))
+        .filter_map(|defined| entry(network, channel, wanted, defined, namespace))
         .collect()
 }
 
@@ -72,7 +81,7 @@ pub(super) fn entries<'a>(
 fn entry<'a>(
     network: &'a Network,
     channel: &'a Channel,
-    desired: &'a desired::DesiredChannel,
+    WantedChannel { desired, facts }: WantedChannel<'a>,
     defined: Defined<'a>,
     namespace: &str,
 ) -> Option<JobChaincode<'a>> {
@@ -81,6 +90,7 @@ fn entry<'a>(
         .chaincodes
         .iter()
         .find(|wanted| wanted.name == chaincode.name)?;
+    let packages = facts.packages_of(&channel.name, &chaincode.name);
     let application = channel.config.application.as_ref()?;
 
     let running: Vec<_> = with_nodes(network, &of.orgs).collect();
@@ -123,7 +133,7 @@ fn entry<'a>(
         orgs: own.iter().map(|org| &*org.name).collect(),
         packages: own
             .iter()
-            .filter_map(|org| Some((&*org.name, wanted.packages.get(&org.msp_id)?)))
+            .filter_map(|org| Some((&*org.name, packages.get(&org.msp_id)?)))
             .collect(),
         servers: servers(network, chaincode, &own),
         approvers: approving.iter().map(|org| &*org.msp_id).collect(),

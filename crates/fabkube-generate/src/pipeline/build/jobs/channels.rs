@@ -95,6 +95,7 @@ pub(in crate::pipeline::build) struct PreparedChannel<'a> {
     pub files: Files,
     network: &'a Network,
     desired: &'a desired::DesiredChannel,
+    facts: &'a desired::PlanFacts,
     faults: &'a Faults,
     digests: Digests,
     first_bytes: Option<String>,
@@ -141,9 +142,9 @@ impl<'a> PreparedChannel<'a> {
         index: usize,
     ) -> Result<Self, Stop> {
         let channel = &network.channels[index];
-        let desired = &content.desired.channels[index];
+        let desired = &content.public.desired.channels[index];
         let name = &channel.name;
-        let configs = &content.payload.configs;
+        let configs = &content.public.payload.configs;
 
         let mut files = Files::new();
         let mut first_bytes = None;
@@ -155,7 +156,7 @@ impl<'a> PreparedChannel<'a> {
                 .map(|system| &configs[&system.name]);
             Start::of_transaction(system, &configs[name])
         } else {
-            let block = &content.payload.genesis_artifacts[name];
+            let block = &content.public.payload.genesis_artifacts[name];
             first_bytes = block
                 .get(..HEADER)
                 .map(|bytes| BASE64_STANDARD.encode(bytes));
@@ -198,8 +199,9 @@ impl<'a> PreparedChannel<'a> {
             files,
             network,
             desired,
+            facts: &content.public.facts,
             faults: &faults[name],
-            digests: Digests::new(desired, &content.desired, &content.payload),
+            digests: Digests::new(desired, &content.public),
             first_bytes,
             setters: setters(network, channel, &members, &start.parts),
             start,
@@ -263,7 +265,7 @@ impl<'a> PreparedChannel<'a> {
             parts: parts
                 .filter_map(|(part, setter)| self.part(part, *setter, namespace))
                 .collect(),
-            chaincodes: chaincodes::entries(network, channel, desired, namespace),
+            chaincodes: chaincodes::entries(network, channel, desired, self.facts, namespace),
         })
     }
 

@@ -122,9 +122,9 @@ impl<'a> Document<'a> {
             metrics: metrics(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: nodes(network, namespace, objects),
-            first_blocks: &content.desired.first_blocks,
-            claims: claims(&content.desired, namespace),
-            consenter_keys: consenter_keys(&content.desired, namespace),
+            first_blocks: &content.public.desired.first_blocks,
+            claims: claims(&content.public.desired, namespace),
+            consenter_keys: consenter_keys(&content.public.desired, namespace),
             orgs: orgs
                 .map(|org| (&*org.name, org_entry(network, org, content)))
                 .collect(),

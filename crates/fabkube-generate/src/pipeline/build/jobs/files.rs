@@ -45,6 +45,7 @@ impl<'a> ScriptFiles<'a> {
 
         // The files of packages are checked when they are read, and can be test keys.
         let configs: Files = content
+            .public
             .payload
             .configs
             .iter()

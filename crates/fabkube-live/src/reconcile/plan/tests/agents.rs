@@ -3,6 +3,7 @@
 use super::lessons::{approve, upgrade};
 use super::policies::two_of;
 use super::*;
+use crate::reconcile::RunMode;
 use crate::reconcile::action::UpdateDelivery;
 use crate::reconcile::record::PublishedSignature;
 use fabkube_generate::desired::{DesiredOrg, Key};
@@ -11,7 +12,7 @@ use fabkube_model::network::Rule;
 /// The plan is that of the only operator.
 fn operated(change: impl FnOnce(&mut World)) -> Case {
     let mut case = Case::new(change);
-    case.desired.limits.mode = RunMode::Agent {
+    case.input.limits.mode = RunMode::Agent {
         bundle: key("operator"),
     };
     case.observed.inventory.objects.clear();
@@ -25,13 +26,16 @@ fn operated(change: impl FnOnce(&mut World)) -> Case {
 /// The plan is that of the operator of `a`. The other orgs have their own.
 fn with_partners(change: impl FnOnce(&mut World)) -> Case {
     let mut case = operated(change);
-    case.desired.limits.orgs = Some(["a".into()].into());
-    case.desired.limits.signers = ["a".into()].into();
-    case.desired.orgs.extend(["b", "o"].map(|name| DesiredOrg {
-        msp_id: name.into(),
-        secret: Key::new(name, "msp"),
-        ..DesiredOrg::default()
-    }));
+    case.input.limits.orgs = Some(["a".into()].into());
+    case.input.limits.signers = ["a".into()].into();
+    case.input
+        .desired
+        .orgs
+        .extend(["b", "o"].map(|name| DesiredOrg {
+            msp_id: name.into(),
+            secret: Key::new(name, "msp"),
+            ..DesiredOrg::default()
+        }));
     case
 }
 
@@ -68,7 +72,7 @@ fn a_rollback_needs_consent_only_if_fabric_calls_init() {
     let steps = format!("{:?}", case.plan().steps);
     assert!(steps.contains("a rollback from version 2 to 1"), "{steps}");
 
-    case.desired.channels[0].chaincodes[0]
+    case.input.desired.channels[0].chaincodes[0]
         .definition
         .init_required = true;
     assert_eq!(obstacles(&mut case), [Code::NoConsent]);
@@ -97,7 +101,7 @@ fn a_revert_of_a_collection_needs_consent_in_the_files() {
             .without_options()
             .contains("`allow: [downgrade-dc9e3649e674]`")
     );
-    case.desired.allowed = case.hazards().into_iter().collect();
+    case.input.desired.allowed_hazards = case.hazards().into_iter().collect();
     assert_eq!((case.ready().len(), obstacles(&mut case)), (2, vec![]));
 }
 
@@ -108,7 +112,7 @@ fn consent_for_one_revert_does_not_permit_the_next() {
         world.converge();
         revert(world);
     });
-    second.desired.allowed = operated(revert).hazards().into_iter().collect();
+    second.input.desired.allowed_hazards = operated(revert).hazards().into_iter().collect();
     assert_eq!(obstacles(&mut second), [Code::NoConsent]);
 }
 
@@ -128,7 +132,7 @@ fn an_operator_removes_nothing_even_with_consent() {
         world.converge();
         world.files.channels.remove("two");
     });
-    case.desired.allowed = case.hazards().into_iter().collect();
+    case.input.desired.allowed_hazards = case.hazards().into_iter().collect();
     assert_eq!(case.ready(), [""; 0]);
     assert!(obstacles(&mut case).contains(&Code::NoConsent));
 }
@@ -136,7 +140,7 @@ fn an_operator_removes_nothing_even_with_consent() {
 #[test]
 fn an_operator_with_older_files_does_nothing() {
     let mut case = operated(outdate);
-    case.desired.limits.checksum = "old".into();
+    case.input.limits.checksum = "old".into();
     assert_eq!(case.refusals(), [Code::OperatorDiffers]);
 }
 
@@ -178,7 +182,11 @@ fn an_operator_neither_restarts_nor_touches_a_node_whose_manifest_is_missing() {
         world.workloads.get_mut("a1").unwrap().setting = 1;
         world.volumes.get_mut("a1").unwrap().heights.clear();
     });
-    case.desired.workloads[4].settings.insert("new".into());
+    let workload = case.input.desired.workloads[4].key.clone();
+    case.input
+        .settings
+        .by_workload
+        .insert(workload, ["new".into()].into());
     assert_eq!(case.plan().changes().count(), 0);
 
     let without = |name: &str| obstacles(&mut operated(|world| _ = world.workloads.remove(name)));
@@ -194,7 +202,11 @@ fn an_operator_only_repairs_until_all_manifests_are_applied() {
         world.files.batch_size = 1;
         world.volumes.get_mut("b1").unwrap().heights.clear();
     });
-    case.desired.workloads[4].settings.insert("new".into());
+    let workload = case.input.desired.workloads[4].key.clone();
+    case.input
+        .settings
+        .by_workload
+        .insert(workload, ["new".into()].into());
     assert_eq!(case.ready(), ["join `one`: b1"]);
     assert_eq!(obstacles(&mut case), [Code::OperatorDiffers]);
 }
@@ -202,7 +214,12 @@ fn an_operator_only_repairs_until_all_manifests_are_applied() {
 #[test]
 fn an_operator_ignores_the_channels_of_its_partners() {
     let mut case = with_partners(|world| world.files.channels = ["one", "two"].into());
-    let own = case.desired.nodes.iter_mut().filter(|node| node.org == "a");
+    let own = case
+        .input
+        .desired
+        .nodes
+        .iter_mut()
+        .filter(|node| node.org == "a");
     own.for_each(|node| node.channels.truncate(1));
     assert!(case.plan().is_empty());
 }

@@ -45,15 +45,15 @@ fn consenter(name: &str) -> SettingKey {
 
 impl Case {
     fn shared(mut self) -> Self {
-        self.desired.channels[0].others.insert("x".into());
+        self.input.desired.channels[0].others.insert("x".into());
         self
     }
 
     /// Gives an orderer to an org that this run does not act for.
     fn without_rights_to(mut self, name: &str) -> Self {
-        let mut nodes = self.desired.nodes.iter_mut();
+        let mut nodes = self.input.desired.nodes.iter_mut();
         nodes.find(|node| node.key.name == name).unwrap().org = "p".into();
-        self.desired.limits.orgs = Some(["o", "a", "b"].map(Into::into).into());
+        self.input.limits.orgs = Some(["o", "a", "b"].map(Into::into).into());
         self
     }
 
@@ -82,9 +82,9 @@ fn only_a_ready_consenter_with_all_blocks_is_reliable() {
         let mut case = Case::running();
         change(&mut case);
         let quorum = Quorum::new(
-            &case.desired,
+            case.input.scope(),
             &case.observed,
-            &case.desired.channels[0],
+            &case.input.desired.channels[0],
             None,
         );
         quorum.with(vote).any(|node| node.key.name == "o1")
@@ -148,7 +148,7 @@ fn a_lost_consenter_is_only_removed_if_it_can_be_added_again() {
     assert!(!lost().first().interrupts && lost().plan().obstacles.is_empty());
 
     let mut with_system_channel = lost();
-    with_system_channel.desired.channels[0].created_by = CreatedBy::SystemBlock;
+    with_system_channel.input.desired.channels[0].created_by = CreatedBy::SystemBlock;
     for mut case in [
         with_system_channel,
         lost().without_rights_to("o2"),

@@ -11,8 +11,11 @@ fn digests(version: &str) -> Digests {
 impl Case {
     /// The files have the digests `new`, and the cluster has `found`.
     fn with_digests(mut self, found: Digests) -> Self {
-        self.desired.channels[0].digests = digests("new");
-        let key = key(&names::digests(&self.desired.name, "one"));
+        self.input
+            .channels
+            .digests
+            .insert("one".into(), digests("new"));
+        let key = key(&names::digests(&self.input.desired.name, "one"));
         self.observed.inventory.digests.insert(key, found);
         self
     }
@@ -45,7 +48,7 @@ fn digests_are_replaced_when_nothing_else_is_left() {
 #[test]
 fn a_run_that_skips_chaincodes_keeps_the_old_digests() {
     let mut case = Case::running().with_digests(digests("old"));
-    case.desired.limits.chaincodes = Some(BTreeSet::new());
+    case.input.limits.chaincodes = Some(BTreeSet::new());
     assert_eq!(case.written_digests(), []);
 }
 
@@ -72,7 +75,7 @@ fn a_value_that_scripts_have_set_is_overwritten_without_consent() {
         let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
         case.observed.inventory.records.clear();
         case.comparison().running.get_mut(&size).unwrap().digest = "running".into();
-        plan(&case.desired, &case.observed).hazards().len()
+        plan(&case.input, &case.observed).hazards().len()
     };
     assert_eq!([hazards("running"), hazards("other")], [0, 1]);
 }

@@ -67,7 +67,7 @@ fn a_controller_must_pause_only_for_the_keys_of_consenters() {
 #[test]
 fn bft_restarts_a_consenter_before_the_channel_changes() {
     let mut case = Case::with_new_keys(&["o0", "o1", "o2"]);
-    case.desired.channels[0].is_bft = true;
+    case.input.desired.channels[0].is_bft = true;
     assert_eq!(case.ready(), ["update Secret: o1-tls"]);
 }
 
@@ -113,7 +113,8 @@ fn a_revocation_waits_only_for_nodes_with_revoked_keys() {
     let mut case = Case::new(outdate);
     case.revoke("a");
     assert_eq!(case.ready(), ["update channel: one"]);
-    case.desired
+    case.input
+        .desired
         .nodes
         .iter_mut()
         .find(|node| node.key.name == "a1")
@@ -126,11 +127,10 @@ fn a_revocation_waits_only_for_nodes_with_revoked_keys() {
 fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
     let mut case = Case::new(outdate);
     case.revoke("a");
-    let mut nodes = case.desired.nodes.iter_mut();
-    nodes
-        .find(|node| node.key.name == "a1")
-        .unwrap()
-        .signing_key = "new".into();
+    case.input
+        .facts
+        .signing_keys
+        .insert(key("a1"), "new".into());
     assert_eq!(case.ready(), ["restart: o1"]);
 }
 
@@ -140,8 +140,8 @@ fn a_peer_with_a_revoked_key_restarts_first_and_waits_for_no_endorsers() {
     let records = case.observed.inventory.records.values_mut();
     records.for_each(|record| record.keys.clear());
     let mut ready = |outdated: &[&str], revoked: &str| {
-        for node in &mut case.desired.nodes {
-            node.has_revoked_key = node.key.name == revoked;
+        case.input.facts.nodes_with_revoked_key = [key(revoked)].into();
+        for node in &case.input.desired.nodes {
             let workload = case.observed.workloads.get_mut(&node.key).unwrap();
             workload.pods[0].is_outdated = outdated.contains(&&*node.key.name);
         }
@@ -162,18 +162,14 @@ fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
     let records = case.observed.inventory.records.values_mut();
     records.for_each(|record| record.keys.clear());
     assert_eq!(case.ready(), ["update channel: one"]);
-    let mut nodes = case.desired.nodes.iter_mut();
-    nodes
-        .find(|node| node.key.name == "a1")
-        .unwrap()
-        .has_revoked_key = true;
+    case.input.facts.nodes_with_revoked_key.insert(key("a1"));
     assert_eq!(case.ready(), ["restart: o1"]);
 }
 
 #[test]
 fn a_revocation_does_not_wait_for_the_signatures_of_others() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.desired.limits.signers.remove("o");
+    case.input.limits.signers.remove("o");
     case.revoke("a");
     let plan = case.plan();
     assert_eq!(
@@ -187,12 +183,16 @@ fn a_revocation_does_not_wait_for_the_signatures_of_others() {
 #[test]
 fn older_files_need_consent_even_if_they_cannot_read_the_channel() {
     let mut case = Case::new(outdate);
-    case.desired.orgs[0].revoked.insert("1".into());
+    let org = case.input.desired.orgs[0].name.clone();
+    case.input
+        .facts
+        .revocations
+        .insert(org, ["1".into()].into());
     case.plan();
-    case.desired.orgs[0].revoked.clear();
+    case.input.facts.revocations.clear();
     case.observed.channels.clear();
 
-    let plan = plan(&case.desired, &case.observed);
+    let plan = plan(&case.input, &case.observed);
     assert_eq!(
         plan.ready().map(Step::label).collect::<Vec<_>>(),
         ["undo revocations: one"]
@@ -203,7 +203,8 @@ fn older_files_need_consent_even_if_they_cannot_read_the_channel() {
 #[test]
 fn the_administrator_is_never_locked_out() {
     let mut case = Case::running();
-    case.desired.orgs[0].is_locked_out = true;
+    let org = case.input.desired.orgs[0].name.clone();
+    case.input.facts.locked_out_orgs.insert(org);
     assert_eq!(case.refusals(), [Code::RevokedButNeeded]);
 }
 
@@ -231,20 +232,21 @@ fn only_a_person_changes_the_key_for_backups() {
     let mut case = Case::running();
     // Files without any key do not make the cluster forget it.
     for key in [Some("new"), None] {
-        case.desired.backup_key = key.map(str::to_owned);
-        assert!(plan(&case.desired, &case.observed).hazards().is_empty());
+        case.input.facts.backup_key = key.map(str::to_owned);
+        assert!(plan(&case.input, &case.observed).hazards().is_empty());
         case.plan();
     }
-    case.desired.backup_key = Some("leaked".into());
-    let plan = plan(&case.desired, &case.observed);
+    case.input.facts.backup_key = Some("leaked".into());
+    let plan = plan(&case.input, &case.observed);
     let step = plan.ready().next().unwrap();
     assert_eq!(step.label(), "replace backup key: one");
 
-    case.desired
-        .allowed
+    case.input
+        .desired
+        .allowed_hazards
         .insert(step.hazards[0].id.as_str().into());
     let of_agent =
-        crate::reconcile::plan::Planner::new(&case.desired, &case.observed).without_a_person(plan);
+        crate::reconcile::plan::Planner::new(&case.input, &case.observed).without_a_person(plan);
     assert_eq!(of_agent.ready().count(), 0);
     assert_eq!(of_agent.obstacles[0].code, Code::NoConsent);
 }
@@ -252,9 +254,10 @@ fn only_a_person_changes_the_key_for_backups() {
 #[test]
 fn a_dropped_ca_never_comes_back() {
     let mut case = Case::running();
-    let old_files = case.desired.orgs[0].clone();
-    let org = &mut case.desired.orgs[0];
-    org.former.insert("ca".into(), RetiredCaFacts::default());
+    let old_files = case.input.desired.orgs[0].clone();
+    let org = &mut case.input.desired.orgs[0];
+    org.retired_cas
+        .insert("ca".into(), RetiredCaFacts::default());
     org.authorities.insert("new".into());
     let in_old_secret = CaRotation {
         former: ["ca".into()].into(),
@@ -272,16 +275,16 @@ fn a_dropped_ca_never_comes_back() {
     assert_eq!(stage(&case), Some(RotationStage::Trust));
     case.plan();
     assert_eq!(stage(&case), Some(RotationStage::Switch));
-    case.desired.orgs[0].authorities.remove("ca");
+    case.input.desired.orgs[0].authorities.remove("ca");
     case.plan();
     assert_eq!(stage(&case), None);
 
     case.observed.authorities = [(key("msp"), ["ca".into()].into())].into();
     assert!(
         case.observed
-            .has_older_secret(&case.desired, &case.desired.orgs[0])
+            .has_older_secret(&case.input.desired, &case.input.desired.orgs[0])
     );
     assert_eq!(case.refusals(), []);
-    case.desired.orgs[0] = old_files;
+    case.input.desired.orgs[0] = old_files;
     assert_eq!(case.refusals(), [Code::OutdatedFiles]);
 }

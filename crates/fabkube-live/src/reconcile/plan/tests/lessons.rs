@@ -72,7 +72,7 @@ fn an_orderer_joins_with_the_newest_configuration() {
 #[test]
 fn a_peer_without_block_0_is_not_foreign() {
     let mut case = Case::running();
-    case.desired.channels[0].genesis.as_mut().unwrap().hash = vec![1];
+    case.input.channels.genesis.get_mut("one").unwrap().hash = vec![1];
     case.ledger("a0").genesis = Some(vec![1]);
     case.ledger("a1").genesis = None;
     assert!(case.plan().is_empty());
@@ -166,7 +166,8 @@ fn the_approval_of_a_new_member_is_foreseen() {
 #[test]
 fn a_member_without_the_package_approves_too() {
     let mut case = Case::new(upgrade);
-    case.desired.channels[0].chaincodes[0].packages.remove("b");
+    let packages = case.input.facts.packages.get_mut("one").unwrap();
+    packages.get_mut("cc").unwrap().remove("b");
     assert!(
         case.ready()
             .iter()
@@ -192,7 +193,9 @@ fn only_a_chaincode_without_data_gets_its_init_arguments() {
         let mut case = Case::running();
         case.chaincode().is_initialized = Some(Ok(false));
         // It has not reached this sequence yet.
-        case.desired.channels[0].chaincodes[0].definition.sequence = 3;
+        case.input.desired.channels[0].chaincodes[0]
+            .definition
+            .sequence = 3;
         change(case.chaincode());
         match case.first().action {
             Action::Chaincode { call, .. } => call,
@@ -213,7 +216,7 @@ fn only_a_chaincode_without_data_gets_its_init_arguments() {
 #[test]
 fn an_upgrade_that_calls_init_needs_its_own_arguments() {
     let refusals = |mut case: Case, change: fn(&mut observed::ObservedChaincode)| {
-        let chaincode = &mut case.desired.channels[0].chaincodes[0];
+        let chaincode = &mut case.input.desired.channels[0].chaincodes[0];
         chaincode.definition.init_required = true;
         chaincode.upgrade_arguments = None;
         let committed = case.chaincode().committed.as_mut().unwrap();
@@ -238,7 +241,7 @@ fn an_upgrade_that_calls_init_needs_its_own_arguments() {
 fn fabric_1_4_instantiates_first_and_upgrades_later() {
     let call = |change: fn(&mut observed::ObservedChaincode)| {
         let mut case = Case::new(upgrade);
-        case.desired.channels[0].chaincodes[0].lifecycle = Lifecycle::Instantiation;
+        case.input.desired.channels[0].chaincodes[0].lifecycle = Lifecycle::Instantiation;
         change(case.chaincode());
         match case.first().action {
             Action::Chaincode { call, .. } => call,
@@ -348,15 +351,15 @@ fn a_follower_joins_a_new_channel_after_a_consenter() {
         steps.for_each(|step| _ = world.execute(&step.action, Consent::Withheld));
         world.tick(|| true);
     }
-    let mut desired = world.desired();
-    let channel = &mut desired.channels[0];
+    let mut input = world.input();
+    let channel = &mut input.desired.channels[0];
     channel.consenters.retain(|key| key.name != "o2");
-    let genesis = channel.genesis.as_mut().unwrap();
+    let genesis = input.channels.genesis.get_mut(&channel.name).unwrap();
     let membership = &mut genesis.comparison.as_mut().unwrap().membership;
     membership.consenters.retain(|key| key != "o2");
-    let observed = world.observe(&desired);
+    let observed = world.observe(&input);
 
-    let plan = Case { desired, observed }.plan();
+    let plan = Case { input, observed }.plan();
     let joins = plan
         .ready()
         .filter(|step| matches!(step.action, Action::Join { .. }));

@@ -7,9 +7,10 @@ use time::OffsetDateTime;
 
 /// The simulation has neither first blocks nor an org for each node.
 fn with_blocks(mut case: Case) -> Case {
-    case.desired.first_blocks = ["one".into()].into();
-    let org = case.desired.orgs.remove(0);
-    case.desired
+    case.input.desired.first_blocks = ["one".into()].into();
+    let org = case.input.desired.orgs.remove(0);
+    case.input
+        .desired
         .orgs
         .extend(["a", "b", "o"].map(|name| DesiredOrg {
             name: name.into(),
@@ -21,15 +22,15 @@ fn with_blocks(mut case: Case) -> Case {
 fn marked() -> Case {
     let mut case = with_blocks(Case::running());
     for claim in case.observed.inventory.claims.values_mut() {
-        claim.network.clone_from(&case.desired.name);
-        claim.mark = case.desired.mark(&case.desired.nodes[0]);
+        claim.network.clone_from(&case.input.desired.name);
+        claim.mark = case.input.desired.mark(&case.input.desired.nodes[0]);
     }
     case
 }
 
 fn worst_finding(case: &Case) -> Finding {
     let now = OffsetDateTime::UNIX_EPOCH;
-    Status::new(&case.desired, &case.observed, now)
+    Status::new(case.input.scope(), &case.input.project, &case.observed, now)
         .problems
         .remove(0)
 }
@@ -37,12 +38,12 @@ fn worst_finding(case: &Case) -> Finding {
 #[test]
 fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
     let [mut blocks, mut names, mut keys] = [marked(), marked(), marked()];
-    blocks.desired.first_blocks = ["new".into()].into();
-    names.desired.first_blocks = ["new".into()].into();
-    for node in &mut names.desired.nodes {
+    blocks.input.desired.first_blocks = ["new".into()].into();
+    names.input.desired.first_blocks = ["new".into()].into();
+    for node in &mut names.input.desired.nodes {
         node.key.name += "x";
     }
-    for org in &mut keys.desired.orgs {
+    for org in &mut keys.input.desired.orgs {
         org.authorities = ["new".into()].into();
     }
     for mut case in [blocks, names, keys] {
@@ -59,14 +60,14 @@ fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
 #[test]
 fn only_destroy_accepts_an_org_without_a_ca() {
     let is_other = |case: &Case| {
-        let completed = case.observed.with_marked_authorities(&case.desired);
+        let completed = case.observed.with_marked_authorities(&case.input.desired);
         crate::reconcile::other_network(&completed, &case.observed).is_some()
     };
     let mut case = marked();
-    case.desired.orgs[0].authorities.clear();
+    case.input.desired.orgs[0].authorities.clear();
     assert!(!is_other(&case));
     assert!(!case.refusals().is_empty());
-    case.desired.orgs[0].authorities.insert("new".into());
+    case.input.desired.orgs[0].authorities.insert("new".into());
     assert!(is_other(&case));
 }
 
@@ -74,7 +75,7 @@ fn only_destroy_accepts_an_org_without_a_ca() {
 fn a_further_block_is_added_to_the_marks() {
     let mut case = marked();
     assert!(case.plan().is_empty());
-    case.desired.first_blocks.insert("two".into());
+    case.input.desired.first_blocks.insert("two".into());
     assert!(case.ready().contains(&"mark volume: a0".to_owned()));
 }
 

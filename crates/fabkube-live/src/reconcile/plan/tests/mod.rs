@@ -11,14 +11,14 @@ mod ownership;
 mod progress;
 
 use super::{Plan, plan};
-use crate::reconcile::Observed;
 use crate::reconcile::action::{Action, JoinSource, Step, Wait};
 use crate::reconcile::observed::{self, Claim};
 use crate::reconcile::record::Migration;
+use crate::reconcile::{Observed, PlanInput, RunMode};
 use crate::simulation::files::{self, key};
 use crate::simulation::{Consent, World};
 use fabkube_generate::channel::{Comparison, ConsensusState, Edit, SettingKey, SettingPart};
-use fabkube_generate::desired::{Desired, DesiredVolume, ObjectKey, RunMode};
+use fabkube_generate::desired::{DesiredVolume, ObjectKey};
 use fabkube_model::diag::Code;
 use fabkube_model::network::{FabricVersion, JoinBy, Storage};
 use fabric_client::Error;
@@ -27,7 +27,7 @@ use std::collections::BTreeSet;
 
 /// A running network, whose files and observation a test changes.
 pub(crate) struct Case {
-    pub desired: Desired,
+    pub input: PlanInput,
     pub observed: Observed,
 }
 
@@ -44,16 +44,16 @@ impl Case {
     }
 
     fn of(mut world: World) -> Self {
-        let desired = world.desired();
+        let input = world.input();
         Self {
-            observed: world.observe(&desired),
-            desired,
+            observed: world.observe(&input),
+            input,
         }
     }
 
     /// The plan after the record is written.
     fn plan(&mut self) -> Plan {
-        for step in plan(&self.desired, &self.observed).ready() {
+        for step in plan(&self.input, &self.observed).ready() {
             if let Action::Record(record) = &step.action {
                 self.observed
                     .inventory
@@ -61,12 +61,12 @@ impl Case {
                     .insert(record.channel.clone(), record.clone());
             }
         }
-        plan(&self.desired, &self.observed)
+        plan(&self.input, &self.observed)
     }
 
     fn add_manifest(&mut self, object: ObjectKey) {
-        self.desired.limits.mode =
-            RunMode::WithManifests([self.desired.objects(), &[object]].concat());
+        self.input.limits.mode =
+            RunMode::WithManifests([self.input.scope().objects(), &[object]].concat());
     }
 
     /// The IDs of all hazards.
@@ -107,7 +107,7 @@ impl Case {
     }
 
     fn collection(&mut self) -> &mut StaticCollectionConfig {
-        let all = self.desired.channels[0].chaincodes[0]
+        let all = self.input.desired.channels[0].chaincodes[0]
             .definition
             .collections
             .as_mut()
@@ -144,7 +144,7 @@ fn another_network_is_refused() {
         .authorities
         .insert(key("msp"), ["other".into()].into());
     let mut volumes = Case::new(|world| world.workloads.clear());
-    volumes.desired.orgs[0].authorities = ["other".into()].into();
+    volumes.input.desired.orgs[0].authorities = ["other".into()].into();
     let mut blocks = Case::running();
     let ledgers = blocks
         .observed
@@ -169,7 +169,7 @@ fn volumes_only_grow() {
             size: size.into(),
             class: None,
         };
-        case.desired.local.volumes.push(DesiredVolume {
+        case.input.project.volumes.push(DesiredVolume {
             workload: key("a0"),
             name: "data",
             storage,
@@ -298,18 +298,18 @@ fn orderers_with_expired_certificates_restart_one_by_one() {
 #[test]
 fn a_jump_between_versions_is_refused() {
     let mut case = Case::new(outdate);
-    case.desired.version = FabricVersion::new(3, 1, 5);
+    case.input.desired.version = FabricVersion::new(3, 1, 5);
     assert_eq!(case.refusals(), []);
-    case.desired.former_system_channel = Some("one".into());
+    case.input.facts.former_system_channel = Some("one".into());
     assert_eq!(case.refusals(), [Code::UpgradeSkipsStage]);
-    case.desired.version = FabricVersion::new(1, 4, 12);
+    case.input.desired.version = FabricVersion::new(1, 4, 12);
     assert_eq!(case.refusals(), [Code::UpgradeSkipsStage]);
 }
 
 #[test]
 fn old_peers_cannot_leave_a_channel() {
     let mut case = Case::new(|world| world.files.channels = ["two"].into());
-    case.desired.version = FabricVersion::new(2, 2, 15);
+    case.input.desired.version = FabricVersion::new(2, 2, 15);
     assert_eq!(case.refusals(), [Code::ChangeNotPermitted]);
 }
 
@@ -326,9 +326,11 @@ fn a_collection_keeps_its_name_and_its_lifetime() {
 #[test]
 fn shared_channels_need_the_next_sequence() {
     let mut case = Case::new(|world| world.files.version = 2);
-    case.desired.channels[0].others.insert("x".into());
+    case.input.desired.channels[0].others.insert("x".into());
     for (sequence, refusals) in [(0, 1), (1, 1), (2, 0)] {
-        case.desired.channels[0].chaincodes[0].definition.sequence = sequence;
+        case.input.desired.channels[0].chaincodes[0]
+            .definition
+            .sequence = sequence;
         assert_eq!(case.refusals().len(), refusals, "{sequence}");
     }
 }
@@ -336,16 +338,18 @@ fn shared_channels_need_the_next_sequence() {
 #[test]
 fn only_a_reverted_approval_is_withdrawn() {
     let mut case = Case::running();
-    case.desired.channels[0].others.insert("x".into());
-    let first = case.desired.channels[0].chaincodes[0].definition.clone();
+    case.input.desired.channels[0].others.insert("x".into());
+    let first = case.input.desired.channels[0].chaincodes[0]
+        .definition
+        .clone();
     let mut next = first.clone();
     (next.version, next.sequence) = ("2".into(), 2);
     case.chaincode().approved.get_mut("a").unwrap().next = Some(next.clone());
     assert_eq!(case.ready(), [""; 0], "an administrator has approved it");
 
-    case.desired.channels[0].chaincodes[0].definition = next;
+    case.input.desired.channels[0].chaincodes[0].definition = next;
     case.plan();
-    case.desired.channels[0].chaincodes[0].definition = first;
+    case.input.desired.channels[0].chaincodes[0].definition = first;
     // The record keeps the reverted definition while the org's peers do not answer.
     let unseen = case.chaincode().approved.get_mut("a").unwrap().next.take();
     case.plan();
@@ -363,7 +367,7 @@ fn a_lost_approval_leads_to_the_next_sequence() {
 #[test]
 fn update_lists_its_required_signers() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
-    case.desired.limits.signers.remove("o");
+    case.input.limits.signers.remove("o");
     let steps = case.plan().steps;
     assert_eq!(
         (&steps[0].wait, &steps[0].others),
@@ -416,7 +420,7 @@ fn only_a_value_that_is_lost_counts_as_overwritten() {
         wanted
             .facts
             .insert(if extend { "more" } else { "" }.into(), "new".into());
-        plan(&case.desired, &case.observed).hazards().len()
+        plan(&case.input, &case.observed).hazards().len()
     };
     assert_eq!((hazards(true), hazards(false)), (0, 1));
 }
@@ -424,7 +428,8 @@ fn only_a_value_that_is_lost_counts_as_overwritten() {
 #[test]
 fn a_new_peer_can_start_from_a_snapshot() {
     let mut case = Case::new(|world| world.volumes.get_mut("a1").unwrap().heights.clear());
-    case.desired
+    case.input
+        .desired
         .nodes
         .iter_mut()
         .for_each(|node| node.join_by = JoinBy::Snapshot);

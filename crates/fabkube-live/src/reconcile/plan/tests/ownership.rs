@@ -52,12 +52,15 @@ fn deleting_outside_of_the_named_namespaces_needs_consent() {
         .insert(service("shop"), extra);
     assert!(case.hazards()[0].starts_with("delete-elsewhere-"));
 
-    case.desired.other_namespaces.insert("shop".to_owned());
+    case.input
+        .desired
+        .other_namespaces
+        .insert("shop".to_owned());
     assert!(case.plan().hazards().is_empty() && case.ready() == ["delete Service: db"]);
 
     // A partner has proposed this namespace, so it may contain another network with this name.
-    case.desired
-        .local
+    case.input
+        .project
         .partner_namespaces
         .insert("shop".to_owned());
     assert!(case.plan().is_empty());

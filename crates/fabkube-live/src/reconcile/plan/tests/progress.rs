@@ -71,7 +71,7 @@ fn the_timeout_starts_again_while_a_node_catches_up() {
     let mut progress = RunState::default();
     for (second, height) in [(0, 1), (50, 2), (90, 2)] {
         case.ledger("a0").height = height;
-        progress.note_lags(&case.desired, &case.observed, at(second));
+        progress.note_lags(case.input.scope(), &case.observed, at(second));
     }
     assert_eq!(progress.time_left(at(60), at(100)), at(10));
 }
@@ -79,7 +79,7 @@ fn the_timeout_starts_again_while_a_node_catches_up() {
 #[test]
 fn a_record_can_be_written_again_and_again() {
     let case = Case::new(|world| world.files.batch_size = 1);
-    let plan = plan(&case.desired, &case.observed);
+    let plan = plan(&case.input, &case.observed);
     let record = plan.ready().next().unwrap().clone();
     assert!(
         end(&plan, |progress, second| progress.note_attempt(
@@ -141,10 +141,15 @@ fn other_companies_and_obstacles_end_a_run_when_nothing_else_can_happen() {
 /// When the state of a pod is reported, and when it ends the run.
 fn with_pod(mut case: Case, state: PodState) -> (Vec<u64>, Option<u64>) {
     case.observed.workloads.get_mut(&key("a0")).unwrap().pods[0].state = state;
-    let status = Status::new(&case.desired, &case.observed, OffsetDateTime::UNIX_EPOCH);
+    let status = Status::new(
+        case.input.scope(),
+        &case.input.project,
+        &case.observed,
+        OffsetDateTime::UNIX_EPOCH,
+    );
     let mut reports = Vec::new();
     let ended = end(&case.plan(), |progress, second| {
-        let new = progress.note_pods(&case.desired, status.problems.clone(), at(second));
+        let new = progress.note_pods(case.input.scope(), status.problems.clone(), at(second));
         reports.extend(new.iter().map(|_| second));
     });
     (reports, ended.map(|(second, _)| second))

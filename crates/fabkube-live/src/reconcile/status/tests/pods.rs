@@ -26,7 +26,7 @@ fn a_full_volume_needs_more_space_and_no_repair() {
         exit_code: 2,
     };
     pod.details = vec!["panic: write 000001.log: no space left on device".into()];
-    let status = Status::new(&case.desired, &case.observed, NOW);
+    let status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
     let help = status.problems[0].help.without_options();
     assert!(help.contains("storage.size") && !help.contains("repair"));
 }
@@ -35,7 +35,7 @@ fn a_full_volume_needs_more_space_and_no_repair() {
 fn an_image_that_was_not_built_ends_the_wait_with_the_command() {
     let mut case = healthy();
     let image = "localhost/assets:1".to_owned();
-    case.desired.local.built_images.insert(image.clone());
+    case.input.project.built_images.insert(image.clone());
     case.pod("server").state = PodState::NoImage { image };
     case.pod("server").details = vec!["connection refused".into()];
     let status = case.expect("Unhealthy; NoImage server");

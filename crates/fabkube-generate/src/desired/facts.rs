@@ -1,0 +1,94 @@
+//! The facts that only a plan needs. They come from a build of the project, or from a bundle.
+
+use super::{DesiredNode, DesiredOrg, Digests, Key};
+use crate::channel::Comparison;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The ID of each org's package of a chaincode, by MSP ID.
+pub type OrgPackages = BTreeMap<String, String>;
+
+/// The keys, revocations and packages that a plan needs in addition to [`super::Desired`].
+#[derive(Clone, Debug, Default)]
+pub struct PlanFacts {
+    /// The certificates that each org has revoked with its present and its retired CAs, by
+    /// [`DesiredOrg::name`].
+    pub revocations: BTreeMap<String, BTreeSet<String>>,
+    /// The names of the orgs that have revoked their own administrator.
+    pub locked_out_orgs: BTreeSet<String>,
+    /// The fingerprint of each node's signing key.
+    pub signing_keys: BTreeMap<Key, String>,
+    /// The nodes of which an earlier certificate is revoked.
+    pub nodes_with_revoked_key: BTreeSet<Key>,
+    /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
+    pub secrets: BTreeMap<Key, BTreeMap<String, String>>,
+    /// The IDs of the packages that each peer installs.
+    pub installs: BTreeMap<Key, Vec<String>>,
+    /// The packages of the chaincodes, by the name of the channel and that of the chaincode.
+    pub packages: BTreeMap<String, BTreeMap<String, OrgPackages>>,
+    /// The name of the system channel, if the files no longer have it.
+    pub former_system_channel: Option<String>,
+    /// The public key for backups. Agents know it only if backups are scheduled.
+    pub backup_key: Option<String>,
+}
+
+impl PlanFacts {
+    /// The certificates that an org has revoked with its present and its retired CAs.
+    pub fn revocations_of(&self, org: &DesiredOrg) -> &BTreeSet<String> {
+        static NONE: BTreeSet<String> = BTreeSet::new();
+        self.revocations.get(&org.name).unwrap_or(&NONE)
+    }
+
+    /// Whether an org has revoked its own administrator.
+    pub fn is_locked_out(&self, org: &DesiredOrg) -> bool {
+        self.locked_out_orgs.contains(&org.name)
+    }
+
+    /// The fingerprint of a node's signing key.
+    pub fn signing_key_of(&self, node: &DesiredNode) -> &str {
+        self.signing_keys.get(&node.key).map_or("", String::as_str)
+    }
+
+    /// Whether an earlier certificate of a node is revoked.
+    pub fn has_revoked_key(&self, node: &DesiredNode) -> bool {
+        self.nodes_with_revoked_key.contains(&node.key)
+    }
+
+    /// The digest of the certificate in each Secret of a node, by the Secret's name.
+    pub fn secrets_of(&self, node: &DesiredNode) -> &BTreeMap<String, String> {
+        static NONE: BTreeMap<String, String> = BTreeMap::new();
+        self.secrets.get(&node.key).unwrap_or(&NONE)
+    }
+
+    /// The IDs of the packages that a node installs.
+    pub fn installs_of(&self, node: &DesiredNode) -> &[String] {
+        self.installs.get(&node.key).map_or(&[], Vec::as_slice)
+    }
+
+    /// The packages of a chaincode in a channel.
+    pub fn packages_of(&self, channel: &str, chaincode: &str) -> &OrgPackages {
+        static NONE: OrgPackages = OrgPackages::new();
+        let of_channel = self.packages.get(channel);
+        of_channel
+            .and_then(|all| all.get(chaincode))
+            .unwrap_or(&NONE)
+    }
+}
+
+/// What follows from the blocks and configurations of the channels. Bundles do not store it: see
+/// [`super::Bundle::channel_facts`].
+#[derive(Clone, Debug, Default)]
+pub struct ChannelFacts {
+    /// The genesis block of each channel that no transaction creates, by channel name.
+    pub genesis: BTreeMap<String, GenesisFacts>,
+    /// The digests of each channel, by channel name.
+    pub digests: BTreeMap<String, Digests>,
+}
+
+/// The genesis block of a channel.
+#[derive(Clone, Debug)]
+pub struct GenesisFacts {
+    /// The hash of the block's data, not of its header.
+    pub hash: Vec<u8>,
+    /// Its configuration, beside that in the files; `None` if no update can lead there.
+    pub comparison: Option<Comparison>,
+}

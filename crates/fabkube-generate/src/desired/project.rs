@@ -1,0 +1,116 @@
+//! What only the user's machine knows about a network.
+
+use super::build::partner_namespaces;
+use super::{Desired, Key};
+use crate::crypto::{EntryRole, Wallet};
+use fabkube_model::network::{Network, Storage, backup, names};
+use std::collections::BTreeSet;
+use time::OffsetDateTime;
+
+/// The facts of a project that no bundle carries. They serve to apply manifests, to report the
+/// status and to destroy a network. Agents have no project, and use the default: no facts at all.
+#[derive(Clone, Debug, Default)]
+pub struct ProjectFacts {
+    pub volumes: Vec<DesiredVolume>,
+    pub certificates: Vec<CertificateValidity>,
+    /// The namespaces that the files name only for redirections to partners.
+    pub partner_namespaces: BTreeSet<String>,
+    /// The administrators' Secrets, if `render` may print them for Jobs.
+    pub job_secrets: BTreeSet<Key>,
+    /// The name of the claim that stores backups.
+    pub backup_claim: Option<String>,
+    /// The images that `chaincode build` provides.
+    pub built_images: BTreeSet<String>,
+    /// Whether Jobs run the loop, and so keep a record in each namespace.
+    pub jobs_run_loop: bool,
+}
+
+/// A volume that a StatefulSet claims.
+#[derive(Clone, Debug)]
+pub struct DesiredVolume {
+    pub workload: Key,
+    /// The name of its claim template.
+    pub name: &'static str,
+    pub storage: Storage,
+}
+
+/// A certificate in the project.
+#[derive(Clone, Debug)]
+pub struct CertificateValidity {
+    /// The common name of its holder.
+    pub holder: String,
+    pub role: EntryRole,
+    pub begins: OffsetDateTime,
+    pub expires: OffsetDateTime,
+}
+
+impl ProjectFacts {
+    pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
+        let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
+        let certificates = entries.filter_map(|entry| {
+            Some(CertificateValidity {
+                holder: entry.name.clone(),
+                role: entry.role,
+                begins: entry.certificate.as_ref()?.not_before,
+                expires: entry.certificate.as_ref()?.not_after,
+            })
+        });
+
+        Self {
+            volumes: volumes(network),
+            certificates: certificates.collect(),
+            partner_namespaces: partner_namespaces(network),
+            job_secrets: job_secrets(network),
+            backup_claim: match &network.agents.backups.store {
+                backup::BackupLocation::Claim { name } => Some(name.clone()),
+                _ => None,
+            },
+            built_images: network
+                .built_servers()
+                .map(|server| server.image.reference.clone())
+                .collect(),
+            jobs_run_loop: network.agents.has_jobs && network.agents.image.is_some(),
+        }
+    }
+
+    /// Whether an object with the network's labels can be this project's. Partners propose their
+    /// namespaces, and these can contain another network with the same name.
+    pub fn can_own(&self, desired: &Desired, namespace: &str, component: &str) -> bool {
+        component == names::EXTERNAL_NODE
+            || !self.partner_namespaces.contains(namespace)
+            || desired
+                .workloads
+                .iter()
+                .any(|workload| workload.key.namespace == namespace)
+    }
+}
+
+pub(super) fn volumes(network: &Network) -> Vec<DesiredVolume> {
+    let volume =
+        |workload: &fabkube_model::network::Workload, name, storage: &Storage| DesiredVolume {
+            workload: workload.into(),
+            name,
+            storage: storage.clone(),
+        };
+    let of_nodes = network.nodes().flat_map(|node| {
+        node.claims
+            .iter()
+            .map(|claim| volume(&node.workload, claim.name, &claim.storage))
+    });
+    let authorities = network.orgs.iter().flat_map(|org| &org.fabric_ca);
+    of_nodes
+        .chain(authorities.map(|ca| volume(&ca.workload, "data", &ca.storage)))
+        .collect()
+}
+
+/// See [`ProjectFacts::job_secrets`].
+fn job_secrets(network: &Network) -> BTreeSet<Key> {
+    let mut all = BTreeSet::new();
+    if network.agents.has_jobs {
+        for org in &network.orgs {
+            all.insert(Key::new(&org.namespace, &org.secrets.admin_msp));
+            all.insert(Key::new(&org.namespace, &org.secrets.admin_tls));
+        }
+    }
+    all
+}

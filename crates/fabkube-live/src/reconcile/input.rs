@@ -1,0 +1,115 @@
+//! Everything that a plan needs to know about the files and the run.
+
+use super::{RunLimits, RunMode, RunScope};
+use fabkube_generate::desired::{
+    AgentBundle, Bundle, ChannelFacts, Desired, Key, PlanFacts, ProjectFacts, SettingDigests,
+};
+use std::collections::BTreeSet;
+
+/// The input that [`super::plan()`] compares with an observation. [`Self::for_cli`] and
+/// [`Self::for_agent`] build it.
+#[derive(Clone, Debug)]
+pub struct PlanInput {
+    pub desired: Desired,
+    pub facts: PlanFacts,
+    pub channels: ChannelFacts,
+    /// The settings that others must have applied. A run that applies the manifests has none.
+    pub settings: SettingDigests,
+    pub project: ProjectFacts,
+    pub limits: RunLimits,
+}
+
+/// What a run on the user's machine knows in addition to the bundle.
+pub(crate) struct CliRun {
+    pub limits: RunLimits,
+    pub project: ProjectFacts,
+    pub settings: SettingDigests,
+    /// The project's public key for backups, which a bundle has only if backups are scheduled.
+    pub backup_key: Option<String>,
+}
+
+/// What a run in a pod knows in addition to the bundle.
+pub(crate) struct AgentRun<'a> {
+    /// The namespace and the name of the bundle.
+    pub bundle: &'a Key,
+    /// The checksum of the bundle.
+    pub checksum: &'a str,
+    /// The MSP IDs of the administrators whose keys the pod mounts.
+    pub signers: BTreeSet<String>,
+    pub task: &'a AgentTask,
+}
+
+/// What a pod does with its bundle.
+#[derive(Clone, Debug)]
+pub enum AgentTask {
+    /// It changes the orgs in the namespace of its bundle.
+    Converge {
+        /// The chaincodes that may change, by name; `None` for all.
+        chaincodes: Option<BTreeSet<String>>,
+    },
+    /// It saves a backup of the whole network.
+    Backup,
+}
+
+impl PlanInput {
+    /// The input of a run on the user's machine. `channels` are those of the bundle.
+    pub(crate) fn for_cli(bundle: &Bundle, channels: ChannelFacts, run: CliRun) -> Self {
+        Self {
+            desired: bundle.desired.clone(),
+            facts: PlanFacts {
+                backup_key: run.backup_key,
+                ..bundle.facts.clone()
+            },
+            channels,
+            settings: run.settings,
+            project: run.project,
+            limits: run.limits,
+        }
+    }
+
+    /// The input of a run in a pod. `channels` are those of the bundle.
+    pub(crate) fn for_agent(
+        files: &AgentBundle,
+        channels: ChannelFacts,
+        run: AgentRun<'_>,
+    ) -> Self {
+        let Bundle { desired, facts, .. } = &files.bundle;
+        let whole_network = RunLimits {
+            signers: run.signers,
+            checksum: run.checksum.to_owned(),
+            ..RunLimits::default()
+        };
+        let limits = match run.task {
+            AgentTask::Backup => whole_network,
+            AgentTask::Converge { chaincodes } => {
+                let orgs = desired.orgs.iter();
+                let own = orgs.filter(|org| org.secret.namespace == run.bundle.namespace);
+                RunLimits {
+                    mode: RunMode::Agent {
+                        bundle: run.bundle.clone(),
+                    },
+                    orgs: Some(own.map(|org| org.name.clone()).collect()),
+                    chaincodes: chaincodes.clone(),
+                    ..whole_network
+                }
+            }
+        };
+
+        Self {
+            desired: desired.clone(),
+            facts: facts.clone(),
+            channels,
+            settings: files.settings.clone(),
+            project: ProjectFacts::default(),
+            limits,
+        }
+    }
+
+    /// The part of the network that this run may change.
+    pub fn scope(&self) -> RunScope<'_> {
+        RunScope {
+            desired: &self.desired,
+            limits: &self.limits,
+        }
+    }
+}

@@ -1,0 +1,146 @@
+//! What one run may change, and which part of the network that is.
+
+use fabkube_generate::desired::{
+    Desired, DesiredNode, DesiredOrg, DesiredWorkload, Key, ObjectKey,
+};
+use fabkube_model::diag::Problem;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What one run may change, and by which means. By default: the whole network, without signatures.
+#[derive(Clone, Debug, Default)]
+pub struct RunLimits {
+    pub mode: RunMode,
+    /// The orgs that may change, by [`DesiredOrg::name`]; `None` for all.
+    pub orgs: Option<BTreeSet<String>>,
+    /// The chaincodes that may change, by name; `None` for all.
+    pub chaincodes: Option<BTreeSet<String>>,
+    /// The MSP IDs of the administrators who sign.
+    pub signers: BTreeSet<String>,
+    /// An MSP ID for each further administrator who can sign.
+    pub further_admins: Vec<String>,
+    /// The checksum of the bundle of these files; empty if no pod runs fabkube.
+    pub checksum: String,
+    /// The channels that must not be created, by name, each with the reason.
+    pub unworkable: BTreeMap<String, Problem>,
+}
+
+/// Who runs fabkube, and who applies the manifests.
+#[derive(Clone, Debug, Default)]
+pub enum RunMode {
+    /// A person runs it, and it applies the manifests of these objects.
+    WithManifests(Vec<ObjectKey>),
+    /// A person runs it, and others apply the manifests.
+    #[default]
+    WithoutManifests,
+    /// It runs in the cluster, in the namespace of this bundle, and others apply the manifests.
+    Agent { bundle: Key },
+}
+
+/// A network together with the limits of a run. It answers what that run may see and change.
+#[derive(Clone, Copy)]
+pub struct RunScope<'a> {
+    pub desired: &'a Desired,
+    pub limits: &'a RunLimits,
+}
+
+impl<'a> RunScope<'a> {
+    /// Whether this run applies the manifests itself.
+    pub fn applies_manifests(self) -> bool {
+        matches!(self.limits.mode, RunMode::WithManifests(_))
+    }
+
+    /// The objects that this run applies.
+    pub fn objects(self) -> &'a [ObjectKey] {
+        match &self.limits.mode {
+            RunMode::WithManifests(objects) => objects,
+            RunMode::WithoutManifests | RunMode::Agent { .. } => &[],
+        }
+    }
+
+    /// The bundle of this run, if it is an agent.
+    pub fn agent(self) -> Option<&'a Key> {
+        match &self.limits.mode {
+            RunMode::Agent { bundle } => Some(bundle),
+            RunMode::WithManifests(_) | RunMode::WithoutManifests => None,
+        }
+    }
+
+    /// The workloads that this run may change.
+    pub fn managed_workloads(self) -> impl Iterator<Item = &'a DesiredWorkload> {
+        self.desired
+            .workloads
+            .iter()
+            .filter(move |workload| self.manages(&workload.org))
+    }
+
+    /// The nodes that this run may change.
+    pub fn managed_nodes(self) -> impl Iterator<Item = &'a DesiredNode> {
+        self.desired
+            .nodes
+            .iter()
+            .filter(move |node| self.manages(&node.org))
+    }
+
+    /// The orgs whose objects and nodes this run may change.
+    pub fn managed_orgs(self) -> impl Iterator<Item = &'a DesiredOrg> {
+        self.desired
+            .orgs
+            .iter()
+            .filter(move |org| self.manages(&org.name))
+    }
+
+    /// The StatefulSets that this run may stop.
+    pub fn stateful_sets(self) -> impl Iterator<Item = &'a DesiredWorkload> {
+        self.managed_workloads()
+            .filter(|workload| workload.stateful_pods > 0)
+    }
+
+    /// Whether the objects and nodes of an org may change.
+    pub fn manages(self, org: &str) -> bool {
+        let orgs = self.limits.orgs.as_ref();
+        orgs.is_none_or(|orgs| orgs.contains(org))
+    }
+
+    /// Whether the agent of another namespace acts for the objects in this one. Agents see only
+    /// their own namespace, and each has only the keys of its own administrators.
+    pub fn is_partner(self, namespace: &str) -> bool {
+        self.agent()
+            .is_some_and(|agent| agent.namespace != namespace)
+    }
+
+    /// The orgs in those namespaces.
+    pub fn partners(self) -> impl Iterator<Item = &'a DesiredOrg> {
+        self.desired
+            .orgs
+            .iter()
+            .filter(move |org| self.is_partner(&org.secret.namespace))
+    }
+
+    /// The namespaces in which objects and nodes may change.
+    pub fn managed_namespaces(self) -> BTreeSet<&'a str> {
+        self.managed_workloads()
+            .map(|workload| &workload.key)
+            .chain(self.agent())
+            .map(|key| &*key.namespace)
+            .collect()
+    }
+
+    /// The namespaces that the files give to this run. Deleting anywhere else needs consent.
+    pub fn named_namespaces(self) -> BTreeSet<&'a str> {
+        let mut all = self.managed_namespaces();
+        all.extend(self.objects().iter().map(|object| &*object.key.namespace));
+        if self.limits.orgs.is_none() {
+            all.extend(self.desired.other_namespaces.iter().map(String::as_str));
+        }
+        // Cluster-wide objects have no namespace.
+        all.remove("");
+        all
+    }
+
+    /// The namespace in which this run keeps its records. The orderers come first, and their
+    /// namespace is the least likely to be removed.
+    pub fn home(self) -> &'a str {
+        let first_node = self.managed_nodes().next().map(|node| &node.key);
+        self.agent().or(first_node).map_or("", |key| &key.namespace)
+    }
+}

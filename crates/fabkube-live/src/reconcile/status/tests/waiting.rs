@@ -1,0 +1,98 @@
+//! When `status --wait` accepts that the network has the rendered files.
+
+use super::*;
+
+#[test]
+fn waiting_lasts_until_the_network_has_the_files() {
+    let awaited = |case: &Case| {
+        let mut status = case.expect("Healthy");
+        status.require_files(&case.rendered(), &case.observed);
+        status.awaited().map(|finding| finding.subjects.join(" "))
+    };
+    let mut case = healthy();
+    let record = key(&fabkube_model::network::names::digests("sample", "trade"));
+    let digests = desired::Digests::parse("1 BatchTimeout\nran version 0 of assets");
+    case.observed.inventory.digests.insert(record, digests);
+    case.input
+        .channels
+        .digests
+        .insert("trade".into(), desired::Digests::parse("1 BatchTimeout"));
+    assert_eq!(awaited(&case), None);
+    case.input
+        .channels
+        .digests
+        .insert("trade".into(), desired::Digests::parse("7 BatchTimeout"));
+    assert_eq!(awaited(&case).as_deref(), Some("trade"));
+    let workload = case.input.desired.workloads[0].key.clone();
+    case.input
+        .settings
+        .by_workload
+        .insert(workload, ["new".into()].into());
+    assert_eq!(awaited(&case).as_deref(), Some("o0"));
+}
+
+#[test]
+fn only_the_job_of_these_files_ends_the_wait() {
+    for (state, summary) in [
+        (
+            JobState::Failed("set `clusterDomain: a`".into()),
+            "Unhealthy; JobFailed job",
+        ),
+        (JobState::Held("proxy".into()), "Unhealthy; JobHeld job"),
+        (JobState::Complete, "Healthy"),
+    ] {
+        let mut case = healthy();
+        let job = observed::ObservedJob {
+            name: "job".into(),
+            state,
+        };
+        case.observed.activity.jobs.insert("fabric".into(), job);
+        let ends = ["job", "newer"].map(|rendered| {
+            case.jobs = [rendered.to_owned()].into();
+            let mut status = case.expect(summary);
+            status.require_files(&case.rendered(), &case.observed);
+            status.awaited().is_none() || status.is_stuck()
+        });
+        assert_eq!(ends, [true, false], "{summary}");
+    }
+}
+
+#[test]
+fn pruned_records_end_the_wait() {
+    let mut case = healthy();
+    case.input
+        .channels
+        .digests
+        .insert("trade".into(), desired::Digests::parse("1 BatchTimeout"));
+    let mut status = case.expect("Healthy");
+    status.require_files(&case.rendered(), &case.observed);
+    assert!(status.is_stuck());
+
+    case.observed
+        .inventory
+        .records
+        .entry("trade".into())
+        .or_default();
+    let mut status = case.expect("Healthy");
+    status.require_files(&case.rendered(), &case.observed);
+    assert!(status.awaited().is_none());
+}
+
+#[test]
+fn an_unfinished_change_ends_the_wait_and_needs_apply() {
+    let mut case = healthy();
+    case.input
+        .channels
+        .digests
+        .insert("trade".into(), desired::Digests::parse("2 BatchTimeout"));
+    let found = desired::Digests::parse("1 BatchTimeout").unfinished();
+    let name = fabkube_model::network::names::digests(&case.input.desired.name, "trade");
+    case.observed.inventory.digests = [(key(&name), found)].into();
+    let mut status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
+    status.require_files(&case.rendered(), &case.observed);
+    assert!(status.is_stuck());
+    assert_eq!(
+        status.problems[0].help.without_options(),
+        "run `fabkube apply`"
+    );
+}
