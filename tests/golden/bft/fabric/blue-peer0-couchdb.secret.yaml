@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZDllMzI1ZTEwMzQzZWQxZTk0MTQ5MGRhOTAyZTk5N2Q=
+  password: masked c2f867ea46e1343b49f3
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZDFlYjU5YjBjMDQwM2QzOTg4MTA1MmI1ZWE3ZDhiMTU=
+  password: masked 534b6566349ed718599b
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: YzdhNmEzN2RlZjFkODg0YzU4MjdmZTcxZTBkMmM4MTE=
+  password: masked c6553ca3ff38fd9af941
   username: ZmFicmlj

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: contracts
     fabkube/job: contracts
 data:
-  current: contracts-job-f7ee268411
+  current: contracts-job-3b76da7a38

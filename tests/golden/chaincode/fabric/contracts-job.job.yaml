@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-f7ee268411
+  name: contracts-job-3b76da7a38
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -63,10 +63,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f006c77b6906c4a438ae8ebcff06fe0c7a44836f8269a8d087d195cd11d15987"
+              value: "99efaf26d90ea79286ba7dabc234438f6cb3451241068b04ac9ac6c537a78495"
           resources:
             requests:
               cpu: 50m

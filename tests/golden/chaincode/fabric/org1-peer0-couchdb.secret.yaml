@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: N2JkMmNjMjA0NDk1MGE0MWM0YzY0MWJlMmFiOTllNzI=
+  password: masked 1c364f9a7ce11e452424
   username: ZmFicmlj

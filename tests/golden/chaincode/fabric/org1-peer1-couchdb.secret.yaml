@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZjhiYzEyODk4OGI5ODI1ZjVmZmZhOGQ5YzM0YjY4ZDY=
+  password: masked b74b4afbb4836a6a5116
   username: ZmFicmlj

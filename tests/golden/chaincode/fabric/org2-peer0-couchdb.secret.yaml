@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: Mjc0NzUzNzY4ODIxNjE5NTU4YWUxOWYzNzk1MGViYmQ=
+  password: masked 6a6de70bc7a4af3ae561
   username: ZmFicmlj

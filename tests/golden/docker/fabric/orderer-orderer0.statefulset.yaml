@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-02448d4543c8f4a3b538
+    checksum/manifest: sha256-709b7e4d623b3a0f0415
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -145,11 +145,9 @@ spec:
             - sh
             - -c
             - |
-              text=$(cat "$0")
-              [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
-              shift; eval "$text"
+              masked _run.sh
             - /opt/fabkube/scripts/start.sh
-            - "8a4a02489ec027afa383c3a0203f666334fd4b89312bd27c2aa7265dd40bacac"
+            - "512b2c8ccc663ea5308096c992c4d291cc33039ddb666faec0fa75a42a7f8942"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -266,7 +264,7 @@ spec:
                   fieldPath: metadata.annotations['config/orderer.yaml']
         - name: fabkube-scripts
           configMap:
-            name: orderer-orderer-scripts-fc80238af3
+            name: orderer-orderer-scripts-68146ba88e
         - name: msp
           secret:
             secretName: orderer-orderer0-msp

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-f4261dbaa0
+  name: jobs-job-0c81ee15b9
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -63,10 +63,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "c0d267ee9c0ea095703e48f82b84ac2251bf2eed2e90352c07a3d2f13f697af1"
+              value: "d80d82412d526b4814219442f72f5c9b51ed22c7c32ec4fe4bed59b7e207d5f2"
           resources:
             requests:
               cpu: 50m

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: NjA3NGJjNWUxOWY0NDI3MzBkYzEyZDIzYjZiNjQ1ZDY=
+  password: masked cd39cabbd22cc7cfbabc
   username: ZmFicmlj

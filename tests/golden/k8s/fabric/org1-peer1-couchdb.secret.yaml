@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: YjhiM2Q5ZjJhY2JiNmEyM2EyOTMyMzAyMzVhMTg5ODU=
+  password: masked 496e37178fead7e648cc
   username: ZmFicmlj

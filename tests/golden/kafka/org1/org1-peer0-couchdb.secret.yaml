@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZWNmZDk2N2FlYTNlZDUwNTZiODExMDE0ZDNmMTNhNTU=
+  password: masked 531ffa8bef04098ea9d3
   username: ZmFicmlj

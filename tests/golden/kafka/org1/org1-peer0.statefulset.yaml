@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4d69294e1d0ede860327
+    checksum/manifest: sha256-19158b1b9e4721764e96
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -97,9 +97,7 @@ spec:
                 - /bin/bash
                 - -c
                 - |
-                  exec 3<>"/dev/tcp/127.0.0.1/$1" || exit
-                  printf 'GET /_up HTTP/1.0\r\n\r\n' >&3
-                  read -t 3 -r _ status _ <&3 && [ "$status" = 200 ]
+                  masked peer/_couchdb-probe.sh
                 - bash
                 - "5984"
             periodSeconds: 2
@@ -111,9 +109,7 @@ spec:
                 - /bin/bash
                 - -c
                 - |
-                  exec 3<>"/dev/tcp/127.0.0.1/$1" || exit
-                  printf 'GET /_up HTTP/1.0\r\n\r\n' >&3
-                  read -t 3 -r _ status _ <&3 && [ "$status" = 200 ]
+                  masked peer/_couchdb-probe.sh
                 - bash
                 - "5984"
             periodSeconds: 10
@@ -182,11 +178,9 @@ spec:
             - sh
             - -c
             - |
-              text=$(cat "$0")
-              [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
-              shift; eval "$text"
+              masked _run.sh
             - /opt/fabkube/scripts/start.sh
-            - "8060de3b6a6da6cfc17202484c0c3aeb5db87bec01f5456c1d26141e76f68566"
+            - "9d51f52bbf2eb718245d6a28caa9176b7a9879b9346bc38eeab971c401605bec"
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
@@ -270,11 +264,9 @@ spec:
                 - sh
                 - -c
                 - |
-                  text=$(cat "$0")
-                  [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
-                  shift; eval "$text"
+                  masked _run.sh
                 - /opt/fabkube/scripts/startup-probe.sh
-                - "b28a700fcb6e1e04109fd0710ce13a04a87b5103f37165bed6edbeca6cddf3eb"
+                - "9498fb712f517ff38e8a428470641ce42d0293deb309ded68f6f35e49feaf312"
                 - org1-peer0.org1.svc.cluster.local
                 - "7051"
                 - /var/hyperledger/production
@@ -336,7 +328,7 @@ spec:
                 path: awaited
         - name: fabkube-scripts
           configMap:
-            name: org1-peer-scripts-f8eaf6d0a7
+            name: org1-peer-scripts-5d676df1d5
         - name: msp
           secret:
             secretName: org1-peer0-msp

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: YjY2YzVmMWI0YmM1NzgzNmQ4NWVmOTQ5MDRkOWVkMTM=
+  password: masked 90f5b60a6f9f5af45bff
   username: ZmFicmlj

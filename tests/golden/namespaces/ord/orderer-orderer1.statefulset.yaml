@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-839b6098cd7d9c86cb3a
+    checksum/manifest: sha256-1f1e20c8f58c3c220777
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -146,11 +146,9 @@ spec:
             - sh
             - -c
             - |
-              text=$(cat "$0")
-              [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
-              shift; eval "$text"
+              masked _run.sh
             - /opt/fabkube/scripts/start.sh
-            - "8a4a02489ec027afa383c3a0203f666334fd4b89312bd27c2aa7265dd40bacac"
+            - "512b2c8ccc663ea5308096c992c4d291cc33039ddb666faec0fa75a42a7f8942"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -267,7 +265,7 @@ spec:
                   fieldPath: metadata.annotations['config/orderer.yaml']
         - name: fabkube-scripts
           configMap:
-            name: orderer-orderer-scripts-fc80238af3
+            name: orderer-orderer-scripts-68146ba88e
         - name: msp
           secret:
             secretName: orderer-orderer1-msp

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-49e202b89b
+  name: apart-job-c3adb3aeb7
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -63,10 +63,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: org1
@@ -78,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "421e44b9dc7c76b928645d8710e5d99bd44e2f82b7d0a2880cfbda011a2e0dc0"
+              value: "36c135eb099e1c005780c77f2d43d26cdc94aa2d8d2f4577a32f735529704fd5"
           resources:
             requests:
               cpu: 50m

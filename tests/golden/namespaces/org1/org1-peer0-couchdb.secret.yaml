@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ODQyOWVhMGQyNTQ1ZTMwYWY1NGRmNDVjZGE1NzU5ZjY=
+  password: masked 8242db6986df39e351a4
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: NjA5ZWE1ZDQ4MzI2ZjI0Mjc3MGVjNTg2MjU4MGNhNjU=
+  password: masked 4115cc7934571403a100
   username: ZmFicmlj

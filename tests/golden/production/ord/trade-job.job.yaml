@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-b790383e10
+  name: trade-job-d7157bfba1
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -79,10 +79,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: ord
@@ -94,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "f58898908c2a767d15b205124178a8c2e5a59f4f0c06147e99977dcade1cb0dc"
+              value: "dd8bd664860cc62224d19cd2a4f1a8bed251f75307a1522ec746e0e433810e8b"
           resources:
             requests:
               cpu: 50m

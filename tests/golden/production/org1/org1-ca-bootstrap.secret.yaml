@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: kubernetes.io/basic-auth
 data:
-  password: Zjc3MjM2NDU5YjZlZDU0NjA2NDhmODZhYWVmYzI4YjI=
+  password: masked 51f1747634e1dede9192
   username: YWRtaW4=

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: Y2E0N2QxYWY2YTdiNDJhNjBhOGM0MGE2NjAwMDhiNTk=
+  password: masked 6a9aa1287c401af87c0e
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZDdhY2RmNGU5ZGU1M2VlZmUyOTJhNmMwODNmODM1MzQ=
+  password: masked 5e0eda7f13c2967cc886
   username: ZmFicmlj

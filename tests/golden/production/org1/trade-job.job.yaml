@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-43213f3381
+  name: trade-job-c696e4bc33
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -79,10 +79,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: org1
@@ -94,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "39e79b4a333cea5c0aaf69ab25fcd0d4bf31a34e5e5cbf66927bb09baf80a57e"
+              value: "342ca6da875d6aaa1bbbb29eabdf1d114a93c1c699e0c02331b3d88b916fa2c9"
           resources:
             requests:
               cpu: 50m

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: kubernetes.io/basic-auth
 data:
-  password: MmIyMWI4OGQ1NjIyZTQxNGI2ZDdkYWZkYTI3Njg3M2U=
+  password: masked 7e4fdf16f286c2753a31
   username: YWRtaW4=

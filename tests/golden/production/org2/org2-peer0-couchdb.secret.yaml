@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: MzkyYTE0NTg3MjJiNGNkMWY5ZmY4NWRjMTFjZWE2MTc=
+  password: masked 4e59fbadd8b347dcb657
   username: ZmFicmlj

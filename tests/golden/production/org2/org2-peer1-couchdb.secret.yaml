@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: YzgzYWVkZDJhZDcwMzRiYmNiMWFhZTUyMDE1ZWY3YmI=
+  password: masked 5601f224b789a3a4b818
   username: ZmFicmlj

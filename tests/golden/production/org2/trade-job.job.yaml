@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-def4096591
+  name: trade-job-bd291714e8
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -79,10 +79,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: org2
@@ -94,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "cdfdfa93f75360050003770c6fd3e175b9b651b67eda6ec49ce24b4e599acda2"
+              value: "fa7e1f0e77b1fb9f078f59675b9c56db6d096ba7ef9b54e7c0ed0d542d6fb8fc"
           resources:
             requests:
               cpu: 50m

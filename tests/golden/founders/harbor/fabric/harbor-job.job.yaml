@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-f32a78e107
+  name: harbor-job-8e2816898e
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -63,10 +63,8 @@ spec:
             - bash
             - -c
             - |
-              mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
-              [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
-              PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "e3046971753ad2640ae4281e2120eecf23d109dcfd66206efbe43fa9002856aa"
+              masked job/_start.sh
+            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9049e81cf8c8638c49266e363d452b72695860bed7d43ebfd0fc4d8b36faf31b"
+              value: "ad31b335d052678a41fda125424b313b015a2ae6a7da4fbd0698ec55fc5637bf"
           resources:
             requests:
               cpu: 50m

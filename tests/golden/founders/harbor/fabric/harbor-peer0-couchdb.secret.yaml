@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: Nzg2Y2M4NzQ0NTNiN2U5NDE1MDE0MmQ4N2E4NjAyOTI=
+  password: masked b34eb788e1aa8e93ae50
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: MjZlOTI1MjRmYzdmNWNhYzg3NTVlYzkyNDFjNTczZDk=
+  password: masked d9c9e9cc4263a365175d
   username: ZmFicmlj

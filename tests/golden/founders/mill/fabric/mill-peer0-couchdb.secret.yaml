@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: M2JlYWVlYjMwZWZiYzk3OWNhMTM4YzgzZmI1ODVkMDI=
+  password: masked ebfcbeecfdf9c9f47af1
   username: ZmFicmlj

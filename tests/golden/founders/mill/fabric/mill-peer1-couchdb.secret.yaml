@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: N2ExMjAzZGZmNGVjNjY2MzFiNzRhN2JkZWNjZTY4NDA=
+  password: masked 67ab71db35ee8807d308
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: MmMwNmZjZGZmZGNhYjhhNjc5YThkMzUwMTJlYTc5Nzg=
+  password: masked 8376e016b7d433c817f2
   username: ZmFicmlj

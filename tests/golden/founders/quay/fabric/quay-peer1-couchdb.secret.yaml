@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: MjcwYzMwODRlZjlkYjAzYWY4NjUxMGFhYmJmYzJkNWI=
+  password: masked ae5cd52e49a4dfae2fb9
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZTUyN2JlYzViYzAwNTFhMThhYzYzNzRjY2RhYjRkYWY=
+  password: masked 8bd32813f8cef3406afb
   username: ZmFicmlj

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: OGFiNDFmNjlhMzE3MmUwZjQ5YjMyMzZjZDQ5YmNkMDI=
+  password: masked 9b83c06e1148a0e0935c
   username: ZmFicmlj

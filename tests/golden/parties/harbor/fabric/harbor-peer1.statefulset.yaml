@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6fc597f825a6d0f036e9
+    checksum/manifest: sha256-5f713561133c50fd2a20
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -95,9 +95,7 @@ spec:
                 - /bin/bash
                 - -c
                 - |
-                  exec 3<>"/dev/tcp/127.0.0.1/$1" || exit
-                  printf 'GET /_up HTTP/1.0\r\n\r\n' >&3
-                  read -t 3 -r _ status _ <&3 && [ "$status" = 200 ]
+                  masked peer/_couchdb-probe.sh
                 - bash
                 - "5984"
             periodSeconds: 2
@@ -109,9 +107,7 @@ spec:
                 - /bin/bash
                 - -c
                 - |
-                  exec 3<>"/dev/tcp/127.0.0.1/$1" || exit
-                  printf 'GET /_up HTTP/1.0\r\n\r\n' >&3
-                  read -t 3 -r _ status _ <&3 && [ "$status" = 200 ]
+                  masked peer/_couchdb-probe.sh
                 - bash
                 - "5984"
             periodSeconds: 10
@@ -138,11 +134,9 @@ spec:
             - sh
             - -c
             - |
-              text=$(cat "$0")
-              [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
-              shift; eval "$text"
+              masked _run.sh
             - /opt/fabkube/scripts/start.sh
-            - "8060de3b6a6da6cfc17202484c0c3aeb5db87bec01f5456c1d26141e76f68566"
+            - "9d51f52bbf2eb718245d6a28caa9176b7a9879b9346bc38eeab971c401605bec"
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
@@ -231,11 +225,9 @@ spec:
                 - sh
                 - -c
                 - |
-                  text=$(cat "$0")
-                  [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
-                  shift; eval "$text"
+                  masked _run.sh
                 - /opt/fabkube/scripts/startup-probe.sh
-                - "b28a700fcb6e1e04109fd0710ce13a04a87b5103f37165bed6edbeca6cddf3eb"
+                - "9498fb712f517ff38e8a428470641ce42d0293deb309ded68f6f35e49feaf312"
                 - harbor-peer1.fabric.svc.cluster.local
                 - "7051"
                 - /var/hyperledger/production
@@ -295,7 +287,7 @@ spec:
                 path: awaited
         - name: fabkube-scripts
           configMap:
-            name: harbor-peer-scripts-f8eaf6d0a7
+            name: harbor-peer-scripts-5d676df1d5
         - name: msp
           secret:
             secretName: harbor-peer1-msp

@@ -12,5 +12,30 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: mill
     fabkube/job: mill
-  annotations:
-    kustomize.toolkit.fluxcd.io/substitute: disabled
+data:
+  _chaincodes.sh: |
+    masked job/_chaincodes.sh
+  _channels.sh: |
+    masked job/_channels.sh
+  _common.sh: |
+    masked job/_common.sh
+  _compare.jq: |
+    masked job/_compare.jq
+  _fabric.sh: |
+    masked job/_fabric.sh
+  _kubernetes.sh: |
+    masked job/_kubernetes.sh
+  _main.sh: |
+    masked job/_main.sh
+  _nodes.jq: |
+    masked job/_nodes.jq
+  _nodes.sh: |
+    masked job/_nodes.sh
+  _record.jq: |
+    masked job/_record.jq
+  _record.sh: |
+    masked job/_record.sh
+  _volumes.jq: |
+    masked job/_volumes.jq
+  _volumes.sh: |
+    masked job/_volumes.sh

@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: MzEyOGZkZmM2NTYwNGYxZjhjYTc2YWJjNWVlOTVkNGE=
+  password: masked ea60fc0ec3ec00566be3
   username: ZmFicmlj

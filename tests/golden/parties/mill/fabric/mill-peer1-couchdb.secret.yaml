@@ -20,5 +20,5 @@ metadata:
     kustomize.toolkit.fluxcd.io/prune: disabled
 type: Opaque
 data:
-  password: ZWQxNTQ5N2UwY2Y1ZmM0NDhjM2Y3M2Y5NWU1YzQ2MDg=
+  password: masked 0dc6c15f88ddd32b8bd3
   username: ZmFicmlj

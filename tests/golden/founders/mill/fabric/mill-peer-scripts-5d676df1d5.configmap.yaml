@@ -1,0 +1,25 @@
+---
+# Source: org/configmap-scripts.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: mill-peer-scripts-5d676df1d5
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: peer
+    app.kubernetes.io/instance: mill
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-peer
+    app.kubernetes.io/part-of: mill
+    org: mill
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-84fbb136f216cf208a97
+data:
+  start.sh: |
+    masked peer/_start.sh
+  startup-probe.sh: |
+    masked peer/_startup-probe.sh

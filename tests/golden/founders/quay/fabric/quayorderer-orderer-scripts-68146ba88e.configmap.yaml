@@ -1,0 +1,23 @@
+---
+# Source: org/configmap-scripts.yaml.j2
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quayorderer-orderer-scripts-68146ba88e
+  namespace: fabric
+  labels:
+    app.kubernetes.io/component: orderer
+    app.kubernetes.io/instance: quay
+    app.kubernetes.io/managed-by: fabkube
+    app.kubernetes.io/name: fabric-orderer
+    app.kubernetes.io/part-of: quay
+    org: quayorderer
+  annotations:
+    argocd.argoproj.io/compare-options: IgnoreExtraneous
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    checksum/manifest: sha256-8ae97d9d9240ff8b1210
+data:
+  start.sh: |
+    masked orderer/_start.sh
