@@ -30,9 +30,6 @@ jobs:
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
       - run: .ci/run
-      - run: cargo doc --locked --no-deps
-        env:
-          RUSTDOCFLAGS: -D warnings
 
   oldest-rust:
     runs-on: ubuntu-24.04

@@ -6,6 +6,7 @@ use fabkube_model::diag::{Code, Problems};
 use fabkube_model::input::choices::*;
 use fabkube_model::input::schema::schema;
 use fabkube_model::input::values::DEFAULTS;
+use fabkube_model::sweep;
 use fabkube_model::yaml::Variants;
 use serde_json::Value;
 
@@ -194,7 +195,7 @@ fn problems(values: &str) -> Vec<Code> {
 
 #[test]
 fn schema_and_fabkube_accept_the_same_choices() {
-    for (names, values) in [
+    let cases = [
         (Addressing::NAMES, "addressing: NAME"),
         (NamespaceMode::NAMES, "namespaces: {mode: NAME}"),
         (PullPolicy::NAMES, "image: {pullPolicy: NAME}"),
@@ -223,7 +224,8 @@ fn schema_and_fabkube_accept_the_same_choices() {
         (MetricsProvider::NAMES, "peer: {metrics: {provider: NAME}}"),
         (CaLogLevel::NAMES, "ca: {enabled: true, logLevel: NAME}"),
         (CouchDbLogLevel::NAMES, "couchdb: {logLevel: NAME}"),
-    ] {
+    ];
+    for (names, values) in sweep::cases(cases, 4) {
         for name in names.iter().chain(&["something-else"]) {
             let is_known = names.contains(name);
             let values = values.replace("NAME", name);

@@ -19,3 +19,4 @@ pub mod project;
 pub mod input;
 pub mod network;
 pub mod scaffold;
+pub mod sweep;

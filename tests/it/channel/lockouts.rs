@@ -2,6 +2,7 @@
 
 use crate::render::jobs::endorsers;
 use crate::support::{Project, Ran};
+use fabkube_model::sweep;
 
 const WRITERS: &str = r#"Writers: {Type: Signature, Rule: "OR('OrdererMSP.member')"}"#;
 
@@ -113,7 +114,7 @@ fn a_chaincode_that_cannot_be_deployed_is_an_error_unless_it_is_allowed() {
         "network.yaml",
         "  chaincodes: [{name: basic, image: a/b:1}]\n",
     );
-    for (file, old, new, reason) in [
+    let cases = [
         ("network.yaml", "[Org1, Org2]", "[Org1]", "the commit needs"),
         ("network.yaml", "basic", init, "`Init` needs"),
         (
@@ -146,7 +147,8 @@ fn a_chaincode_that_cannot_be_deployed_is_an_error_unless_it_is_allowed() {
             acls,
             "the ACL of `_lifecycle/Commit",
         ),
-    ] {
+    ];
+    for (file, old, new, reason) in sweep::cases(cases, 4) {
         let sound = project.read(file);
         project.replace(file, old, new);
         let report = project.fabkube("check").wrong().stdout;

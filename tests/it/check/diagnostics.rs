@@ -4,6 +4,7 @@
 
 use crate::support::{Project, Ran, blessing, files, read, root, unlines};
 use fabkube_model::diag::Code;
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
@@ -108,7 +109,7 @@ fn invalid_projects_get_the_expected_report_and_stay_unchanged() {
 
 #[test]
 fn following_the_help_fixes_the_problem() {
-    let wrong: Vec<String> = cases()
+    let wrong: Vec<String> = sweep::cases(cases(), 12)
         .par_iter()
         .filter_map(|(path, text)| {
             let case = Case::parse(text);
@@ -149,7 +150,7 @@ const EXCEPTIONS: &[(&str, &[Code])] = &[
 
 #[test]
 fn check_and_plan_agree_with_render() {
-    let wrong: Vec<String> = cases()
+    let wrong: Vec<String> = sweep::cases(cases(), 12)
         .par_iter()
         .filter_map(|(path, text)| Some(format!("{}: {}", path.display(), disagreement(text)?)))
         .collect();

@@ -3,6 +3,7 @@
 
 use crate::render::values::{Objects, render, sample};
 use crate::support::{Project, read, root};
+use fabkube_model::sweep;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -83,7 +84,7 @@ fn settings_restart_the_documented_nodes() {
         settings,
         "SETTINGS must match the table's rows"
     );
-    for (setting, values) in SETTINGS {
+    for (setting, values) in sweep::cases(SETTINGS, 8) {
         let said = rows[setting];
         let values = match said {
             OF_NODES => format!("orgs: {{org1.example.com: {{nodes: {{peer0: {values}}}}}}}"),

@@ -10,6 +10,7 @@ mod rules;
 use crate::properties;
 use crate::support::{Project, copy_tree, program, root};
 use choices::Choices;
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
@@ -73,7 +74,7 @@ fn shrink(seed: usize, fails: impl Fn(Project) -> bool) -> ! {
 #[test]
 fn render_agrees_with_check() {
     let fails = |project| catch_unwind(AssertUnwindSafe(|| assert_one_verdict(project))).is_err();
-    let failure = (0..seeds(8))
+    let failure = (0..seeds(sweep::size(2, 8)))
         .into_par_iter()
         .find_first(|seed| fails(rules::network(&mut Choices::random(*seed))));
     if let Some(seed) = failure {

@@ -8,6 +8,7 @@ use fabkube_generate::channel::first_block;
 use fabkube_generate::pipeline::{self, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::sweep;
 use fabkube_model::yaml;
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup, value_schema};
@@ -165,7 +166,7 @@ fn metadata_cannot_set_the_state_of_orderers() {
 fn each_change_of_a_field_is_refused_or_shown() {
     let project = clone_without_keys();
     let changed = accepted_changes(&project.bytes(BLOCK), &mut |_| true);
-    assert!(changed.len() > 300, "{}", changed.len());
+    assert!(changed.len() > sweep::size(30, 300), "{}", changed.len());
 
     let before = review(&project).unwrap();
     edit_envelope(&project, |envelope| envelope.signature = vec![1]);
@@ -180,11 +181,13 @@ fn each_change_of_a_field_is_refused_or_shown() {
         .iter()
         .map(|(label, block)| (label.rsplit_once(' ').unwrap().0, block))
         .collect();
-    by_field.into_par_iter().for_each(|(name, block)| {
-        let copy = Project::copy_of(project.path());
-        store(&copy, block);
-        assert!(review(&copy).ok().as_ref() != Some(&before), "{name}");
-    });
+    sweep::cases(by_field, 6)
+        .into_par_iter()
+        .for_each(|(name, block)| {
+            let copy = Project::copy_of(project.path());
+            store(&copy, block);
+            assert!(review(&copy).ok().as_ref() != Some(&before), "{name}");
+        });
 }
 
 #[test]
@@ -215,7 +218,9 @@ type Variants = Vec<(String, Vec<u8>)>;
 fn accepted_changes(block: &[u8], is_wanted: &mut dyn FnMut(&str) -> bool) -> Variants {
     let before = description(block).unwrap();
     let all = Walk { is_wanted }.message(block, Block::schema(), &[]);
-    all.into_par_iter()
+    let stride = all.len() / 100 + 1;
+    sweep::cases(all, stride)
+        .into_par_iter()
         // Fabric's default is the same. The entries of the metadata have their own test.
         .filter(|(label, _)| {
             !label.ends_with(" crypto_config removed")

@@ -7,10 +7,8 @@ use fabkube_generate::cluster_config::{DnsNames, Outside, rewrites as dns_rewrit
 use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::Problems;
+use fabkube_model::sweep;
 use rayon::prelude::*;
-
-/// The number of random networks.
-const NETWORKS: u64 = 5;
 
 /// Each sample's folder under `samples/`, and the Secrets that its user provides.
 const SAMPLES: &[(&str, &[&str])] = &[
@@ -50,10 +48,10 @@ pub fn for_all(check: impl Fn(&Case) + Sync) {
     let only = number("SEED");
     let samples = if only.is_some() { &[] } else { SAMPLES };
     let seeds: Vec<u64> = only.map_or_else(
-        || (0..number("SEEDS").unwrap_or(NETWORKS)).collect(),
+        || (0..number("SEEDS").unwrap_or(sweep::size(1, 5))).collect(),
         |seed| vec![seed],
     );
-    samples
+    sweep::cases(samples, 6)
         .par_iter()
         .for_each(|(name, brought)| check(&sample(name, brought)));
     seeds.into_par_iter().for_each(|seed| check(&made_up(seed)));

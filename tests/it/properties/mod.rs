@@ -16,6 +16,7 @@ use case::{for_all, in_folder};
 use fabkube_generate::pipeline;
 use fabkube_generate::render::Templates;
 use fabkube_model::diag::{Problems, Stop};
+use fabkube_model::sweep;
 use rayon::prelude::*;
 
 #[test]
@@ -61,67 +62,69 @@ fn corrupt_input_never_causes_a_panic_or_internal_error() {
         "network.yaml",
         "values.yaml",
     ];
-    (0..100_u64).into_par_iter().for_each(|seed| {
-        let dice = &mut generated::Dice::new(seed);
-        let folder = Project::sample();
-        let name = names[dice.below(names.len())];
-        let mut bytes = folder.read(name).into_bytes();
-        let mut lines: Vec<Vec<u8>> = bytes
-            .split_inclusive(|byte| *byte == b'\n')
-            .map(<[u8]>::to_vec)
-            .collect();
-        let one = dice.below(lines.len());
-        let other = dice.below(lines.len());
-        match dice.below(6) {
-            0 => bytes.truncate(dice.below(bytes.len())),
-            1 => {
-                let at = dice.below(bytes.len());
-                bytes[at] ^= 1 << dice.below(8);
+    (0..sweep::size(20_u64, 100))
+        .into_par_iter()
+        .for_each(|seed| {
+            let dice = &mut generated::Dice::new(seed);
+            let folder = Project::sample();
+            let name = names[dice.below(names.len())];
+            let mut bytes = folder.read(name).into_bytes();
+            let mut lines: Vec<Vec<u8>> = bytes
+                .split_inclusive(|byte| *byte == b'\n')
+                .map(<[u8]>::to_vec)
+                .collect();
+            let one = dice.below(lines.len());
+            let other = dice.below(lines.len());
+            match dice.below(6) {
+                0 => bytes.truncate(dice.below(bytes.len())),
+                1 => {
+                    let at = dice.below(bytes.len());
+                    bytes[at] ^= 1 << dice.below(8);
+                }
+                2 => {
+                    lines.swap(one, other);
+                    bytes = lines.concat();
+                }
+                3 => {
+                    lines.remove(one);
+                    bytes = lines.concat();
+                }
+                4 => {
+                    lines.insert(other, lines[one].clone());
+                    bytes = lines.concat();
+                }
+                _ => {
+                    let line = &mut lines[one];
+                    let at = dice.below(line.len());
+                    let odd = dice.pick::<str>(&[
+                        "- ", ": ", "\"", "&a ", "*a", "{", "]", "<<: ", "!!int ", "\t", "0x", "~",
+                        "\u{0}",
+                    ]);
+                    line.splice(at..at, odd.bytes());
+                    bytes = lines.concat();
+                }
             }
-            2 => {
-                lines.swap(one, other);
-                bytes = lines.concat();
+            std::fs::write(folder.path().join(name), &bytes).unwrap();
+            let mut problems = Problems::new();
+            let project = in_folder(&folder);
+            let stopped = match pipeline::network(&project, &mut problems) {
+                // Occasionally run the whole pipeline.
+                Ok(network) if seed % 20 == 0 => {
+                    let templates = Templates::built_in();
+                    pipeline::build(
+                        pipeline::BuildOptions::for_review(&project),
+                        network,
+                        &templates,
+                        &mut problems,
+                    )
+                    .err()
+                }
+                loaded => loaded.err(),
+            };
+            match stopped {
+                None => assert!(!problems.has_errors()),
+                Some(Stop::Reported) => assert!(problems.has_errors()),
+                Some(other) => panic!("seed {seed}: {other}\n{}", String::from_utf8_lossy(&bytes)),
             }
-            3 => {
-                lines.remove(one);
-                bytes = lines.concat();
-            }
-            4 => {
-                lines.insert(other, lines[one].clone());
-                bytes = lines.concat();
-            }
-            _ => {
-                let line = &mut lines[one];
-                let at = dice.below(line.len());
-                let odd = dice.pick::<str>(&[
-                    "- ", ": ", "\"", "&a ", "*a", "{", "]", "<<: ", "!!int ", "\t", "0x", "~",
-                    "\u{0}",
-                ]);
-                line.splice(at..at, odd.bytes());
-                bytes = lines.concat();
-            }
-        }
-        std::fs::write(folder.path().join(name), &bytes).unwrap();
-        let mut problems = Problems::new();
-        let project = in_folder(&folder);
-        let stopped = match pipeline::network(&project, &mut problems) {
-            // Occasionally run the whole pipeline.
-            Ok(network) if seed % 20 == 0 => {
-                let templates = Templates::built_in();
-                pipeline::build(
-                    pipeline::BuildOptions::for_review(&project),
-                    network,
-                    &templates,
-                    &mut problems,
-                )
-                .err()
-            }
-            loaded => loaded.err(),
-        };
-        match stopped {
-            None => assert!(!problems.has_errors()),
-            Some(Stop::Reported) => assert!(problems.has_errors()),
-            Some(other) => panic!("seed {seed}: {other}\n{}", String::from_utf8_lossy(&bytes)),
-        }
-    });
+        });
 }

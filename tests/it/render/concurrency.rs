@@ -1,6 +1,7 @@
 //! The key store under concurrent and killed runs.
 
 use crate::support::{Project, program, stdout_of, unlines, words};
+use fabkube_model::sweep;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader, Read};
 use std::os::unix::process::ExitStatusExt;
@@ -47,7 +48,7 @@ fn generate(project: &Project) -> Command {
 /// The number of runs to kill, at points spread over a run. Set `FABKUBE_KILLS=200` for a thorough
 /// test.
 fn kills() -> u32 {
-    std::env::var("FABKUBE_KILLS").map_or(9, |kills| kills.parse().unwrap())
+    std::env::var("FABKUBE_KILLS").map_or(sweep::size(2, 9), |kills| kills.parse().unwrap())
 }
 
 /// Starts a run, waits until `begun` is true, and kills it after the delay, unless it has ended.

@@ -3,6 +3,7 @@
 use crate::render::values::{expect, with_values};
 use crate::support::cluster::{entries, selects};
 use crate::support::{OWN_IMAGE, Project};
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -197,8 +198,8 @@ static NARROW: LazyLock<BTreeMap<&str, Rendered>> = LazyLock::new(|| {
 });
 
 fn samples_with(values: &str) -> BTreeMap<&'static str, Rendered> {
-    SAMPLES
-        .par_iter()
+    sweep::cases(SAMPLES, 6)
+        .into_par_iter()
         .map(|name| (*name, rendered(&sample(name), values)))
         .collect()
 }
@@ -290,7 +291,11 @@ fn required_internal_traffic_is_allowed() {
         .iter()
         .filter(|(from, to, port)| !seen.contains(&(from, to, port)))
         .collect();
-    assert!(unseen.is_empty(), "no sample has {unseen:?}");
+    // Only all samples together have each kind of connection.
+    assert!(
+        unseen.is_empty() || !sweep::is_full(),
+        "no sample has {unseen:?}"
+    );
 }
 
 /// When clients are restricted, each component can reach only the ports it needs.

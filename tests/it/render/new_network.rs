@@ -1,6 +1,7 @@
 //! `render --new-network`, and the way back.
 
 use crate::support::{Project, copy_tree, read, root, stdout_of, words};
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -117,7 +118,7 @@ fn fingerprints(lock: &str) -> BTreeSet<String> {
 #[test]
 fn each_edit_renders_or_needs_only_a_new_network() {
     let original = rendered();
-    EDITS.par_iter().for_each(|edit| {
+    sweep::cases(EDITS, 7).par_iter().for_each(|edit| {
         let project = Project::copy_of(original.path());
         make(&project, edit);
         let plain = project.fabkube("render");

@@ -7,6 +7,7 @@ use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problems, Severity};
 use fabkube_model::input::schema::schema;
 use fabkube_model::input::values::DEFAULTS_NAME;
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -119,11 +120,12 @@ fn without(values: &str, path: &[String]) -> String {
 fn empty_value_is_ignored_and_null_unsets() {
     // Test every setting on the main sample, Kafka's on `kafka`, and the explicit ones on
     // `production`.
-    for (sample, org, node) in [
+    let cases = [
         ("", "org1.example.com", "peer0"),
         ("kafka", "org1.example.com", "peer0"),
         ("production", "org2.example.com", "peer1"),
-    ] {
+    ];
+    for (sample, org, node) in sweep::cases(cases, 3) {
         let values = read(&root().join("samples").join(sample).join("values.yaml"));
         let as_it_is = resolved(sample, &values, "");
         assert!(as_it_is.network.is_some(), "{as_it_is:?}");

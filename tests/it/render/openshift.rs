@@ -2,6 +2,7 @@
 //! rejects any others.
 
 use crate::support::{OWN_IMAGE, Project};
+use fabkube_model::sweep;
 
 /// The manifests of a sample with its Jobs and agents.
 fn manifests(sample: &str, settings: &str) -> String {
@@ -27,11 +28,12 @@ fn manifests(sample: &str, settings: &str) -> String {
 #[test]
 fn no_pod_has_a_fixed_user_or_group() {
     let ids = ["runAsUser:", "runAsGroup:", "fsGroup:"];
-    for (sample, runtime) in [
+    let cases = [
         ("production", "chaincode.runtime=ccaas"),
         ("chaincode", "chaincode.runtime=ccaas"),
         ("kafka", "chaincode.runtime=none"),
-    ] {
+    ];
+    for (sample, runtime) in sweep::cases(cases, 3) {
         let plain = manifests(sample, runtime);
         let adapted = manifests(sample, &format!("{runtime},openshift.enabled=true"));
         for id in ids {

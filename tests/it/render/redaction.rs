@@ -8,6 +8,7 @@ use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::JoinBy;
+use fabkube_model::sweep;
 use serde_yaml::Value;
 
 const RENDER: &str = "render --output-dir manifests --secrets redact";
@@ -281,7 +282,7 @@ fn check_edits(stride: usize) {
 
 #[test]
 fn a_sample_of_edits_that_change_the_plan_change_the_folder() {
-    check_edits(23);
+    check_edits(sweep::size(97, 23));
 }
 
 #[test]

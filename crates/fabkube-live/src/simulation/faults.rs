@@ -13,6 +13,7 @@ use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
 use crate::reconcile::status::{Cause, Health, Status};
 use fabkube_model::network::names;
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -31,7 +32,7 @@ type Exit = Result<(), String>;
 /// `command` must check that its success is true. It has to survive all faults but [`FORBIDDEN`],
 /// and a run after that one has to succeed.
 ///
-/// `cargo test` fails only the first of equal requests. `.ci/run` sets `FABKUBE_EVERY_REQUEST`.
+/// `cargo test` tries a sample of the faults, and only at the first of equal requests.
 #[expect(clippy::print_stderr, reason = "the number of faults is a result")]
 fn survives_each_fault(
     name: &str,
@@ -42,11 +43,10 @@ fn survives_each_fault(
     block_on(command(&clean)).unwrap();
     let requests = clean.api().requests.clone();
 
-    let is_complete = std::env::var_os("FABKUBE_EVERY_REQUEST").is_some();
     let mut seen = BTreeSet::new();
     let mut faults = Vec::new();
     for (index, request) in requests.iter().enumerate() {
-        if seen.insert(request) || is_complete {
+        if seen.insert(request) || sweep::is_full() {
             let is_stream = request.ends_with("/exec") || request.ends_with("/portforward");
             let all = [
                 FORBIDDEN,
@@ -62,6 +62,8 @@ fn survives_each_fault(
             );
         }
     }
+    // The stride has no factor in common with the number of kinds, so that the sample has each kind.
+    let faults = sweep::cases(faults, 7);
     eprintln!(
         "{name}: {} faults in {} requests",
         faults.len(),

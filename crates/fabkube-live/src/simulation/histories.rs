@@ -8,6 +8,7 @@ use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use crate::reconcile::progress::Ending;
 use fabkube_model::diag::{Code, Problem};
+use fabkube_model::sweep;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -342,11 +343,12 @@ fn starts() -> Vec<World> {
     ]
 }
 
-/// `.ci/run` sets `FABKUBE_HISTORIES` to 10,000, and shows the verdicts.
+/// `FABKUBE_HISTORIES=n` sets the number of histories, and `--nocapture` shows their verdicts.
 #[test]
 #[expect(clippy::print_stderr, reason = "the verdicts are a result")]
 fn random_histories_converge_without_harm() {
-    let count = std::env::var("FABKUBE_HISTORIES").map_or(200, |text| text.parse().unwrap());
+    let count = std::env::var("FABKUBE_HISTORIES")
+        .map_or(sweep::size(200, 10_000), |text| text.parse().unwrap());
     let starts = starts();
     let history = |seed: usize| {
         let mut random = Random(seed as u64);

@@ -5,6 +5,7 @@ use crate::channel::testing::group_of;
 use crate::crypto::SigningIdentity;
 use crate::crypto::tests::Case;
 use fabkube_model::fs::testing::plain_path;
+use fabkube_model::sweep;
 use fabric_proto::configtx::ConfigSignature;
 use fabric_proto::orderer::BatchSize;
 use fabric_proto::peer::{Acls, ApiResource};
@@ -183,6 +184,7 @@ fn changing_any_field_of_an_update_changes_its_review() {
             new.summary == original.summary || has_effect && new.effects == original.effects
         })
     };
+    let variants = sweep::cases(variants, 15);
     let unnoticed = variants.par_iter().filter(is_unnoticed);
     let unnoticed: Vec<_> = unnoticed.map(|variant| &variant.path).collect();
     assert!(unnoticed.is_empty(), "{unnoticed:?}");
