@@ -77,7 +77,7 @@ fn outdated(input: &PlanInput) -> Observed {
             version: None,
             ledgers: Ok([(channel.name.clone(), Ok(ledger))].into()),
             packages: Some(Ok(BTreeMap::new())),
-            anonymous: None,
+            credentials_error: None,
             unloaded: BTreeMap::new(),
             admin_error: None,
             has_other_key: false,

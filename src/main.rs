@@ -1,9 +1,9 @@
-//! The program `fabkube`: parse, run, exit code.
+//! The program `fabkube`. It sets the allocator and the panic hook, and calls `fabkube::cli::main`.
 
 use std::process::ExitCode;
 
-/// Runs take a tenth less time than with the allocator of glibc, which grows its memory by a page
-/// at a time.
+/// The mimalloc allocator. Runs take a tenth less time than with the allocator of glibc, which
+/// grows its memory by a page at a time.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -54,7 +54,7 @@ impl Args {
                 Err(stop) => ended = Err(stop),
             }
             match &project.environment {
-                Some(name) => add(&mut found, &own, name, args),
+                Some(name) => merge_problems(&mut found, &own, name, args),
                 None => problems.append(own),
             }
         }
@@ -83,8 +83,14 @@ struct Found {
     environments: Vec<String>,
 }
 
-/// A mistake in a shared file is reported once.
-fn add(found: &mut Vec<Found>, problems: &Problems, environment: &str, args: &ProjectArgs) {
+/// Adds the problems of an environment to `found`. Equal problems are merged, so that a mistake in
+/// a shared file is reported once.
+fn merge_problems(
+    found: &mut Vec<Found>,
+    problems: &Problems,
+    environment: &str,
+    args: &ProjectArgs,
+) {
     let selection = args.selection(Some(environment));
     for mut problem in problems.iter().cloned() {
         problem.help = problem.help.map(|help| help.text(&selection).into());

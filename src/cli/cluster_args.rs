@@ -10,7 +10,8 @@ pub(super) struct ClusterArgs {
 }
 
 impl ClusterArgs {
-    /// Selects the context of a network. `None` means the current one.
+    /// The kubeconfig context to use: `--context`, or else the network's `kubeContext`. `None`
+    /// means the current context.
     pub(super) fn select(&self, network: &Network) -> Option<String> {
         self.context.clone().or(network.kube_context.clone())
     }

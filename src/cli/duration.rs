@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-/// Reads a timeout in Go's syntax, as kubectl does: `30s`, `10m` or `1h30m`.
+/// Parses a timeout in Go's syntax, as kubectl does: `30s`, `10m` or `1h30m`. Fails if it has no
+/// unit or is shorter than a second.
 pub(super) fn timeout(text: &str) -> Result<Duration, &'static str> {
     const EXPECTED: &str = "expected a duration such as `30s`, `10m` or `1h30m`";
     // Fabric would read a number without a unit as nanoseconds.

@@ -5,10 +5,10 @@ use super::{print, report};
 use fabkube_model::diag::{Code, Stop, near};
 use include_dir::{Dir, include_dir};
 
-/// The guides are in the program, so that messages can name them wherever it is installed.
+/// The folder `docs`, embedded so that messages can refer to guides wherever fabkube is installed.
 static DOCS: Dir = include_dir!("$CARGO_MANIFEST_DIR/docs");
 
-/// The pages that are not guides.
+/// The pages in `docs` that `fabkube explain` does not list as guides.
 const REFERENCE: &[&str] = &["SUMMARY", "README", "cli", "problems", "values"];
 
 #[derive(Debug, clap::Args)]
@@ -24,9 +24,9 @@ impl Args {
             return print(Text::from(list()).wrapped(terminal::width()));
         };
         if let Some(text) = topic.parse().ok().and_then(explanation) {
-            print(filled(text))?;
+            print(reflowed(text))?;
         } else if let Some(text) = guide(topic) {
-            print(filled(&without_comments(text)))?;
+            print(reflowed(&without_comments(text)))?;
         } else {
             let near = near(topic, &guides().collect::<Vec<_>>())
                 .map(|name| format!("; did you mean `{name}`?"));
@@ -40,8 +40,8 @@ impl Args {
     }
 }
 
-/// Markdown with new line breaks in its paragraphs: for the terminal, or for a pager.
-fn filled(markdown: &str) -> Text {
+/// Markdown with its paragraphs wrapped to the terminal's width, up to 100 columns; 80 for a pipe.
+fn reflowed(markdown: &str) -> Text {
     let mut text = String::new();
     let mut is_code = false;
     let mut is_open = false;

@@ -42,7 +42,7 @@ impl Args {
             let readers = if self.same_cluster {
                 Readers::InThisCluster
             } else {
-                Readers::Elsewhere(self.outside(project, problems)?)
+                Readers::Elsewhere(self.external_access(project, problems)?)
             };
             let asked = ExportOptions {
                 org: self.org.as_deref(),
@@ -56,7 +56,9 @@ impl Args {
         Ok(terminal::raw_stdout().write_all(export.yaml.as_bytes())?)
     }
 
-    fn outside(
+    /// How other companies reach the nodes from outside the cluster, according to `--node-ip`,
+    /// `--host-suffix` and `--services`.
+    fn external_access(
         &self,
         project: &ProjectArgs,
         problems: &mut Problems,

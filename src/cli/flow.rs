@@ -54,11 +54,11 @@ impl Command {
         };
         let flow = Flow {
             chaincodes,
-            mark: options
+            name_suffix: options
                 .run
                 .clone()
                 .unwrap_or_else(fabkube_model::words::timestamp),
-            timeout: options.timeout.as_secs(),
+            timeout_seconds: options.timeout.as_secs(),
         };
         let (network, objects) = project.reported(|problems| {
             let project = project.project(None);
@@ -79,6 +79,7 @@ impl Command {
     }
 }
 
+/// The `argo` command that follows a Workflow's log, in backticks. `None` for other objects.
 fn log(object: &Manifest) -> Option<String> {
     let namespace = object.namespace.as_deref()?;
     let name = &object.name;

@@ -22,7 +22,7 @@ pub(super) enum TextOrJson {
     Json,
 }
 
-/// All problems in a format.
+/// All problems as a text in `format`, ready for stdout.
 pub(super) fn text(
     format: Format,
     problems: &Problems,
@@ -55,16 +55,15 @@ fn object(problem: &Problem, reporter: &Reporter) -> Value {
     })
 }
 
-/// Message and remedy as one text.
-fn whole(problem: &Problem, reporter: &Reporter) -> String {
+fn message_with_help(problem: &Problem, reporter: &Reporter) -> String {
     match &problem.help {
         Some(help) => format!("{}\nhelp: {}", problem.message, reporter.write(help)),
         None => problem.message.clone(),
     }
 }
 
-/// `::error file=configtx.yaml,line=3,title=FK0103::message`, as GitHub's "Workflow commands" page
-/// describes it.
+/// A problem as a workflow command of GitHub Actions, such as `::error
+/// title=FK0103,file=configtx.yaml,line=3::message`.
 fn annotation(problem: &Problem, reporter: &Reporter) -> String {
     let escaped = |text: &str| text.replace('%', "%25").replace('\n', "%0A");
     let mut properties = format!("title={}", problem.code);
@@ -84,6 +83,6 @@ fn annotation(problem: &Problem, reporter: &Reporter) -> String {
     };
     format!(
         "::{command} {properties}::{}\n",
-        escaped(&whole(problem, reporter))
+        escaped(&message_with_help(problem, reporter))
     )
 }

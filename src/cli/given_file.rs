@@ -4,14 +4,15 @@ use fabkube_model::diag::{Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
 use std::io::Read;
 
+/// The content of a file that is named on the command line, or of stdin.
 pub(super) struct GivenFile {
     pub bytes: Vec<u8>,
-    /// For problems.
+    /// The location that problems with the content point to: the file's path, or `stdin`.
     pub place: Place,
 }
 
-/// Reads the file, but at most `limit` bytes of stdin, whose size is not known before. `source` is
-/// the command that creates the file, for the error.
+/// Reads a whole file, or at most `limit` bytes of stdin if the name is `-`. A missing file is
+/// reported, and the help names `source` as the command that creates it.
 pub(super) fn read(
     file: &NamedPath,
     limit: u64,

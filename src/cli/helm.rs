@@ -1,5 +1,5 @@
-//! Leads from the commands and options of Helm to ours. They are not aliases, because Helm's take
-//! the name of a release, and ours do not.
+//! Tips that suggest fabkube's equivalent of a Helm command or option. They are not aliases,
+//! because Helm's commands take the name of a release, and fabkube's do not.
 
 use super::terminal::one_line;
 use clap::error::{ContextKind, ContextValue};
@@ -8,8 +8,8 @@ use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
-/// What to use instead of a command or an option of Helm.
-fn ours(helm: &str) -> Option<Advice> {
+/// What to use instead of a Helm command or option. `None` if the word is not a known one.
+fn equivalent(helm: &str) -> Option<Advice> {
     Some(match helm {
         "values" => command::fabkube("values").into(),
         "package" => "a folder of manifests (`fabkube explain gitops`)".into(),
@@ -35,7 +35,7 @@ fn ours(helm: &str) -> Option<Advice> {
 
 /// The tip for an unknown word on the command line, if a user of Helm would write it.
 fn tip(unknown: &str) -> Option<String> {
-    if let Some(ours) = ours(unknown) {
+    if let Some(ours) = equivalent(unknown) {
         let ours = ours.without_options();
         return Some(format!("instead of Helm's `{unknown}`, use {ours}"));
     }
@@ -51,7 +51,8 @@ fn tip(unknown: &str) -> Option<String> {
     ))
 }
 
-/// Replaces clap's guess if the unknown command or option is one of Helm.
+/// Replaces clap's suggestion in a usage error with a tip, if the unknown word is a Helm command or
+/// option, or looks like Helm's release name or chart folder.
 pub(super) fn with_tip(mut error: Error, fabkube: &Command) -> Error {
     // `delete` means something else after `backup`.
     let follows_command = |unknown: &str| {

@@ -3,7 +3,8 @@
 use clap::Command;
 use std::fmt::Write;
 
-/// Every command that is not hidden, in the order in which users need them.
+/// The sections of `fabkube --help`: each heading, and its commands separated by spaces. Together
+/// they list every command that is not hidden, in the order in which users need them.
 const GROUPS: [(&str, &str); 8] = [
     ("Deploy a network", "init render status"),
     (
@@ -21,7 +22,7 @@ const GROUPS: [(&str, &str); 8] = [
     ("Get help", "explain help completions version"),
 ];
 
-/// Replaces the list of commands in the help.
+/// Gives the top-level command a help template that lists its subcommands under headings.
 pub(super) fn grouped(command: Command) -> Command {
     let styles = command.get_styles();
     let header = styles.get_header();

@@ -32,7 +32,7 @@ impl Args {
             entries,
             is_exposed,
         } = project.reported(|problems| {
-            let files = self.given(project, problems)?;
+            let files = self.read_files(project, problems)?;
             commands::import(
                 &project.project(None),
                 &files,
@@ -42,7 +42,7 @@ impl Args {
             )
         })?;
         import.messages.iter().for_each(report::line);
-        report::made(Path::new(""), &generated);
+        report::generated(Path::new(""), &generated);
         let mut next = Vec::new();
         if !is_exposed && import.unlisted_channels().next().is_some() {
             next.push(advice!(
@@ -74,7 +74,8 @@ impl Args {
         Ok(())
     }
 
-    fn given(
+    /// Reads the files on the command line. Reports all that are missing, too large or folders.
+    fn read_files(
         &self,
         project: &ProjectArgs,
         problems: &mut Problems,
@@ -82,11 +83,11 @@ impl Args {
         let mut given = Vec::new();
         for file in &self.files {
             let path = project.named(file);
-            if let Some(problem) = unfit(&path) {
+            if let Some(problem) = folder_or_too_large(&path) {
                 problems.push(problem);
                 continue;
             }
-            // One more byte shows that it is too large.
+            // Reading one byte more than the limit shows that stdin is too large.
             let limit = party::LARGEST_FILE as u64 + 1;
             match given_file::read(&path, limit, "`fabkube export`", problems) {
                 Ok(file) => given.push(PartyFile {
@@ -104,8 +105,8 @@ impl Args {
     }
 }
 
-/// The problem of a folder, or of a file that is too large to read.
-fn unfit(path: &Path) -> Option<Problem> {
+/// The problem to report if `path` is a folder or too large to import; otherwise `None`.
+fn folder_or_too_large(path: &Path) -> Option<Problem> {
     let found = path.metadata().ok()?;
     if !found.is_dir() {
         return (found.len() > party::LARGEST_FILE as u64).then(|| party::too_large(path));

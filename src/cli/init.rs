@@ -92,7 +92,7 @@ fn channel(text: &str) -> Result<NewChannel, String> {
     fabkube_model::network::check_channel_name(name)?;
     Ok(NewChannel {
         name: name.to_owned(),
-        orgs: listed(orgs),
+        orgs: split_names(orgs),
     })
 }
 
@@ -110,7 +110,8 @@ fn chaincode(text: &str) -> Result<ChaincodeChoice, String> {
     })
 }
 
-fn listed(text: &str) -> Vec<String> {
+/// Splits a list of names at commas and spaces, and drops repeated names.
+fn split_names(text: &str) -> Vec<String> {
     let mut names: Vec<String> = Vec::new();
     for name in text.split([',', ' ']).filter(|name| !name.is_empty()) {
         if !names.iter().any(|known| known == name) {
@@ -120,7 +121,8 @@ fn listed(text: &str) -> Vec<String> {
     names
 }
 
-/// What a newcomer does before a channel of other companies can add it.
+/// The next steps after `init --join`, which let other companies add the new organizations to their
+/// channel.
 fn steps_to_join(choices: &Choices) -> Vec<Advice> {
     let mut steps = vec![
         advice!("expose your peers in values.yaml (`fabkube explain exposure`)"),
@@ -178,7 +180,7 @@ impl Args {
             (None, at) => at.to_path_buf(),
         };
         let choices = self.choices(project, &dir)?;
-        let files = if self.completes(&dir)? {
+        let files = if self.should_complete_project(&dir)? {
             project.quietly(|problems| missing_files(&choices, &dir, problems))?
         } else {
             project.reported(|problems| scaffold::files(&choices, problems))?
@@ -207,8 +209,10 @@ impl Args {
         Ok(())
     }
 
-    /// Whether the folder has a crypto-config.yaml, and no option asks for another one.
-    fn completes(&self, dir: &Path) -> Result<bool, fs::Error> {
+    /// Whether `init` adds the missing files to an existing project: the folder has a
+    /// crypto-config.yaml but no configtx.yaml, and no option asks for other nodes or another
+    /// domain.
+    fn should_complete_project(&self, dir: &Path) -> Result<bool, fs::Error> {
         let names_nodes = !self.orgs.is_empty() || self.peers.is_some() || self.orderers.is_some();
         let has = |name| fs::named::exists(&NamedPath::without_project(dir.join(name)));
         Ok(!names_nodes
@@ -232,7 +236,7 @@ impl Args {
         };
         let orgs = match &self.orgs[..] {
             [] if self.join => vec![name[..1].to_uppercase() + &name[1..]],
-            [] => listed("Org1, Org2"),
+            [] => split_names("Org1, Org2"),
             given => given.to_vec(),
         };
         let mut channels = self.channels.clone();
@@ -250,7 +254,7 @@ impl Args {
         {
             *path = relative(Path::new(path), dir)?;
         }
-        let of_sample = self.sample.map(|_| ChaincodeChoice {
+        let sample_chaincode = self.sample.map(|_| ChaincodeChoice {
             name: sample::CHAINCODE.to_owned(),
             origin: CodeOrigin::Folder(sample::FOLDER.to_owned()),
         });
@@ -269,7 +273,7 @@ impl Args {
                 DatabaseArg::Couchdb => DatabaseKind::CouchDb,
                 DatabaseArg::Leveldb => DatabaseKind::LevelDb,
             },
-            chaincode: chaincode.or(of_sample),
+            chaincode: chaincode.or(sample_chaincode),
             sample: self.sample.map(|language| match language {
                 SampleArg::Go => Sample::Go,
                 SampleArg::Node => Sample::Node,
@@ -285,7 +289,8 @@ impl Args {
     }
 }
 
-/// The way from the folder `from`, which need not exist yet, to the folder `to`.
+/// The relative path, with slashes, from the project folder `from`, which need not exist yet, to
+/// the chaincode's folder `to`. Fails if the project may not read sources there.
 fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
     let project = Dir::named(&NamedPath::without_project(from))?;
     let sources = Dir::named(&NamedPath::without_project(to))?;
@@ -310,7 +315,8 @@ fn relative(to: &Path, from: &Path) -> anyhow::Result<String> {
     })
 }
 
-/// The other files for the crypto-config.yaml in a folder.
+/// The project files that complete the crypto-config.yaml in `dir`. Fails if the project already
+/// has a channel, or if settings from options would have to go into an existing values.yaml.
 fn missing_files(
     choices: &Choices,
     dir: &Path,

@@ -22,7 +22,8 @@ pub(super) fn start(level: LevelFilter) {
             ),
         }
     }
-    // Libraries log what they send, which includes Secrets and tokens.
+    // Only fabkube's own events pass, because libraries log what they send, which includes Secrets
+    // and tokens.
     let own =
         Targets::new().with_targets([("fabkube", Level::TRACE), ("fabric_client", Level::TRACE)]);
 
@@ -32,7 +33,7 @@ pub(super) fn start(level: LevelFilter) {
     let _ = tracing::subscriber::set_global_default(tracing_subscriber::registry().with(lines));
 }
 
-/// Gets each event in one piece, and prints it as one line.
+/// The writer for log events. It gets each event in one piece, and prints it to stderr as one line.
 struct Line;
 
 impl io::Write for Line {

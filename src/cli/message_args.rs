@@ -24,7 +24,7 @@ pub(super) struct MessageArgs {
 }
 
 impl MessageArgs {
-    /// Sets how the whole program prints messages.
+    /// Applies `--color` and `--quiet` to the whole program.
     pub(super) fn apply(&self) {
         match self.color {
             ColorChoice::Auto => anstream::ColorChoice::Auto,
@@ -37,9 +37,10 @@ impl MessageArgs {
         }
     }
 
+    /// How `--allow` and `--deny-warnings` say that warnings are treated.
     pub(super) fn warning_policy(&self) -> WarningPolicy {
         WarningPolicy {
-            allowed: self.allow.clone(),
+            allowed_codes: self.allow.clone(),
             is_strict: self.deny_warnings,
         }
     }

@@ -1,4 +1,5 @@
-//! The command line. Each command with arguments has a file. `fabkube_generate::pipeline` and
+//! The command line. [`main`] parses the arguments, and runs a command. Each command with arguments
+//! has a file, and those for a running network are in `live/`. `fabkube_generate::pipeline` and
 //! `fabkube_live` do the work.
 
 mod backup;
@@ -269,13 +270,14 @@ impl Command {
     }
 }
 
-/// Ends the program with this code, after the command has printed why.
+/// An error that ends the program with this exit code, after the command has printed why.
 #[derive(Debug, thiserror::Error)]
 #[error("exit code {0}")]
 struct Exit(u8);
 
-/// The whole program: 0 done, 1 the input is wrong or `--check` differs, 3 waiting for other
-/// companies, 130 Ctrl-C, 2 anything else. A closed pipe is 0.
+/// Runs the program, and returns its exit code: 0 for success or a closed pipe; 1 if the input is
+/// wrong or a check fails; 3 if it waits for other companies; 130 after Ctrl-C; 2 for any other
+/// failure.
 pub fn main() -> ExitCode {
     let matches = help::grouped(Cli::command())
         .try_get_matches()
@@ -346,8 +348,8 @@ pub fn main() -> ExitCode {
     ExitCode::from(ended.map_or_else(|error| exit_code(error, &project.reporter), |()| 0))
 }
 
-/// The value of `--context`, for any command that has this option. Problems of the files come before
-/// a connection, and their remedies need it too.
+/// The value of `--context`, for any command that has this option. It is needed before the command
+/// connects, because the remedies for problems in the files also name the context.
 fn context(matches: &ArgMatches) -> Option<&str> {
     if let Some((_, subcommand)) = matches.subcommand() {
         return context(subcommand);
@@ -356,8 +358,9 @@ fn context(matches: &ArgMatches) -> Option<&str> {
     context.map(String::as_str)
 }
 
-/// Lets tests set the clock, also that of the release's binary. As with a wrong clock, `apply`
-/// refuses to run if this time differs from the cluster's.
+/// Sets the clock to `FABKUBE_TEST_TIME`, in Unix seconds, so that tests can choose the time even
+/// for a release binary. As with a wrong clock, `apply` refuses to run if this time differs from
+/// the cluster's.
 fn set_test_time() -> anyhow::Result<()> {
     if let Ok(text) = std::env::var("FABKUBE_TEST_TIME") {
         let seconds: u32 = text.parse().context("invalid `FABKUBE_TEST_TIME`")?;
@@ -366,7 +369,7 @@ fn set_test_time() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints an error, unless it has been reported.
+/// Prints an error, unless it has been reported, and returns its exit code.
 fn exit_code(error: anyhow::Error, reporter: &Reporter) -> u8 {
     let error = match error.downcast::<fs::Error>() {
         Ok(error) => Stop::from(error).into(),
@@ -405,12 +408,12 @@ fn is_closed_pipe(error: &anyhow::Error) -> bool {
         .any(|e| e.kind() == io::ErrorKind::BrokenPipe)
 }
 
-/// Writes a product to stdout.
+/// Writes a command's result to stdout.
 fn print(text: impl Into<terminal::Text>) -> anyhow::Result<()> {
     Ok(terminal::print(text)?)
 }
 
-/// `docs/values.md`: all settings with their defaults.
+/// The text of `docs/values.md`: all settings with their defaults.
 pub fn values_reference() -> String {
     format!(
         "# Settings\n\n\
@@ -419,7 +422,7 @@ pub fn values_reference() -> String {
     )
 }
 
-/// `docs/cli.md`: the help of every command. A test keeps the file true.
+/// The text of `docs/cli.md`: the help of every command. A test checks that the file is up to date.
 pub fn reference() -> String {
     let mut text = String::from(
         "# Commands\n\n\

@@ -11,7 +11,8 @@ pub(super) struct Output {
     pub output: Option<PathBuf>,
 }
 
-/// Reports if `what` cannot be written to this file.
+/// Reports a problem and fails if the output file is `-` or already exists. `what` names the
+/// content for the message, such as "a block".
 pub(super) fn check_output(
     file: &NamedPath,
     what: &str,
@@ -21,7 +22,8 @@ pub(super) fn check_output(
     check_not_there(std::slice::from_ref(file), "artifacts", problems)
 }
 
-/// Reports `-`: `what` cannot be written to stdout.
+/// Reports a problem and fails if the output file is `-`, which would mean stdout. `what` names the
+/// content for the message, such as "a block".
 pub(super) fn check_is_file(file: &Path, what: &str, problems: &mut Problems) -> Result<(), Stop> {
     if file != Path::new("-") {
         return Ok(());
@@ -31,7 +33,8 @@ pub(super) fn check_is_file(file: &Path, what: &str, problems: &mut Problems) ->
     Err(Stop::Reported)
 }
 
-/// Reports every file that exists; `kind` is what they are, in the plural.
+/// Reports each of the files that already exists, and then fails. `kind` names their content for
+/// the message, in the plural.
 pub(super) fn check_not_there(
     files: &[NamedPath],
     kind: &str,

@@ -42,7 +42,8 @@ impl Args {
         })
     }
 
-    /// Generates no keys: a profile with new root certificates would not match the running network.
+    /// The connection profile of the selected organization. Generates no keys, because a profile
+    /// with new root certificates would not match the running network.
     fn profile(
         &self,
         project: &Project,
@@ -64,19 +65,22 @@ impl Args {
     }
 
     fn org<'a>(&self, network: &'a Network, problems: &mut Problems) -> Result<&'a Org, Stop> {
-        let of_peers: Vec<&Org> = network
+        let peer_orgs: Vec<&Org> = network
             .orgs
             .iter()
             .filter(|org| org.kind == OrgKind::Peer)
             .collect();
-        let mut found = of_peers.clone();
+        let mut found = peer_orgs.clone();
         if let Some(name) = &self.org {
             found.retain(|org| org.is_selected_by(name));
         }
         if let [org] = found.as_slice() {
             return Ok(org);
         }
-        let names: Vec<&str> = of_peers.iter().map(|org| org.short_name.as_str()).collect();
+        let names: Vec<&str> = peer_orgs
+            .iter()
+            .map(|org| org.short_name.as_str())
+            .collect();
         let problem = match &self.org {
             Some(wanted) => Problem::new(
                 Code::ProfileWithoutPeers,

@@ -5,7 +5,7 @@ use fabkube_model::diag::Progress;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::time::Duration;
 
-/// A bar on stderr. Nothing is drawn if stderr is not a terminal.
+/// A progress bar on stderr. Nothing is drawn with `--quiet`, or if stderr is not a terminal.
 pub(super) struct Bar {
     pub(super) bar: ProgressBar,
 }
@@ -44,7 +44,8 @@ impl Progress for Bar {
     }
 }
 
-/// A line with the elapsed time, for work of unknown length. Only a terminal shows it.
+/// A spinner with the elapsed time, for work of unknown length. It is hidden with `--quiet` or
+/// `--verbose`, or if stderr is not a terminal.
 pub(super) fn spinner() -> ProgressBar {
     let spinner = if report::is_quiet() || tracing::enabled!(tracing::Level::DEBUG) {
         ProgressBar::hidden()

@@ -60,7 +60,8 @@ pub(super) struct ProjectArgs {
     pub reporter: Reporter,
 }
 
-/// Selects a project by its folder. The current folder needs no option.
+/// The options with which suggested commands select the project in `dir`: `-C DIR`, or none for the
+/// current folder.
 pub(super) fn select_dir(dir: &Path) -> ProjectSelection {
     if dir == Path::new(".") {
         ProjectSelection::default()
@@ -69,8 +70,9 @@ pub(super) fn select_dir(dir: &Path) -> ProjectSelection {
     }
 }
 
-/// Suggested commands end up in the logs of CI. With `...`, such a command fails until the user has
-/// completed it, instead of running with other settings.
+/// Replaces each assignment that may hold a password with `...`, because suggested commands end up
+/// in the logs of CI. Such a command fails until the user has completed it, instead of running with
+/// other settings.
 fn without_passwords(assignments: &[String]) -> Vec<&str> {
     let mut shown = Vec::new();
     for text in assignments {
@@ -83,7 +85,7 @@ fn without_passwords(assignments: &[String]) -> Vec<&str> {
     shown
 }
 
-/// All common CI services set the variable `CI`.
+/// Whether fabkube runs in CI, according to the variable `CI`, which all common services set.
 fn is_in_ci() -> bool {
     let value = std::env::var_os("CI").unwrap_or_default();
     !["", "0", "false"]
@@ -102,7 +104,7 @@ impl ProjectArgs {
         self.reporter.reported(&mut problems, result)
     }
 
-    /// Runs a stage, and prints only its errors.
+    /// Runs a stage of the command, and prints only its errors, not its warnings and notes.
     pub(super) fn quietly<T>(
         &self,
         stage: impl FnOnce(&mut Problems) -> Result<T, Stop>,
@@ -119,7 +121,7 @@ impl ProjectArgs {
         Problems::with_policy(self.messages.warning_policy())
     }
 
-    /// `-C`.
+    /// The project folder: that of `-C`, the one that `find_project` has found, or else `.`.
     pub(super) fn dir(&self) -> &Path {
         self.dir.as_deref().unwrap_or(Path::new("."))
     }
@@ -141,13 +143,15 @@ impl ProjectArgs {
         }
     }
 
-    /// Checks `-e`, or selects the only environment.
+    /// Checks `-e`, or selects the project's only environment. Fails if `-e` is unknown, or if it
+    /// is missing and there are several environments.
     pub(super) fn select_environment(&mut self) -> Result<(), Stop> {
         self.environment = environments::select_one(self.dir(), self.environment.as_deref())?;
         Ok(())
     }
 
-    /// The project for each environment, or for the one of `-e`.
+    /// One project for each environment, or only for that of `-e`. Without environments, the
+    /// project itself.
     pub(super) fn each_project(&self) -> Result<Vec<Project>, Stop> {
         let names = environments::select(self.dir(), self.environment.as_deref())?;
         if names.is_empty() {
@@ -168,7 +172,8 @@ impl ProjectArgs {
         self.with_file_options(selection)
     }
 
-    /// Adds the options that replace or override the project's files and folders.
+    /// Adds to `selection` the user's options that replace or override the project's files and
+    /// folders, such as `--values` and `--set`. Assignments that may hold passwords are hidden.
     pub(super) fn with_file_options(&self, selection: ProjectSelection) -> ProjectSelection {
         selection
             .with("--crypto-config", &self.crypto_config)
@@ -182,12 +187,14 @@ impl ProjectArgs {
             .with("--artifacts-dir", self.artifacts_dir.as_slice())
     }
 
-    /// See [`Project::named`].
+    /// Prepares a path from the command line for access, so that it cannot follow the selected
+    /// project's links to other places. A relative path stays relative to the current folder.
     pub(super) fn named(&self, path: impl AsRef<Path>) -> NamedPath {
         NamedPath::new(path, self.dir())
     }
 
-    /// The project that the options select.
+    /// The project that the options select. `channel` limits a command to one channel; `None` means
+    /// all.
     pub(super) fn project(&self, channel: Option<ChannelChoice>) -> Project {
         Project {
             channel,

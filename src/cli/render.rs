@@ -136,7 +136,7 @@ impl Args {
         Err(Stop::Reported.into())
     }
 
-    /// Returns the next steps.
+    /// Writes the manifests to the output folder, and returns the next steps to suggest.
     fn write(&self, rendered: &Rendered, dir: &Path, folder: &Dir) -> anyhow::Result<Vec<Advice>> {
         let written = output::write(&rendered.objects, folder, self.secrets.into())?;
         report::line(format!(
@@ -185,7 +185,8 @@ impl Args {
         Ok(())
     }
 
-    /// Whether the manifests are only looked at, so that the lock file must not learn their nodes.
+    /// Whether `-s` selects manifests only to look at, so that the lock file must not record their
+    /// nodes.
     fn is_preview(&self) -> bool {
         !self.show_only.is_empty()
     }
@@ -211,7 +212,8 @@ impl Args {
         }
     }
 
-    /// Saves and reports what is new. `objects` are those that the command outputs.
+    /// Saves and reports new keys, blocks and node ports. `objects` are those that the command
+    /// outputs.
     fn save(
         &self,
         project: &Project,
@@ -233,7 +235,7 @@ impl Args {
         Ok(saved)
     }
 
-    /// The manifests and the next steps.
+    /// Builds the project and saves what is new. Returns the selected manifests and the next steps.
     fn render(
         &self,
         project: &Project,
@@ -355,7 +357,7 @@ impl Args {
     }
 }
 
-/// Whether every render repeats a problem. `check` also prints the others.
+/// Whether a problem is printed even by a render that changes nothing. `check` prints all problems.
 fn needs_action(problem: &Problem) -> bool {
     problem.severity != Severity::Note
         || matches!(
@@ -394,9 +396,9 @@ fn wait_for_operator(network: &Network) -> Option<Advice> {
 
 struct Rendered {
     objects: Vec<Manifest>,
-    /// For `--secrets store`.
+    /// The lines that `--secrets store` prints. Empty for other values of `--secrets`.
     entries: String,
-    /// Whether the keys behind the objects were not saved, so that nobody should keep these.
+    /// Whether the keys behind the objects were not saved, so that nobody should keep the objects.
     has_temporary_keys: bool,
     next: Vec<Advice>,
 }

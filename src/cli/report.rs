@@ -14,14 +14,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// `--quiet`: like the choice of colors, it holds for the whole process.
+/// Whether `--quiet` is set. Like the choice of colors, it holds for the whole process.
 static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
-/// Prints messages that may suggest commands. Remedies come from all layers, and some delete data,
-/// so none of them may act on another project or cluster.
+/// Prints messages to stderr, and adds the user's options, such as `-C` and `--context`, to the
+/// commands that they suggest. Some of these commands delete data, so none may act on another
+/// project or cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reporter {
-    /// The context is added later, because values.yaml can name it.
+    /// The options to add to suggested commands. The kubeconfig context is set later, because
+    /// values.yaml can name it.
     selection: RefCell<ProjectSelection>,
 }
 
@@ -32,22 +34,22 @@ impl Reporter {
         }
     }
 
-    /// Selects the context of suggested commands; `None` means the current one.
+    /// Sets the kubeconfig context of suggested commands; `None` means the current one.
     pub(super) fn set_context(&self, context: Option<&str>) {
         self.selection.borrow_mut().context = context.map(str::to_owned);
     }
 
-    /// The text of advice, with the user's options in its commands.
+    /// Returns advice as text, with the user's options in its commands. Prints nothing.
     pub(super) fn write(&self, advice: &Advice) -> String {
         advice.text(&self.selection.borrow())
     }
 
-    /// Prints a line of progress or advice.
+    /// Prints a line of progress or advice to stderr, unless `--quiet` is set.
     pub(super) fn line(&self, advice: impl Into<Advice>) {
         line(self.write(&advice.into()));
     }
 
-    /// Prints a line in any case.
+    /// Prints an error or a warning to stderr, even with `--quiet`.
     pub(super) fn error(&self, advice: impl Into<Advice>) {
         error(self.write(&advice.into()));
     }
@@ -63,7 +65,7 @@ impl Reporter {
         Ok(result?)
     }
 
-    /// Prints problems, if there are any.
+    /// Prints problems to stderr, followed by their number. Prints nothing if there are none.
     pub(super) fn problems(&self, problems: &Problems) {
         let text = text(problems, self);
         if !text.is_empty() {
@@ -71,7 +73,7 @@ impl Reporter {
         }
     }
 
-    /// Prints the next steps.
+    /// Prints each step as a line that begins with `next:`, unless `--quiet` is set.
     pub(super) fn next(&self, steps: &[Advice]) {
         for step in steps {
             self.line(advice!("next: {}", *step));
@@ -85,7 +87,7 @@ impl Reporter {
 #[cfg_attr(not(feature = "live"), allow(dead_code))]
 pub(super) struct Advised(pub Advice);
 
-/// Prints only errors and warnings from now on.
+/// Turns on `--quiet`: from now on, stderr gets only errors and warnings.
 pub(super) fn silence() {
     IS_QUIET.store(true, Ordering::Relaxed);
 }
@@ -94,22 +96,24 @@ pub(super) fn is_quiet() -> bool {
     IS_QUIET.load(Ordering::Relaxed)
 }
 
-/// Prints a line of progress or advice. If it may suggest a command, use a [`Reporter`].
+/// Prints a line of progress or advice to stderr, unless `--quiet` is set. If it may suggest a
+/// command, use a [`Reporter`].
 pub(super) fn line(text: impl Into<Text>) {
     if !is_quiet() {
         error(text);
     }
 }
 
-/// The same, even with `--quiet`.
+/// Prints an error or a warning to stderr, even with `--quiet`. If it may suggest a command, use a
+/// [`Reporter`].
 pub(super) fn error(text: impl Into<Text>) {
     let mut text = text.into().wrapped(terminal::error_width());
     text.push("\n");
     terminal::eprint(text);
 }
 
-/// A problem with its parts in color. Its message and places can quote anything, so each of them
-/// stays on its line.
+/// A problem as colored text: its code, message, places and help. The message and the places can
+/// quote anything, so each of them stays on its line.
 pub(super) fn in_color(problem: &Problem, reporter: &Reporter) -> Text {
     let color = match problem.severity {
         Severity::Error => AnsiColor::Red,
@@ -143,8 +147,8 @@ pub(super) fn in_color(problem: &Problem, reporter: &Reporter) -> Text {
     text
 }
 
-/// All problems, the worst first, after ignored parts of files; and their number. Empty if there
-/// are none.
+/// Problems as colored text, the worst first, followed by their number. Leaves out the notes that
+/// `--quiet` or an error hides. Empty if there is nothing to show.
 pub(super) fn text(problems: &Problems, reporter: &Reporter) -> Text {
     let mut text = Text::default();
     let mut sorted: Vec<&Problem> = problems.iter().collect();
@@ -187,11 +191,12 @@ fn shows_note(note: &Problem, problems: &Problems) -> bool {
     note.code == Code::BlockDiffers || is_relevant && !is_quiet()
 }
 
-/// The most lines about generated files; nobody reads more.
+/// The maximum number of lines in a printed list, such as that of generated files.
 pub(super) const MOST_LINES: usize = 40;
 
-/// Prints new files, which are below `dir`, and other generated things.
-pub(super) fn made(dir: &Path, things: &[String]) {
+/// Prints a line `generated …` for each of `things`, and only a count after [`MOST_LINES`]. The
+/// things are paths below `dir`; with an empty `dir`, they can be any text.
+pub(super) fn generated(dir: &Path, things: &[String]) {
     for thing in things.iter().take(MOST_LINES) {
         line(format!("generated {}", dir.join(thing).display()));
     }
@@ -204,7 +209,7 @@ pub(super) fn made(dir: &Path, things: &[String]) {
     }
 }
 
-/// Prints new blocks and node ports, and one line about new keys.
+/// Prints a line for each new block and node port, and one line for all new keys.
 pub(super) fn additions(project: &Project, additions: &Additions) {
     let dir = project.crypto_store();
     match &additions.keys[..] {
@@ -212,6 +217,6 @@ pub(super) fn additions(project: &Project, additions: &Additions) {
         [one] => line(format!("generated keys in `{}`", dir.join(one).display())),
         _ => line(format!("generated keys in `{}`", dir.display())),
     }
-    made(Path::new(""), &additions.blocks);
-    made(Path::new(""), &additions.ports);
+    generated(Path::new(""), &additions.blocks);
+    generated(Path::new(""), &additions.ports);
 }

@@ -17,8 +17,8 @@ use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 
-/// The most node ports in a note.
-const NAMED: usize = 5;
+/// The maximum number of node ports that a note lists.
+const MOST_NAMED_PORTS: usize = 5;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -68,7 +68,7 @@ fn variables(project: &Project, problems: &mut Problems) -> Result<Value, Stop> 
     if !ports.is_empty() {
         report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",
-            first_few(NAMED, ports.iter())
+            first_few(MOST_NAMED_PORTS, ports.iter())
         ));
     }
     let builder = fabkube_generate::render::ScopeBuilder::new(
@@ -118,7 +118,7 @@ fn tree(network: &Network) -> String {
             let _ = writeln!(text, "  {}", node_line(node, network));
         }
         if let Some(service) = &org.service {
-            let outside = outside(org.exposure.as_ref(), network);
+            let outside = exposure_text(org.exposure.as_ref(), network);
             let _ = writeln!(
                 text,
                 "  {}  the Service for all of them{outside}",
@@ -129,7 +129,7 @@ fn tree(network: &Network) -> String {
             let _ = writeln!(text, "  {}  CLI pod of the administrator", cli.name);
         }
         if let Some(ca) = &org.fabric_ca {
-            let outside = outside(ca.exposure.as_ref(), network);
+            let outside = exposure_text(ca.exposure.as_ref(), network);
             let _ = writeln!(text, "  {}  Fabric CA, {}{outside}", ca.name, ca.address);
         }
     }
@@ -161,7 +161,7 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
         members.join(", ")
     };
     if channel.followed.is_some() {
-        let others = first_few(5, channel.others().iter());
+        let others = first_few(5, channel.external_msp_ids().iter());
         return format!(
             "channel {} (follows {others}): peers of {members}",
             channel.name
@@ -178,7 +178,8 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
     )
 }
 
-/// Includes how many orderers can be evicted, because all namespaces share one budget.
+/// The line of the overview for a namespace. It includes how many orderers can be evicted, because
+/// all namespaces share one budget.
 fn namespace_line(namespace: &Namespace, network: &Network) -> String {
     let orgs: Vec<&str> = network
         .orgs
@@ -213,7 +214,7 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
     )
 }
 
-/// Shows the brokers by the names in the channels.
+/// The line of the overview for Kafka. It shows the brokers by the names that the channels use.
 fn kafka_line(kafka: &Kafka) -> String {
     let Kafka {
         pods,
@@ -245,8 +246,8 @@ fn org_line(org: &Org) -> String {
     format!("{kind} {} ({}, {})", org.name, org.msp_id, org.domain)
 }
 
-/// Lists all ports of the Service, because one can differ from the default to make room for a port
-/// that the user set.
+/// The line of the overview for a node. It lists all ports of the Service, because one can differ
+/// from the default to make room for a port that the user set.
 fn node_line(node: &Node, network: &Network) -> String {
     let mut ports = Vec::new();
     for port in &node.service_ports {
@@ -259,7 +260,7 @@ fn node_line(node: &Node, network: &Network) -> String {
             ports.push(format!("{} {}", port.target.as_str(), port.port));
         }
     }
-    let outside = outside(node.exposure.as_ref(), network);
+    let outside = exposure_text(node.exposure.as_ref(), network);
     format!(
         "{}  {}  {}  [{}]{outside}",
         node.name,
@@ -271,9 +272,9 @@ fn node_line(node: &Node, network: &Network) -> String {
 
 const TO_BE_ALLOTTED: &str = "node port allocated by `render`";
 
-/// How the node is exposed. A node port that `render` has not allocated yet is not shown, because
-/// another node may get it.
-fn outside(exposure: Option<&Exposure>, network: &Network) -> String {
+/// The end of a line that says how a node is exposed; empty if it is not. A node port that `render`
+/// has not allocated yet is not shown, because another node may get it.
+fn exposure_text(exposure: Option<&Exposure>, network: &Network) -> String {
     let Some(exposure) = exposure else {
         return String::new();
     };

@@ -2,10 +2,10 @@
 
 use super::terminal::one_line;
 
-/// A longer cell moves only the rest of its own row.
+/// The maximum width of a column, in characters. A longer cell moves only the rest of its own row.
 const WIDEST: usize = 120;
 
-/// Rows under a heading, each column as wide as its widest cell.
+/// A text table: rows under a heading, each column as wide as its widest cell.
 pub(super) struct Table {
     rows: Vec<Vec<String>>,
 }
@@ -17,6 +17,7 @@ impl Table {
         }
     }
 
+    /// Adds a row. Line breaks and tabs in its cells become spaces.
     pub(super) fn row(&mut self, cells: &[String]) {
         self.rows
             .push(cells.iter().map(|cell| one_line(cell)).collect());
@@ -31,12 +32,12 @@ impl Table {
         }
     }
 
-    /// Whether it has only its heading.
+    /// Whether the table has no rows below its heading.
     pub(super) fn is_empty(&self) -> bool {
         self.rows.len() == 1
     }
 
-    /// The text; no line ends in spaces.
+    /// The heading and the rows as aligned lines, none of which ends in spaces.
     pub(super) fn text(&self) -> String {
         let mut widths = vec![0; self.rows[0].len()];
         for row in &self.rows {

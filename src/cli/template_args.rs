@@ -14,7 +14,8 @@ pub(super) struct TemplateArgs {
 }
 
 impl TemplateArgs {
-    /// The templates of a command that renders. Reports problems in the user's own templates.
+    /// Reads the built-in templates and the user's own, and checks that they compile. Reports
+    /// problems in the user's templates, and warns of outdated ones.
     pub(super) fn load(
         &self,
         project: &Project,
@@ -26,7 +27,8 @@ impl TemplateArgs {
         Ok(templates)
     }
 
-    /// The same without compiling them.
+    /// Reads the built-in templates and the user's own, without compiling them. The user's are in
+    /// the folder of `--templates`, or else in the project's `templates`.
     pub(super) fn read(
         &self,
         project: &Project,

@@ -105,7 +105,7 @@ impl Eject {
             fs::named::write_new(&path, template.ejected().as_bytes(), FileMode::Public)?;
             written.push(path.display().to_string());
         }
-        report::made(Path::new(""), &written);
+        report::generated(Path::new(""), &written);
         let mut check = "check".to_owned();
         if dir != project.templates() {
             check += &format!(

@@ -17,7 +17,7 @@ use std::fmt::{self, Write as _};
 use std::io::{self, IsTerminal, StdoutLock, Write};
 use std::ops::Range;
 
-/// The columns of a shown line that its number and the text around its mark need.
+/// The columns that an excerpt reserves for its line number and the text around its mark.
 const AROUND_MARK: usize = 30;
 
 /// Text that is safe to print. Its only escape sequences are those of [`Text::paint`] and
@@ -26,7 +26,7 @@ const AROUND_MARK: usize = 30;
 pub(super) struct Text(String);
 
 impl Text {
-    /// Appends any text.
+    /// Appends text. A plain string is made safe to print first.
     pub(super) fn push(&mut self, text: impl Into<Text>) -> &mut Self {
         self.0.push_str(&text.into().0);
         self
@@ -38,7 +38,8 @@ impl Text {
         self
     }
 
-    /// A place with its line, in which the columns are marked as rustc marks them.
+    /// An excerpt of a file for a problem: the place, and its `line` with the place's columns
+    /// marked as rustc marks them.
     pub(super) fn excerpt(place: &Place, line: &str, style: Style) -> Self {
         let width = error_width().or_else(width).unwrap_or(DEFAULT_TERM_WIDTH);
         let mark = marked_columns(place, line);
@@ -65,7 +66,7 @@ impl Text {
         Self(renderer.render(&[Group::with_level(Level::ERROR).element(snippet)]))
     }
 
-    /// Without line breaks at its end.
+    /// A copy of the text without white space and line breaks at its end.
     pub(super) fn trimmed(&self) -> Self {
         Self(self.0.trim_end().to_owned())
     }
@@ -74,8 +75,8 @@ impl Text {
         self.0.is_empty()
     }
 
-    /// With its lines broken between words, except in code, which users copy. Without a width,
-    /// nothing changes: programs search logs by line.
+    /// The text with its lines broken between words to fit `width` columns, except in code, which
+    /// users copy. With `None`, nothing changes, because programs search logs by line.
     pub(super) fn wrapped(self, width: Option<usize>) -> Self {
         let Some(width) = width else { return self };
         let mut is_code = false;
@@ -98,7 +99,8 @@ fn marked_columns(place: &Place, line: &str) -> Range<usize> {
     }
 }
 
-/// Later lines are indented past a label, a number or a bullet.
+/// Breaks a line between words to fit `width` columns, but not between backticks. Later lines are
+/// indented past a label, a number or a bullet.
 fn wrap(line: &str, width: usize) -> String {
     let length = |text: &str| strip_str(text).flat_map(str::chars).count();
     let mut indent = line.len() - line.trim_start_matches(' ').len();
@@ -133,7 +135,7 @@ pub(super) fn width() -> Option<usize> {
     columns(&Term::stdout())
 }
 
-/// The same for stderr.
+/// The number of columns of stderr, if it is a terminal.
 pub(super) fn error_width() -> Option<usize> {
     columns(&Term::stderr())
 }
@@ -142,7 +144,7 @@ fn columns(terminal: &Term) -> Option<usize> {
     terminal.size_checked().map(|(_, columns)| columns.into())
 }
 
-/// Displays it without styles.
+/// Displays the text without styles.
 impl fmt::Display for Text {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         strip_str(&self.0).fmt(f)
@@ -155,12 +157,13 @@ impl<T: AsRef<str>> From<T> for Text {
     }
 }
 
-/// A text on one line, so that it cannot imitate the other lines of a table or a plan.
+/// Makes a text safe to print, and replaces its line breaks and tabs with spaces, so that it cannot
+/// imitate the other lines of a table or a plan.
 pub(super) fn one_line(text: &str) -> String {
     Text::from(text).0.replace(['\t', '\n'], " ")
 }
 
-/// Writes a product to stdout.
+/// Writes a command's result to stdout, with control characters escaped and private keys removed.
 pub(super) fn print(text: impl Into<Text>) -> io::Result<()> {
     let mut out = anstream::stdout().lock();
     out.write_all(text.into().0.as_bytes())?;
@@ -172,8 +175,8 @@ pub(super) fn eprint(text: impl Into<Text>) {
     let _ = anstream::stderr().write_all(text.into().0.as_bytes());
 }
 
-/// Stdout for exact bytes: Secrets, and products that were checked and escaped when they were
-/// created.
+/// Stdout without escaping, for exact bytes: Secrets, and output that was checked and escaped when
+/// it was created.
 pub(super) fn raw_stdout() -> StdoutLock<'static> {
     io::stdout().lock()
 }
@@ -202,7 +205,8 @@ pub(super) fn ask(question: &str) -> io::Result<String> {
     Ok(answer.trim().to_owned())
 }
 
-/// Asks for a text without showing it; `None` without a terminal.
+/// Asks for a secret, such as a passphrase, without showing what is typed. `None` without a
+/// terminal, or if reading fails.
 pub(super) fn ask_secret(question: &str) -> Option<String> {
     if !io::stderr().is_terminal() {
         return None;

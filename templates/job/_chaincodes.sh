@@ -1,5 +1,6 @@
 # Installs chaincodes, and approves and commits their definitions. Fabric 1.4 instantiates them.
 
+# Installs each package of `org` on each of its peers.
 install_packages() {
   local address id file chaincode=''
   get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
@@ -8,7 +9,7 @@ install_packages() {
   done
 }
 
-# Usage: install_package ADDRESS ID FILE
+# Installs a package on a peer, unless the peer has it. Usage: install_package ADDRESS ID FILE
 install_package() {
   local installed
   if holds .instantiates; then
@@ -35,7 +36,8 @@ query_committed() {
   fi
 }
 
-# The same for the lifecycle of Fabric 1.4.
+# Prints the version that Fabric 1.4 has instantiated, as JSON; `{}` if there is none.
+# Usage: query_instantiated ADDRESS
 query_instantiated() {
   local answer
   answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
@@ -71,13 +73,15 @@ compare_definition() {
   [[ -z $obstacle ]] || stop "$obstacle"
 }
 
+# Prints the input of `Init` for an upgrade. Stops if the files have no `upgradeArguments`.
 upgrade_arguments() {
   holds 'chaincode.upgrade != null' || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
 \`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
   get chaincode.upgrade
 }
 
-# Peers are asked early only about an edit, because they may need a restart before they answer.
+# Stops if an edited chaincode must not replace the channel's definition. Peers are asked this early
+# only about an edit, because they may need a restart before they answer.
 check_chaincode() {
   local committed='' instantiated
   holds 'chaincode.orgs != []' || return 0
@@ -86,6 +90,7 @@ check_chaincode() {
   fi
 }
 
+# Waits for the servers of `chaincode`, and then until it is committed and initialized in `channel`.
 set_up_chaincode() {
   local org=''
   org=$(get 'chaincode.orgs[0] // empty')
@@ -95,7 +100,8 @@ set_up_chaincode() {
   say "$channel: $chaincode $(get chaincode.definition.version) is ready"
 }
 
-# After an approval or a commit, peers no longer call the old server.
+# Fails unless each server of the chaincode accepts connections. This comes first, because peers no
+# longer call the old server after an approval or a commit.
 reach_servers() {
   local address
   for address in $(get 'chaincode.servers[]'); do
@@ -147,6 +153,7 @@ change_chaincode() {
   "$@"
 }
 
+# Prints the name of `org`, unless it has approved the definition with the right package.
 print_unless_approved() {
   local approved
   if ! holds '$found.approvals[org.msp_id]' --argjson found "$approvals"; then
@@ -163,7 +170,8 @@ print_unless_approved() {
   fi
 }
 
-# All peers of the org endorse, so that each has the approval's private data without gossip.
+# Approves the definition for `org`. All peers of the org endorse, so that each has the approval's
+# private data without gossip.
 approve() {
   local error=''
   if ! transact 'org | [{address: .peers[], root}]' lifecycle chaincode approveformyorg \
@@ -174,7 +182,8 @@ approve() {
   say "$channel: $org has approved $chaincode as sequence $sequence"
 }
 
-# An org approves when its peers and its server are ready, so the commit waits for the whole project.
+# Commits the definition, and then fails, so that the next attempt reads it back. An org approves when
+# its peers and its server are ready, so the commit waits for the whole project.
 commit() {
   local lacking
   if holds channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
@@ -190,6 +199,8 @@ commit() {
   fail "$chaincode is not committed yet"
 }
 
+# Instantiates or upgrades the chaincode in Fabric 1.4, and then fails, so that the next attempt reads
+# it back.
 instantiate() {
   local verb=instantiate input
   input=$(get chaincode.init)
@@ -205,7 +216,8 @@ instantiate() {
   fail "$chaincode is not instantiated yet"
 }
 
-# A chaincode is initialized if a peer passes a query on to it, whatever it then answers.
+# Calls `Init` if the chaincode requires it and is not initialized yet. A chaincode is initialized if a
+# peer passes a query on to it, whatever it then answers.
 initialize() {
   local org='' input error
   holds 'chaincode | .definition.init_required and .runner != null' || return 0
@@ -228,6 +240,7 @@ initialize() {
   exclusively send_init --name "$chaincode" --ctor "$input"
 }
 
+# Sends the `Init` transaction, and also succeeds if another came first. Usage: send_init OPTION...
 send_init() {
   transact 'chaincode.initializers[]' chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
 }

@@ -11,7 +11,8 @@ check_configuration() {
   compare_configuration
 }
 
-# An orderer may be down, or know only the administrator's old certificate until it restarts.
+# Stops if an orderer lacks a channel that is in use. Orderers that do not answer are ignored: one may
+# be down, or know only the administrator's old certificate until it restarts.
 check_orderers() {
   for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
   check_empty_orderers
@@ -28,7 +29,8 @@ ask_orderers() {
   return "$status"
 }
 
-# An empty orderer would forget its votes, or create other blocks. So it only joins a new channel.
+# Stops if the answers from `ask_orderers` show an orderer without the channel, although it is in use.
+# An empty orderer would forget its votes, or create other blocks, so it only joins a new channel.
 check_empty_orderers() {
   local heights empty url
   heights=$(cat /dev/null "$work/$channel"@*.heights)
@@ -41,6 +43,7 @@ check_empty_orderers() {
   fi
 }
 
+# Joins the orderers of this namespace to a new channel.
 join_orderers() {
   await "an orderer did not respond" ask_all_orderers
   await "the nodes did not say whether they have the channel" check_empty_orderers
@@ -51,6 +54,7 @@ ask_all_orderers() {
   for_each_org 'channel.ordering_orgs[]' ask_orderers || fail_for_missing orderer
 }
 
+# Sends the genesis block to each orderer of `org` that lacks the channel.
 join_own_orderers() {
   local address height answer
   ask_orderers
@@ -64,6 +68,7 @@ join_own_orderers() {
   done <"$work/$channel@$org.heights"
 }
 
+# Creates and configures `channel` if it is new, sets its first anchor peers, and joins its peers.
 set_up_channel() {
   local is_new=true
   if is_recorded; then is_new=false; else join_orderers; fi
@@ -138,7 +143,8 @@ update_configuration() {
   fail "the channel lacks $(jq -rs '.[0].subject' "$work/parts.json")"
 }
 
-# Fabric's procedure from "Updating a channel configuration".
+# Computes, signs and submits the update for this Job's parts in $work/parts.json, as in Fabric's
+# "Updating a channel configuration".
 send_update() {
   local org='' error=''
   check_no_other_writer
@@ -160,8 +166,8 @@ send_update() {
   refuse "no organization of this namespace may send an update"
 }
 
+# Submits the anchor peer update of `org`, and succeeds once the orderers reject it as outdated.
 # configtxlator cannot read a BFT channel, so `render` has computed this update for its genesis block.
-# It has taken effect when the orderers reject it as outdated.
 send_anchor_peers() {
   local error
   if submit update --file "$files/$org.$NAMESPACE.$channel.anchors.tx"; then
@@ -175,6 +181,8 @@ join_peers() {
   for address in $(get 'org.peers[]'); do await "the peer at $address did not join" join_peer "$address"; done
 }
 
+# Joins a peer to the channel. If it has joined, stops if its genesis block differs. Usage: join_peer
+# ADDRESS
 join_peer() {
   local channels error block=$work/block.$BASHPID
   channels=$(peer_at "$1" channel list) || fail_for_missing peer
@@ -192,7 +200,8 @@ join_peer() {
   fi
 }
 
-# A peer with `joinBy: snapshot` starts with the state of another peer of its org, if one has the channel.
+# Stops if a peer has `joinBy: snapshot` and another peer of its org has the channel, because the peer
+# would have to start with that one's state. Usage: check_no_snapshot ADDRESS
 check_no_snapshot() {
   local address channels
   holds 'any(own_nodes; .address == $peer and .joins_by_snapshot)' --arg peer "$1" || return 0
@@ -213,13 +222,15 @@ newest_block() {
     fail "\`peer\` has logged no block"
 }
 
-# A new peer is ready before it has all blocks. It may take any time, as long as it gets on.
+# Waits until the peers have the channel's newest block, because a new peer is ready before that. This
+# may take any time, as long as they make progress.
 await_blocks() {
   local newest
   newest=$(await "no orderer returned its newest block" newest_block)
   for_each_org 'channel.peer_orgs[]' await_own_peers "$newest"
 }
 
+# Waits until each peer of `org` has a block. Usage: await_own_peers BLOCK_NUMBER
 await_own_peers() {
   local address height
   for address in $(get 'org.peers[]'); do
@@ -230,6 +241,7 @@ await_own_peers() {
   done
 }
 
+# Prints a peer's ledger height, or fails unless it is above HEIGHT. Usage: height_above HEIGHT ADDRESS
 height_above() {
   local info
   info=$(peer_at "$2" channel getinfo --channelID "$channel")

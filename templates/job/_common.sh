@@ -9,7 +9,8 @@ export LC_ALL=C
 : "${ACCOUNT:=/var/run/secrets/kubernetes.io/serviceaccount}"
 # In seconds. The timeout of one step leaves enough time to pull images.
 : "${TIMEOUT:=600}" "${PAUSE:=1}"
-# The same for errors that only pass while kubectl applies the manifests, or while a node restarts.
+# How many seconds to tolerate the errors in `lasting`, which only pass while kubectl applies the
+# manifests, or while a node restarts.
 : "${PATIENCE:=40}"
 lasting='HTTP 40[13]|BAD_REQUEST| is missing: '
 work=$(mktemp -d)
@@ -18,11 +19,13 @@ channel='' org='' chaincode='' waited=0
 
 # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
 exec 3>&1
+# Writes its arguments to the Job's log, after the time.
 say() {
   printf '%(%T)T %s\n' -1 "$(printable "$*")" >&3
 }
 
-# Reasons quote chaincodes and the nodes of other companies, which must not control a terminal.
+# Prints a text without control characters. Reasons quote chaincodes and the nodes of other companies,
+# which must not control a terminal.
 printable() {
   printf '%s' "$1" | tr '\t\n' ' ' | tr --complement '[:print:]' '?'
 }
@@ -40,10 +43,12 @@ stop() {
   exit 3
 }
 
+# Fails the Job for something that needs `fabkube apply`. Usage: refuse REASON
 refuse() {
   stop "$1: run \`fabkube apply\`"
 }
 
+# Fails the Job for something that waiting has not cured, and says how to retry. Usage: give_up REASON
 give_up() {
   stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
 files after \`kubectl -n $NAMESPACE delete job $JOB\`"
@@ -77,7 +82,8 @@ await() {
   done
 }
 
-# Most lookups need only one channel, so each gets a file of its own.
+# Splits network.json into $work/network.json and a file $work/CHANNEL.entry for each channel, because
+# most lookups need only one channel.
 split_document() {
   local channel='' index=0 name
   jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
@@ -104,7 +110,8 @@ get() {
     '"$1" "$work/network.json"
 }
 
-# A failure of jq does not mean "no".
+# Succeeds if a filter for `get` gives `true`. Exits if jq fails, because that does not mean "no".
+# Usage: holds FILTER [JQ_OPTION...]
 holds() {
   local answer
   answer=$(get "$@") || exit
@@ -135,6 +142,7 @@ for_each_org() {
   return "$status"
 }
 
+# Prints one SHA-256 for the names and contents of the files in a folder. Usage: checksum FOLDER
 checksum() {
   (cd "$1" && for file in *; do sha256sum -- "$file"; done) | sort | sha256sum | cut -c -64
 }

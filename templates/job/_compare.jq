@@ -20,7 +20,8 @@ def differing_parts($edited; $config):
     else select(($found | content) != (.element | content)) end
   | .found = ($found | content);
 
-# An element that exists keeps its `mod_policy`, which the files cannot set.
+# Sets or removes a part in a channel configuration, which is the input. An element that exists keeps
+# its `mod_policy`, which the files cannot set.
 def set_part($part):
   if $part.element == null then delpaths([$part.path])
   else setpath($part.path; $part.element + (getpath($part.path) // $part.element | {mod_policy})) end;
@@ -33,7 +34,7 @@ def definition:
     | with_entries(select(.value and .value != []))
   end;
 
-# Versions such as `1.10` and `v2` have an order. Others, such as commit hashes, have none.
+# Whether a list of versions can be ordered, as `1.10` and `v2` can, and commit hashes cannot.
 def have_order:
   all(test("^v*[0-9]+(\\.[0-9]+)*$"));
 

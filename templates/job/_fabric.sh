@@ -16,12 +16,13 @@ peer_at() {
   return 1
 }
 
-# The same, with the first peer of `org`.
+# Like `peer_at`, with the first peer of `org`. Usage: own_peer ARGUMENT...
 own_peer() {
   peer_at '' "$@"
 }
 
-# The same, with one of the channel's orderers. Usage: at_orderer INDEX ARGUMENT...
+# Like `own_peer`, with the options for one of the channel's orderers. Usage: at_orderer INDEX
+# ARGUMENT...
 at_orderer() {
   local options
   mapfile -t options < <(get 'channel.orderers[$index]
@@ -29,7 +30,7 @@ at_orderer() {
   own_peer "${@:2}" --channelID "$channel" "${options[@]}"
 }
 
-# The same, with the first orderer that answers. After a failure, `error` has the reason.
+# Like `at_orderer`, with the first orderer that answers. After a failure, `error` has the reason.
 at_any_orderer() {
   local index
   error="the files name no orderer"

@@ -14,7 +14,7 @@ http() {
   esac
 }
 
-# Usage: api METHOD PATH [CURL_OPTION...]
+# Calls the Kubernetes API, and prints the answer like `http`. Usage: api METHOD PATH [CURL_OPTION...]
 api() {
   local host=$KUBERNETES_SERVICE_HOST type=application/json
   [[ $host != *:* ]] || host="[$host]"
@@ -24,13 +24,14 @@ api() {
     --header @<(echo "Authorization: Bearer $(<"$ACCOUNT/token")") "${@:3}"
 }
 
-# Usage: delete PATH [PRECONDITION]
+# Deletes a Kubernetes object, if it exists. Usage: delete PATH [PRECONDITION]
 delete() {
   api DELETE "$1" --data '{"propagationPolicy": "Background", "preconditions": {'"${2:-}"'}}' >/dev/null
 }
 
-# A channel must not start with addresses that do not resolve. A cluster can serve several domains,
-# so another name is not enough to stop. Usage: check_domain RESOLV_CONF
+# Stops if the cluster does not serve the files' `clusterDomain`, because a channel must not start with
+# addresses that do not resolve. A cluster can serve several domains, so another name is not enough to
+# stop. Usage: check_domain RESOLV_CONF
 check_domain() {
   local wanted found pattern='[[:space:]]svc\.([^[:space:]]+)'
   [[ -r $1 && $(<"$1") =~ $pattern ]] || return 0
@@ -42,13 +43,14 @@ network has never run, delete all its ledgers with \`fabkube destroy --delete-vo
   fi
 }
 
-# curl exits with 6 if DNS does not know the host.
+# Succeeds if DNS serves a cluster domain. curl exits with 6 for an unknown host. Usage: resolves DOMAIN
 resolves() {
   curl --silent --noproxy '*' --max-time 30 "https://kubernetes.default.svc.$1./" >/dev/null || (($? != 6))
 }
 
-# kubectl never runs a Job twice. So each Job deletes the others, which then run again after an undo.
-# The list comes first: a newer Job is created only after the ConfigMap has its name.
+# Deletes the network's other Jobs and its operator. kubectl never runs a Job twice, so this lets them
+# run again after an undo. The Jobs are listed first, because a newer Job is created only after the
+# ConfigMap has its name.
 replace_jobs() {
   local all current job
   all=$(api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" | jq -r '.items[].metadata.name')
@@ -92,7 +94,8 @@ exclusively() (
   wait "$worker"
 )
 
-# A Lease is free if it has no holder, or has not changed for 15 seconds.
+# Waits until the Lease is free, and takes it. A Lease is free if it has no holder, or has not changed
+# for 15 seconds. Usage: take_lease PATH_OF_LEASES
 take_lease() {
   local found version holder seen='' since
   while true; do
@@ -108,7 +111,8 @@ take_lease() {
   write_lease "$1"
 }
 
-# Kubernetes refuses this if the Lease no longer has the version that this process saw last.
+# Creates or renews the Lease. Kubernetes refuses this if the Lease no longer has the version that this
+# process saw last. Usage: write_lease PATH_OF_LEASES
 write_lease() {
   local request=(PUT "$1/fabkube")
   [[ -n ${versions[$1]} ]] || request=(POST "$1")
@@ -120,7 +124,7 @@ END
   )
 }
 
-# After a failure, the Lease expires.
+# Deletes the Leases that this process holds. One that cannot be deleted expires.
 release_leases() {
   local lease
   for lease in "${!versions[@]}"; do

@@ -34,7 +34,8 @@ main() {
   say "done"
 }
 
-# Edits of running channels need only a quorum, so they come before the steps that need each node.
+# Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
+# before the steps that need each node.
 set_up() {
   for_each_channel if_recorded check_channel
   for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_unmarked_volumes
@@ -52,7 +53,8 @@ set_up() {
   for_each_channel for_each_chaincode set_up_chaincode
 }
 
-# Others may be able to edit the ConfigMaps, so the Job uses only checked copies of their files.
+# Copies the mounted files to $files, and fails if their checksum differs. Others may be able to edit
+# the ConfigMaps, so the Job uses only these checked copies.
 copy_files() {
   local part
   rm -rf "$files"
@@ -64,7 +66,7 @@ copy_files() {
   split_document
 }
 
-# `fabkube status` shows the last line.
+# Writes why the Job stopped, if it did, as the last line of the log, which `fabkube status` shows.
 finish() {
   [[ ! -e $work/failed ]] || say "stopped: $(head -n 1 "$work/failed" | tee "$TERMINATION_LOG")"
 }

@@ -1,12 +1,14 @@
 # The states of nodes, and the order of their restarts.
 
-# For the status of a container. Restarts count only while it is down, because they may be old.
+# Whether a container's status shows that it keeps crashing, or cannot get its image. Restarts count
+# only while it is down, because they may be old.
 def is_failing:
   (.restartCount >= 2 and .state.running == null and .state.terminated.exitCode != 0)
   or (.state.waiting | "\(.reason) \(.message)"
     | test("InvalidImageName|NeverPull|pull.*(not found|manifest unknown|denied|nauthorized|no match)"));
 
-# A machine that stops reporting cannot say that the containers are down, nor that they have ended.
+# Whether a pod's machine has stopped reporting. Such a machine cannot say that the containers are down,
+# nor that they have ended.
 def is_missing:
   (.metadata.deletionTimestamp // "" | . != "" and fromdate < now - 15)
   or (.status.conditions // [] | INDEX(.type)
@@ -30,6 +32,7 @@ def state($set; $pod):
     elif any($pod.status | .containerStatuses[]?, .initContainerStatuses[]?; is_failing) then "failing"
     else "starting" end;
 
+# Adds `state` and the pod's `uid` to each node in a list. $lists has the StatefulSets and the pods.
 def with_states($lists):
   ([$lists[] | .kind as $kind | .items[] | {"\($kind) \(.metadata.namespace) \(.metadata.name)": .}]
     | add) as $objects
@@ -37,6 +40,7 @@ def with_states($lists):
     | .state = state($objects["StatefulSetList \(.namespace) \(.name)"]; $pod)
     | .uid = $pod.metadata.uid);
 
+# A message that names the missing nodes in a list.
 def missing_nodes:
   map(select(.state == "missing") | "\(.name) is missing: its machine does not answer") | join("; ");
 
@@ -61,8 +65,8 @@ def with_votes($nodes):
     elif .node or (.answer | test("FORBIDDEN|BAD_REQUEST")) then "refusing"
     else "silent" end);
 
-# A Raft orderer delivers blocks only while it knows a leader. An external one that this Job cannot reach
-# may still vote.
+# Whether a channel from `with_votes` has a quorum. A Raft orderer delivers blocks only while it knows a
+# leader. An external one that this Job cannot reach may still vote.
 def has_quorum:
   .consenters - (.orderers | map(select(.vote == "silent" and (.node or (.answer | test("UNAVAILABLE"))))) | length) >= .quorum
   or ((.is_bft | not) and any(.orderers[]; .vote == "delivering"));

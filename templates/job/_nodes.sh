@@ -11,7 +11,7 @@ list_nodes() {
   mv "$file" "$work/nodes"
 }
 
-# Like `get`, with these states as input.
+# Like `get`, with the states from `list_nodes` as input.
 with_nodes() {
   get '$nodes[0] | '"$1" --slurpfile nodes "$work/nodes" "${@:2}"
 }
@@ -48,7 +48,8 @@ ask_for_blocks() {
   } | get 'channel | with_answers($lines | split("\n"))' --rawfile lines /dev/stdin
 }
 
-# kubectl applies objects one by one, and the Secrets may come from elsewhere.
+# Fails until the StatefulSets and the nodes' Secrets are those of this Job's manifests. kubectl applies
+# objects one by one, and the Secrets may come from elsewhere.
 has_manifests() {
   local name
   list_nodes
@@ -77,6 +78,7 @@ peers_catch_up() {
   [[ -s $file && $(<"$file") != "$before" ]]
 }
 
+# Prints the ledger height in `channel` of each peer that is still starting.
 ask_new_peers() {
   local org='' address root
   org=$(get 'channel.orgs[0]')
@@ -131,8 +133,9 @@ check_hope() {
   esac
 }
 
-# A working node waits until the set-up has compared the network with the files. A state must also
-# last: an orderer delivers blocks until it has missed the leader, and an election takes some seconds.
+# Succeeds if this Job may restart a node now. A working node waits until the set-up has compared the
+# network with the files. A state must also last: an orderer delivers blocks until it has missed the
+# leader, and an election takes some seconds.
 # Usage: may_restart STATE NAMESPACE SECONDS_IN_THIS_STATE
 may_restart() {
   [[ $2 == "$NAMESPACE" ]] || return
@@ -145,7 +148,8 @@ may_restart() {
   esac
 }
 
-# Looks again, because another Job may have restarted a node before this one got the Lease.
+# Deletes a node's pod if that node is still next: another Job may have restarted one before this Job
+# got the Lease. Usage: restart_node LINE_FROM_NEXT_NODE
 restart_node() {
   local next name uid
   has_manifests

@@ -9,26 +9,30 @@
 #
 # Functions with the parameter $record take a channel of network.json as their input.
 
+# Turns the lines `DIGEST,DIGEST SUBJECT` of a ConfigMap into a record. `print_record` is the reverse.
 def parse_record:
   [splits("\n") | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
 
 def print_record: [to_entries[] | "\(.value | join(",")) \(.key)\n"] | add;
 
+# The digests that a record has for a subject; `["none"]` if it lacks the subject.
 def recorded($record; $subject): $record[$subject] // ["none"];
 
 def is_changed($record; $subject): recorded($record; $subject) != [.digests[$subject] // "none"];
 
+# The subjects of the configuration whose digests differ between the files and the record.
 def edited_subjects($record): [.parts[].subject as $subject | select(is_changed($record; $subject)) | $subject];
 
 # Whether the files add a subject, and it has never had another value.
 def is_added($record; $subject):
   .digests[$subject] and recorded($record; $subject) - [.digests[$subject]] == ["none"];
 
+# The name of the chaincode that a subject belongs to, or null.
 def chaincode_of: capture("^(value of )?chaincode (?<name>[^ ]+)").name // null;
 
 def is_history: startswith("version ");
 
-# What a new channel starts with.
+# The record that a new channel starts with.
 def first_record:
   .start as $start | .digests + $start
   | delpaths($start | keys | map(["identity of \(.)"]))
@@ -40,6 +44,7 @@ def announced($record; $chaincode):
   | reduce ($record + $wanted | keys[] | select(chaincode_of == $chaincode and (is_history | not)))
       as $subject ($record; .[$subject] = (recorded($record; $subject) + [$wanted[$subject] // "none"] | unique));
 
+# The record after the files are carried out: their digests, and the versions that have run.
 def finished($record):
   ($record | with_entries(select(.key | is_history))) + (.digests | map_values([.]));
 
@@ -56,6 +61,7 @@ def keeps_version($record; $subject; $chaincode):
   | (is_known($subject) | not)
     and ($record[$chaincode.history] or is_known($value) or ($record[$subject] and $record[$value] == null));
 
+# Why the Job cannot change a subject of a chaincode, or nothing if it can.
 def chaincode_obstacle($record; $subject):
   # A chaincode that the files no longer have stays defined.
   (.chaincodes[] | select(.name == ($subject | chaincode_of))) as $chaincode

@@ -1,6 +1,7 @@
 # Reads and writes the record of a channel (see _record.jq), which `fabkube apply` shares.
 # $work/CHANNEL.record is this Job's copy. It is `null` for a new channel.
 
+# Prints the channel's record from the cluster as JSON, or `null` if it has none.
 fetch_record() {
   fetch_note "$(get channel.record)" |
     get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
@@ -56,7 +57,8 @@ stop_for_genesis_block() {
 never run, $remedy; otherwise, run \`fabkube apply\`"
 }
 
-# Others can take the Lease between two steps. They may have carried out the same files.
+# Refreshes this Job's copy of the record, and stops if others have deployed different files. They can
+# take the Lease between two steps, but may have carried out the same files.
 check_no_other_writer() {
   local found
   found=$(fetch_record)
@@ -68,7 +70,8 @@ check_no_other_writer() {
     refuse "other files were deployed while this Job was running; get the newest ones"
 }
 
-# Usage: write_record FILTER [JQ_OPTION...]
+# Replaces the record by the result of a filter for `with_record`. Usage: write_record FILTER
+# [JQ_OPTION...]
 write_record() {
   check_no_other_writer
   with_record "$@" >"$work/$channel.sent"
@@ -80,12 +83,13 @@ write_record() {
   cp "$work/$channel.sent" "$work/$channel.record"
 }
 
-# The record gets both sides of a change before the change is made. So if this Job is killed, the
+# Records both sides of a configuration change before the change is made. So if this Job is killed, the
 # next one knows the value that it finds, even with other files.
 announce_configuration() {
   write_record 'announced($record; null)'
 }
 
+# Records that the files have been carried out completely in `channel`.
 record_end() {
   write_record 'finished($record)'
 }

@@ -3,8 +3,10 @@
 #
 # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.
 
+# Whether the input list and $other have an element in common.
 def overlaps($other): . - $other != .;
 
+# The mark of a claim as `{blocks, authorities}`, or nothing if it has no valid one.
 def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
 
 # Whether each marked volume of the files' nodes has their network, by the name of its claim.
@@ -36,6 +38,7 @@ def is_abandoned($map; $claims):
   | .first_blocks != [] and $blocks != []
     and (.first_blocks + [$claims.items[] | mark.blocks[]] | overlaps($blocks) | not);
 
+# The number of bytes in a Kubernetes quantity, such as `10Gi`.
 def bytes:
   capture("^(?<number>[0-9.e]+)(?<prefix>[a-zA-Z]?)(?<binary>i?)$")
   | (.number | tonumber)

@@ -18,6 +18,7 @@ check_owner() {
   stop_for_other_network "the volume $foreign has the ledgers"
 }
 
+# Succeeds if the mark of any node's volume matches the network in the files.
 has_own_volume() {
   [[ $(with_claims 'matches($claims) | any') == true ]]
 }
@@ -30,7 +31,8 @@ stop_for_other_volumes() {
   stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database"
 }
 
-# After `fabkube destroy`, Kubernetes accepts any StatefulSet, and gives it the old volumes.
+# Stops if a claim is smaller than its StatefulSet says, or has another class. After `fabkube destroy`,
+# Kubernetes accepts any StatefulSet, and gives it the old volumes.
 check_sizes() {
   local unfit
   unfit=$(api GET "/apis/apps/v1/namespaces/$NAMESPACE/statefulsets" |
@@ -44,8 +46,8 @@ fetch_note() {
     with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
 }
 
-# A volume without a mark is new, or was restored from a snapshot. If it has ledgers, it gets a mark
-# only if one of them has the genesis block of the files.
+# Stops if a node of `org` has an unmarked volume with ledgers, unless one of them has the genesis block
+# of the files. A volume without a mark is new, or was restored from a snapshot.
 compare_unmarked_volumes() {
   local name address admin channels
   with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
@@ -62,6 +64,7 @@ compare_unmarked_volumes() {
     done
 }
 
+# Stops unless the first of a node's ledgers that can be compared has the genesis block of the files.
 # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
 compare_ledgers() {
   local channel='' wanted index error block=$work/block.$BASHPID
@@ -84,6 +87,7 @@ compare_ledgers() {
   refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
 }
 
+# Writes a node's genesis block of `channel` to a file.
 # Usage: fetch_first_block ADDRESS INDEX_IF_IT_IS_AN_ORDERER FILE
 fetch_first_block() {
   if [[ -n $2 ]]; then
@@ -93,6 +97,7 @@ fetch_first_block() {
   fi
 }
 
+# Adds the network of the files to the mark of each node's claim. Fails while a claim is missing.
 mark_volumes() {
   local missing name patch
   check_owner
@@ -103,8 +108,8 @@ mark_volumes() {
   done
 }
 
-# A node that has started with the Secrets of another network can be ready, but it serves nobody.
-# So it restarts at once, whatever the quorum.
+# Restarts the nodes that have started with the Secrets of another network. They can be ready, but serve
+# nobody, so they restart at once, whatever the quorum.
 restart_foreign_nodes() {
   local name uid url root
   api GET "/api/v1/namespaces/$NAMESPACE/pods" | get '
@@ -125,6 +130,7 @@ restart_foreign_nodes() {
   done <"$work/running"
 }
 
+# Succeeds if a node's TLS certificate is from another CA, or lacks the consenter key in the files.
 # Usage: has_foreign_key NODE URL ROOT_FILE
 has_foreign_key() {
   local key status=0 probe=(curl --silent --globoff --noproxy '*' --max-time 3 --output /dev/null "$2")

@@ -2,8 +2,8 @@
 # Arguments: DATA_FOLDER [remove-old-logs]
 data=$1
 
-# Fabric keeps the Raft log of a channel that an orderer leaves, and would use it for a new channel
-# with that name.
+# Deletes the Raft logs and snapshots of channels that the orderer has left. Fabric keeps them, and
+# would use them for a new channel with the same name.
 remove_old_logs() {
   [ -d "$data/chains" ] || return
   for folder in "$data"/etcdraft/*/; do

@@ -5,6 +5,7 @@ catching_up=$1/catching-up
 shift 4
 
 has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
+# Drops the peer's databases, so that it rebuilds them from its blocks. Exits if that fails.
 rebuild() { mkdir -p "$ledgers/chains/chains"; peer node rebuild-dbs || exit; previous=$database; }
 
 # Finds the database that has the state of the blocks. Older volumes show it only by their folders.

@@ -14,20 +14,22 @@ peer channel list >/dev/null || exit
 progress=$data/catching-up
 [ -d "$progress" ] || exit 0
 
-# A peer that has caught up knows the current orderers and their CAs. The image cannot decode a
-# configuration, so this keeps only its text, which is also a valid CA file.
+# Writes the printable text of the configuration of $channel to $progress/.config. It names the current
+# orderers, and is also a valid CA file. The image cannot decode a configuration.
 read_config() {
   peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"GetChannelConfig\",\"$channel\"]}" 2>"$progress/.error" |
     LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/' >"$progress/.config"
 }
 
-# Each address follows its length, which is a printable byte from 32 on. Only the targets of
-# `addressOverrides` may be reachable.
+# Prints the addresses in that configuration, and the targets of `addressOverrides`, which may be the
+# only reachable ones. In the configuration, each address follows its length, which is a printable byte
+# from 32 on.
 orderers() {
   sed -En '/^.{33,127}$/s/.//; /^[][A-Za-z0-9_.:-]+:[0-9]+$/p' "$progress/.config"
   grep -Eo '\bto"?: *[^,} ]+' "$FABRIC_CFG_PATH/core.yaml" | tr -d '" ' | cut -c 4-
 }
 
+# Asks an orderer for the newest block of $channel, and prints the log, which has the block's number.
 # Arguments: ADDRESS
 fetch_newest() {
   [ "$CORE_PEER_TLS_ENABLED" != true ] || set -- "$1" --tls --cafile "$progress/.config" \
@@ -35,7 +37,8 @@ fetch_newest() {
   FABRIC_LOGGING_SPEC=info peer channel fetch newest /dev/null -c "$channel" -o "$@" 2>&1
 }
 
-# Waiting cannot help if the channel's ACLs forbid a question, so that counts as success.
+# Succeeds if the peer has the newest block of $channel. It also succeeds if the channel's ACLs forbid
+# the question, because waiting cannot help then.
 has_caught_up() {
   read_config
   ! grep -q 'access denied for' "$progress/.error" || return 0

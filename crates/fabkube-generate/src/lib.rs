@@ -30,8 +30,8 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! Start reading at [`pipeline`], which runs the stages in order, and then at [`crypto`], [`channel`]
-//! and [`render`], which do their work.
+//! Start reading at [`pipeline`], which runs the stages in order, and then at [`crypto`],
+//! [`channel`] and [`render`], which do their work.
 //!
 //! Each module uses only those above it. The crate exists only for fabkube, and has no stable API.
 

@@ -18,7 +18,7 @@ use fabkube_model::words::first_few;
 use fabkube_model::yaml;
 use serde_json::{Map, Value, json};
 
-/// A profile that can be written as YAML or JSON.
+/// The connection profile for the applications of one org, which can be written as YAML or JSON.
 #[derive(Clone, Debug)]
 pub struct ConnectionProfile {
     value: Value,
@@ -31,7 +31,8 @@ impl ConnectionProfile {
         Self::of(&View::new(network, org, public, Reached::Within))
     }
 
-    /// The profile for applications that run beside `fabkube connect`.
+    /// The profile for applications that reach the nodes through the local ports of
+    /// `fabkube connect`.
     pub fn local(network: &Network, org: &Org, public: &PublicMaterial) -> Self {
         let forwards = network.forwards();
         let reached = Reached::Locally(&forwards);
@@ -39,6 +40,7 @@ impl ConnectionProfile {
     }
 
     /// The profile for applications outside the cluster, with the external addresses of the nodes.
+    /// Reports the nodes that are not exposed or have no `host`, and then fails.
     pub fn outside(
         network: &Network,
         org: &Org,
@@ -107,7 +109,8 @@ impl ConnectionProfile {
         Self { value }
     }
 
-    /// Adds the orderers of other companies to those of its channels that the org follows.
+    /// Adds the imported orderers of other companies to the profile's channels. Skips the orderers
+    /// of channels that the profile does not have.
     pub fn with_orderers(mut self, network: &Network, imported: &[ImportedOrderer]) -> Self {
         for orderer in imported {
             let address = &orderer.address;
@@ -124,12 +127,12 @@ impl ConnectionProfile {
         self
     }
 
-    /// As YAML.
+    /// The profile as YAML text.
     pub fn yaml(&self) -> String {
         yaml::value_of(&self.value).map_or_else(|_| self.json(), |value| yaml::to_text(&value))
     }
 
-    /// As JSON.
+    /// The profile as indented JSON text.
     pub fn json(&self) -> String {
         format!("{:#}\n", self.value)
     }
@@ -146,7 +149,8 @@ pub(crate) fn gateway_address(
     gateway.or_else(|| view.address(org.nodes.first()?))
 }
 
-/// The certificate contains the address, so no `ssl-target-name-override` is needed.
+/// A profile's entry for one endpoint: its URL, and with TLS its root certificates. The node's
+/// certificate contains the address, so no `ssl-target-name-override` is needed.
 fn entry(tls: Tls, address: &str, roots: &[u8]) -> Value {
     match tls {
         Tls::Off => json!({ "url": format!("grpc://{address}") }),
@@ -191,14 +195,18 @@ fn report(nodes: &[&Node], why: &str, problems: &mut Problems) {
 /// The number of nodes that a message names.
 const NAMED: usize = 5;
 
-/// Where the applications run.
+/// Where the applications of a profile run, which decides the addresses in it.
 #[derive(Clone, Copy)]
 enum Reached<'a> {
+    /// Applications run in the cluster.
     Within,
+    /// Applications run outside the cluster, and use the exposed addresses.
     Outside,
+    /// Applications run beside `fabkube connect`, and use these local ports.
     Locally(&'a [LocalPort]),
 }
 
+/// The network as the applications of one org reach it.
 struct View<'a> {
     network: &'a Network,
     org: &'a Org,
@@ -229,7 +237,7 @@ impl<'a> View<'a> {
             .collect()
     }
 
-    /// The orderers of all its channels.
+    /// The network's orderers that serve any channel of the org.
     fn orderers(&self) -> Vec<&'a Node> {
         let channels = self.channels();
         self.network
@@ -255,8 +263,9 @@ impl<'a> View<'a> {
         }
     }
 
-    /// The gateway: the Service over all peers, for Fabric 2.4 and later. Certificates from other
-    /// tools may not contain its name, and then nobody can connect to it.
+    /// The address of the org's gateway, the Service over all its peers. `None` before Fabric 2.4,
+    /// if these applications cannot reach it, or if a peer's TLS certificate lacks its host, as can
+    /// happen with certificates from other tools.
     fn gateway_address(&self) -> Option<HostPort> {
         if !self.network.fabric_version.features().gateway {
             return None;
@@ -278,7 +287,7 @@ impl<'a> View<'a> {
         let is_usable = self.network.tls == Tls::Off
             || self.org.nodes.iter().all(|node| {
                 let certificate = &self.public.node(node.id).tls.certificate;
-                certificate.names(&address.host)
+                certificate.is_valid_for_host(&address.host)
             });
         is_usable.then_some(address)
     }
@@ -313,7 +322,8 @@ impl<'a> View<'a> {
         Some((node.common_name.clone(), entry))
     }
 
-    /// The org's Fabric CA. Of its two CAs, this is the one that issues identities.
+    /// The name and the profile entry of the org's Fabric CA, if these applications can reach one.
+    /// Of the server's two CAs, the entry names the one that issues identities.
     fn authority(&self) -> Option<(String, Value)> {
         let ca = self.org.fabric_ca.as_ref()?;
         let address = match self.reached {
@@ -342,7 +352,8 @@ impl<'a> View<'a> {
         Some((name.clone(), entry))
     }
 
-    /// Every peer has every role. The gateway's Service is not a peer.
+    /// The `peers` of a channel in the profile: each peer of the org, with all roles. The gateway's
+    /// Service is left out, because it is not a peer.
     fn roles(&self) -> Value {
         let all = json!({
             "endorsingPeer": true,

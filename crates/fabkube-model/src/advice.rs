@@ -21,8 +21,8 @@ macro_rules! advice {
     }};
 }
 
-/// A remedy or a next step. It does not implement `Display`, so that `format!` cannot drop the
-/// options of its commands unnoticed.
+/// A remedy or a next step for the user: text with suggested commands. It does not implement
+/// `Display`, so that `format!` cannot drop the options of its commands unnoticed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Advice {
     parts: Vec<Part>,
@@ -35,7 +35,7 @@ enum Part {
 }
 
 impl Advice {
-    /// The text, with the user's options in each command.
+    /// The advice as text, with each command in backticks and with the options of `selection`.
     pub fn text(&self, selection: &ProjectSelection) -> String {
         let mut text = String::new();
         for part in &self.parts {
@@ -47,7 +47,8 @@ impl Advice {
         text
     }
 
-    /// The text for a reader whose options are unknown, such as that of a pod's log.
+    /// The advice as text, for a reader whose options are unknown, such as the reader of a pod's
+    /// log.
     pub fn without_options(&self) -> String {
         self.text(&ProjectSelection::default())
     }
@@ -94,7 +95,7 @@ impl Serialize for Advice {
 
 /// An argument of [`advice!`](crate::advice!).
 pub trait AdviceArgument {
-    /// What takes the place of `{}`.
+    /// The advice that replaces this argument's `{}` in the format string.
     fn to_advice(&self) -> Advice;
 }
 
@@ -123,6 +124,7 @@ impl AdviceArgument for Advice {
 pub struct AdviceBuilder(RefCell<Advice>);
 
 impl AdviceBuilder {
+    /// Wraps an argument so that formatting it appends the argument to this builder.
     pub fn slot(&self, argument: &impl AdviceArgument) -> impl fmt::Display {
         Slot {
             builder: self,
@@ -130,6 +132,7 @@ impl AdviceBuilder {
         }
     }
 
+    /// Formats `text`, whose arguments come from `slot`, and returns the collected advice.
     pub fn build(&self, text: fmt::Arguments<'_>) -> Advice {
         let mut writer = self;
         // Neither this writer nor a slot can fail.

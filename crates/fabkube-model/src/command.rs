@@ -9,13 +9,13 @@ use std::fmt;
 pub struct SuggestedCommand {
     kind: CommandKind,
     arguments: String,
-    /// The name of the user's option that it must not get.
+    /// The name of a user's option that is left out of this command, such as `-n`.
     omitted: Option<&'static str>,
-    /// Its own value for `--set`.
+    /// The value of an extra `--set`, which is printed after the user's options.
     settings: Option<&'static str>,
 }
 
-/// Decides which options a command gets.
+/// The kind of a suggested command, which decides its program and the options that it gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CommandKind {
     Offline,
@@ -24,42 +24,42 @@ enum CommandKind {
     Pipe,
 }
 
-/// A command of fabkube that has no option `--context`.
+/// Suggests `fabkube ARGUMENTS`, for a subcommand that has no option `--context`.
 pub fn fabkube(arguments: impl Into<String>) -> SuggestedCommand {
     SuggestedCommand::new(CommandKind::Offline, arguments.into())
 }
 
-/// A command of fabkube that has the option `--context`.
+/// Suggests `fabkube ARGUMENTS`, for a subcommand that talks to the cluster and takes `--context`.
 pub fn on_cluster(arguments: impl Into<String>) -> SuggestedCommand {
     SuggestedCommand::new(CommandKind::OnCluster, arguments.into())
 }
 
-/// A command of fabkube whose output goes to `kubectl apply`.
+/// Suggests `fabkube ARGUMENTS`, with its output piped into `kubectl apply -f -`.
 pub fn pipe(arguments: impl Into<String>) -> SuggestedCommand {
     SuggestedCommand::new(CommandKind::Pipe, arguments.into())
 }
 
-/// A command of kubectl.
+/// Suggests `kubectl ARGUMENTS`, with the user's `--context`.
 pub fn kubectl(arguments: impl Into<String>) -> SuggestedCommand {
     SuggestedCommand::new(CommandKind::Kubectl, arguments.into())
 }
 
-/// A command of kubectl in a namespace.
+/// Suggests `kubectl -n NAMESPACE ARGUMENTS`, with the user's `--context`.
 pub fn kubectl_in(namespace: &str, arguments: &str) -> SuggestedCommand {
     kubectl(format!("-n {namespace} {arguments}"))
 }
 
-/// `fabkube apply`.
+/// Suggests `fabkube apply`.
 pub fn apply() -> SuggestedCommand {
     on_cluster("apply")
 }
 
-/// `fabkube status`.
+/// Suggests `fabkube status`.
 pub fn status() -> SuggestedCommand {
     on_cluster("status")
 }
 
-/// `fabkube logs` for a node, a chaincode or an org.
+/// Suggests `fabkube logs NAME`, for a node, a chaincode or an org.
 pub fn logs(name: &str) -> SuggestedCommand {
     on_cluster(format!("logs {name}"))
 }
@@ -80,13 +80,14 @@ impl SuggestedCommand {
         self
     }
 
-    /// Adds `--set` after the user's options, because the last one wins.
+    /// Adds `--set SETTINGS` to the command. It follows the user's options, because the last one
+    /// wins.
     pub fn set(mut self, settings: &'static str) -> Self {
         self.settings = Some(settings);
         self
     }
 
-    /// The command for a shell.
+    /// The command line to paste into a shell, with the user's options from `selection`.
     pub(crate) fn line(&self, selection: &ProjectSelection) -> String {
         let arguments = &self.arguments;
         let mut project: String = selection
@@ -132,7 +133,7 @@ impl ProjectSelection {
         self
     }
 
-    /// The options of the project for a shell, each after a space.
+    /// The options that select the project, quoted for a shell, each with a leading space.
     pub fn project_options(&self) -> String {
         self.options.iter().map(ToString::to_string).collect()
     }
@@ -144,7 +145,7 @@ struct ProjectOption {
     value: String,
 }
 
-/// Displays it for a shell, after a space.
+/// Displays the option and its value, quoted for a shell and with a leading space.
 impl fmt::Display for ProjectOption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // As a word of its own, such a value would be taken for an option.
@@ -165,7 +166,7 @@ pub fn quoted_path(path: impl fmt::Display) -> String {
     quoted(format!("{prefix}{path}"))
 }
 
-/// A text as one word of a shell.
+/// Quotes a text, if necessary, so that a shell reads it as one word.
 pub fn quoted(text: impl fmt::Display) -> String {
     let text = text.to_string();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@".contains(c);

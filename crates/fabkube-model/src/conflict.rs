@@ -5,18 +5,18 @@
 /// end in `\n`.
 #[derive(Default)]
 pub struct Conflict {
-    /// The line of the first marker.
+    /// The line of the first conflict marker, counted from 1.
     pub line: u32,
     pub ours: ConflictSide,
     pub theirs: ConflictSide,
-    /// What both began with. The style `merge` omits it.
+    /// The text of the common ancestor; `None` with the conflict style `merge`, which omits it.
     pub base: Option<String>,
 }
 
 /// One version of a file.
 #[derive(Default)]
 pub struct ConflictSide {
-    /// Its branch or commit, as the marker names it.
+    /// The branch or commit of this side, as its conflict marker names it.
     pub label: String,
     pub text: String,
 }
@@ -30,7 +30,8 @@ enum Part {
 }
 
 impl Conflict {
-    /// `None` unless this is a text with all the markers of a conflict.
+    /// Splits a file with git's conflict markers into its versions. `None` if the file is not UTF-8
+    /// or has no complete conflict.
     pub fn find(bytes: &[u8]) -> Option<Self> {
         memchr::memmem::find(bytes, b"<<<<<<<")?;
         let mut found = Self::default();

@@ -1,7 +1,7 @@
 //! A net for accidents, such as a private key that was pasted into a certificate or a setting.
 //!
-//! It finds keys of age, in DER and in PEM, also in the base64 of a Secret or an export. It does not
-//! stop an attacker, who can always encode a key once more, so do not add patterns for that:
+//! It finds keys of age, in DER and in PEM, also in the base64 of a Secret or an export. It does
+//! not stop an attacker, who can always encode a key once more, so do not add patterns for that:
 //! [`crate::fs::KeyDir`] keeps keys out of reach.
 
 use base64::Engine as _;
@@ -21,7 +21,8 @@ pub fn may_hold_password(text: &str) -> bool {
         .any(|name| text.contains(name))
 }
 
-/// How a key's DER continues after the header of its outer SEQUENCE.
+/// The bytes with which each type of private key begins in DER, after the header of its outer
+/// SEQUENCE.
 const BEGINNINGS: [&[u8]; 10] = [
     // PKCS#8 (RFC 5208): the version, and the algorithm. P-256, P-384 and P-521, Ed25519, RSA.
     b"\x02\x01\x00\x30\x13\x06\x07\x2a\x86\x48\xce\x3d\x02\x01",
@@ -47,19 +48,19 @@ const AGE_LABEL: &[u8] = b"AGE-SECRET-KEY-";
 /// How far before its base64 a key's label can be, in bytes. Encrypted keys have two headers.
 const LABEL_DISTANCE: usize = 120;
 
-/// Shorter words are not the start of base64. Lines of PEM have 64 characters.
+/// The length of the shortest word that can start a run of base64. Lines of PEM have 64 characters.
 const SHORTEST_BASE64: usize = 32;
 
 /// How many layers of base64 are decoded, including that of PEM.
 const LAYERS: usize = 2;
 
-/// So many bytes at the end of a key's DER are usually a public coordinate.
+/// How many bytes at the end of a key's DER are usually a coordinate of its public key.
 const TAIL: usize = 32;
 
-/// Finds what all [`BEGINNINGS`] start with.
+/// Finds the two bytes that all [`BEGINNINGS`] start with: the header of the version field.
 static VERSION: LazyLock<Finder<'static>> = LazyLock::new(|| Finder::new(b"\x02\x01"));
 
-/// Accepts text that was cut anywhere.
+/// A base64 decoder that accepts text that was cut anywhere.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &STANDARD,
     GeneralPurposeConfig::new()
@@ -101,8 +102,8 @@ pub fn printable(text: &str) -> String {
     safe
 }
 
-/// At most `most` characters of a text. Keys are removed first, because half a key is not
-/// recognized.
+/// Shortens a text to `most` characters and `…`, if it is longer. Private keys are redacted before
+/// the cut, because half a key is not recognized.
 pub fn cut(text: &str, most: usize) -> String {
     match text.chars().nth(most) {
         Some(_) => redact(text).chars().take(most).chain(['…']).collect(),
@@ -110,7 +111,7 @@ pub fn cut(text: &str, most: usize) -> String {
     }
 }
 
-/// Control characters, and those that hide text or change its direction.
+/// Whether a character is a control character, hides text, or changes its direction.
 fn is_invisible(c: char) -> bool {
     c.is_control()
         || matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
@@ -156,7 +157,8 @@ fn is_key(bytes: &[u8], run: &Range<usize>, layers: usize) -> bool {
         || decodings(&bytes[run.clone()]).any(|inner| holds_key_within(&inner, layers - 1))
 }
 
-/// The keys in DER, without their headers. A key that was cut off ends with the bytes.
+/// The private keys in DER within `bytes`, without their SEQUENCE headers. A truncated key ends
+/// where `bytes` ends.
 fn ders(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     let starts = VERSION.find_iter(bytes).filter(|&start| {
         BEGINNINGS
@@ -190,7 +192,8 @@ fn gap(bytes: &[u8]) -> usize {
     }
 }
 
-/// The places of base64: long words, with the short last line that may follow them.
+/// The ranges of `bytes` that look like base64: long words, with the short last line that may
+/// follow them.
 fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
     let word_end = |from: usize| {
         let length = bytes[from..].iter().position(|&byte| !is_base64(byte));
@@ -224,7 +227,8 @@ fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// What a run decodes to from each of its first four characters: others may precede the base64.
+/// Decodes a run of base64 from each of its first four characters, because unrelated characters may
+/// precede the base64.
 fn decodings(run: &[u8]) -> impl Iterator<Item = Zeroizing<Vec<u8>>> + use<> {
     let mut text = Zeroizing::new(Vec::with_capacity(run.len()));
     let mut rest = run;

@@ -1,5 +1,10 @@
 //! Reads the user's files, reports their problems, and resolves them into a [`network::Network`].
-//! It knows nothing of keys or templates.
+//! This crate generates no keys and renders no templates.
+//!
+//! Start reading at [`network::Network`], the model that all later stages use. Then follow the
+//! data: a [`project::Project`] has the paths of the files, [`input::load()`] parses them into
+//! [`input::Inputs`], and [`network::resolve()`] turns those and the [`lock::Lock`] into the
+//! network. Each step adds the mistakes that it finds to [`diag::Problems`].
 //!
 //! Each module uses only those above it. The crate exists only for fabkube, and has no stable API.
 

@@ -15,8 +15,8 @@ impl<K: Ord, V: Clone> Memo<K, V> {
         Self(Mutex::new(BTreeMap::new()))
     }
 
-    /// The known result for `key`, or that of `compute`. Other threads do not wait meanwhile, so
-    /// they may compute it too.
+    /// Returns the stored result for `key`, or calls `compute` and stores its result. Other threads
+    /// do not wait meanwhile, so they may compute it too.
     pub fn get<Q>(&self, key: &Q, compute: impl FnOnce() -> V) -> V
     where
         K: Borrow<Q>,

@@ -11,34 +11,36 @@ pub(crate) const ENVIRONMENTS: &str = "environments";
 /// A project folder, and the options that replace or extend its files.
 #[derive(Clone, Debug, Default)]
 pub struct Project {
-    /// `-C DIR`. Default paths are below it; paths that the user gave are not.
+    /// The project folder (`-C DIR`). Default paths are below it; paths that the user gave are not.
     pub dir: PathBuf,
-    /// `-e`: one of [`crate::input::environments::names`].
+    /// The selected environment (`-e`), one of [`crate::input::environments::names`].
     pub environment: Option<String>,
-    /// `--crypto-config`, repeatable.
+    /// The files named with `--crypto-config`; empty for the project's crypto-config.yaml.
     pub crypto_config: Vec<PathBuf>,
-    /// `--configtx`.
+    /// The file named with `--configtx`; `None` for the project's configtx.yaml.
     pub configtx: Option<PathBuf>,
-    /// `--network`.
+    /// The file named with `--network`; `None` for the project's network.yaml.
     pub network: Option<PathBuf>,
-    /// `-f`, `--values`, repeatable. They override the project's values.yaml, and later ones
-    /// override earlier ones.
+    /// The values files named with `-f` or `--values`. They override the project's values.yaml, and
+    /// later ones override earlier ones.
     pub values: Vec<PathBuf>,
     /// `--set`, `--set-string` and `--set-file`; those of one kind in the order typed.
     pub assignments: Vec<SetOption>,
-    /// `--crypto-dir`.
+    /// The folder of keys and certificates (`--crypto-dir`); `None` for the project's
+    /// `crypto-config`.
     pub crypto_dir: Option<PathBuf>,
-    /// Whether `crypto_dir` comes from [`crate::input::find::crypto_dir`] instead.
+    /// Whether `crypto_dir` was found by [`crate::input::find::crypto_dir`], not named by the user.
     pub is_crypto_dir_guessed: bool,
-    /// `--artifacts-dir`.
+    /// The folder of genesis blocks (`--artifacts-dir`); `None` for the project's
+    /// `channel-artifacts`.
     pub artifacts_dir: Option<PathBuf>,
-    /// `-n`.
+    /// The namespace from `-n`, which overrides values.yaml.
     pub namespace: Option<String>,
-    /// `--fabric-version`.
+    /// The Fabric version from `--fabric-version`, which overrides values.yaml.
     pub fabric_version: Option<String>,
     /// The only channel of this command, instead of those in network.yaml.
     pub channel: Option<ChannelChoice>,
-    /// `--as-written`.
+    /// The form in which channel configurations get their addresses; `--as-written` changes it.
     pub hosts: AddressForm,
     /// Whether the command runs in a CI job, whose files are deleted when it ends.
     pub is_in_ci: bool,
@@ -47,10 +49,11 @@ pub struct Project {
 /// The form of addresses in channels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AddressForm {
-    /// As deployed by `render`.
+    /// The addresses at which `render` deploys the nodes.
     #[default]
     Deployed,
-    /// As written by the user, even if they belong to no node. configtxgen uses these.
+    /// The addresses as written in configtx.yaml, even if they belong to no node. configtxgen uses
+    /// these.
     AsWritten,
 }
 
@@ -58,13 +61,15 @@ pub enum AddressForm {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetOption {
     pub kind: SetKind,
+    /// The option's argument, such as `peer.image.tag=2.5.16`.
     pub text: String,
 }
 
-/// `--channel C`, and `--profile P` to use another profile than the files.
+/// The channel that the user has selected with `--channel`, and the profile from `--profile`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChannelChoice {
     pub channel: String,
+    /// The profile in configtx.yaml; `None` for the one that the files give the channel.
     pub profile: Option<String>,
 }
 
@@ -82,7 +87,8 @@ impl Project {
         NamedPath::new(path, &self.dir)
     }
 
-    /// One or several crypto-config.yaml.
+    /// The paths of the crypto-config.yaml files to read: those from `--crypto-config`, or else the
+    /// one of the environment or the project.
     pub fn crypto_config_files(&self) -> Vec<PathBuf> {
         if self.crypto_config.is_empty() {
             vec![self.replaceable("crypto-config.yaml")]
@@ -105,7 +111,7 @@ impl Project {
         files
     }
 
-    /// network.yaml.
+    /// The path of network.yaml: from `--network`, or else that of the environment or the project.
     pub fn network_file(&self) -> PathBuf {
         self.network
             .clone()
@@ -120,7 +126,7 @@ impl Project {
         files
     }
 
-    /// The `crypto-config` folder.
+    /// The folder of keys and certificates: `crypto-config`, unless `crypto_dir` is set.
     pub fn crypto_store(&self) -> NamedPath {
         let usual = self.env_path("crypto-config");
         self.named(self.crypto_dir.as_ref().unwrap_or(&usual))
@@ -132,7 +138,7 @@ impl Project {
         self.named(self.artifacts_dir.as_ref().unwrap_or(&usual))
     }
 
-    /// The lock file.
+    /// The path of `fabkube.lock`. Each environment has its own.
     pub fn lock_file(&self) -> NamedPath {
         self.named(self.env_path("fabkube.lock"))
     }
@@ -147,8 +153,9 @@ impl Project {
         self.named(self.env_path("proposals"))
     }
 
-    /// The folder from which the paths in a file start. For the files of an environment, this is
-    /// the project, so that a copy of the project's file means the same.
+    /// The folder against which the relative paths in `file` are resolved. For the files of an
+    /// environment, this is the project folder, so that a copy of the project's file means the
+    /// same.
     pub fn base_of(&self, file: &Path) -> PathBuf {
         let name = file.file_name().unwrap_or_default();
         let shared = self.at(name);
@@ -168,7 +175,8 @@ impl Project {
         }
     }
 
-    /// A broken link counts, so that it is reported, and the project's file is not used instead.
+    /// The environment's file with this name if it exists, or else the project's. A broken link
+    /// counts as existing, so that it is reported.
     fn replaceable(&self, name: &str) -> PathBuf {
         let own = self.env_path(name);
         if own.exists() || own.is_symlink() {

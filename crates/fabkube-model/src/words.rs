@@ -18,7 +18,7 @@ pub fn and_more(all: usize, named: usize) -> String {
     }
 }
 
-/// The first of many names: `a, b and 3 more`.
+/// Lists the first `most` names, and counts the rest: `a, b and 3 more`.
 pub fn first_few<T: AsRef<str>>(most: usize, names: impl ExactSizeIterator<Item = T>) -> String {
     let more = and_more(names.len(), most);
     let first: Vec<T> = names.take(most).collect();
@@ -26,7 +26,8 @@ pub fn first_few<T: AsRef<str>>(most: usize, names: impl ExactSizeIterator<Item 
     texts.join(", ") + &more
 }
 
-/// A list of names for a help line, or `none` if the list is empty.
+/// A help line: `intro` followed by the names in backticks, or the text `none` if there are no
+/// names.
 pub fn names_or(intro: &str, names: &[&str], none: &str) -> String {
     if names.is_empty() {
         none.to_owned()
@@ -35,8 +36,8 @@ pub fn names_or(intro: &str, names: &[&str], none: &str) -> String {
     }
 }
 
-/// A time for people: `2026-12-25 21:30 UTC`.
-pub fn minute(time: time::OffsetDateTime) -> String {
+/// Formats a time in UTC, to the minute: `2026-12-25 21:30 UTC`.
+pub fn format_minute(time: time::OffsetDateTime) -> String {
     let time = time.checked_to_offset(time::UtcOffset::UTC).unwrap_or(time);
     format!(
         "{} {:02}:{:02} UTC",

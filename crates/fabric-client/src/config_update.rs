@@ -10,8 +10,9 @@ use prost::Message;
 use sha2::{Digest, Sha256};
 
 impl EndorsedTransaction {
-    /// Wraps an encoded `ConfigUpdate` with the signatures of administrators. `sender` must satisfy
-    /// the channel's policy `Writers`. Blocks do not list its ID.
+    /// Builds the transaction that submits an encoded `ConfigUpdate` with the signatures of
+    /// administrators. `sender` signs it, and must satisfy the channel's policy `Writers`. Its `id`
+    /// is the hash of the update, and appears in no block.
     pub fn config_update(
         channel: &str,
         update: &[u8],

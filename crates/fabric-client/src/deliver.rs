@@ -14,17 +14,18 @@ use tonic::Streaming;
 
 /// `HeaderType.DELIVER_SEEK_INFO`.
 const HEADER_TYPE_SEEK: i32 = 5;
-/// `SeekInfo.SeekBehavior`.
+/// The `SeekInfo.SeekBehavior` that waits for a block that does not exist yet.
 const BLOCK_UNTIL_READY: i32 = 0;
 const FAIL_IF_NOT_READY: i32 = 1;
-/// `SeekInfo.SeekErrorResponse`: whether orderers also answer while they have no leader.
+/// The `SeekInfo.SeekErrorResponse` with which orderers also answer while they have no leader.
 const BEST_EFFORT: i32 = 1;
 const STRICT: i32 = 0;
-/// `SeekInfo.SeekContentType`. Nodes before Fabric 3 always send the whole block.
+/// The `SeekInfo.SeekContentType` that asks for a block with its data. Nodes before Fabric 3 always
+/// send the whole block.
 const WHOLE_BLOCK: i32 = 0;
 const WITHOUT_DATA: i32 = 1;
 
-/// A block in a ledger.
+/// Which block of a channel to fetch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BlockPosition {
     Newest,
@@ -36,11 +37,12 @@ pub enum BlockPosition {
 /// Where a transaction was committed, and whether it is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Commit {
+    /// The number of the block that contains the transaction.
     pub block: u64,
     pub code: ValidationCode,
 }
 
-/// The blocks of one channel at one node.
+/// A client that fetches the blocks of one channel from one peer or orderer.
 pub struct BlockStream {
     pub(crate) grpc: Grpc,
     pub(crate) signer: Arc<dyn Signer>,
@@ -49,7 +51,8 @@ pub struct BlockStream {
 }
 
 impl BlockStream {
-    /// One block. Fails with [`Error::NotFound`] if the node lacks it, or the channel.
+    /// Fetches one block. Fails with [`Error::NotFound`] if the node lacks the block or the
+    /// channel.
     pub async fn get(&self, position: BlockPosition) -> Result<Block> {
         let newest = SeekPosition {
             newest: Some(Empty {}),
@@ -66,7 +69,8 @@ impl BlockStream {
         self.grpc.in_time(call).await
     }
 
-    /// The hashes of one block. Fails like [`Self::get`].
+    /// Fetches the hashes of one block. Fails with [`Error::NotFound`] if the node lacks the block
+    /// or the channel.
     pub async fn hashes(&self, number: u64) -> Result<BlockHashes> {
         let seek = SeekInfo {
             content_type: WITHOUT_DATA,
@@ -75,8 +79,8 @@ impl BlockStream {
         Ok(self.grpc.in_time(self.one(seek)).await?.hashes())
     }
 
-    /// All blocks from number `first` on. The stream ends with an error, which is
-    /// [`Error::Timeout`] if the channel has had no new block for that long.
+    /// Streams all blocks from number `first` on, and waits for new ones. The stream ends only with
+    /// an error, which is [`Error::Timeout`] if no block arrives within the endpoint's timeout.
     pub fn follow(&self, first: u64) -> BoxStream<'_, Result<Block>> {
         Box::pin(stream::try_unfold(None, move |answers| {
             self.grpc.in_time(async move {
@@ -90,7 +94,8 @@ impl BlockStream {
         }))
     }
 
-    /// Searches filtered blocks from number `first` on.
+    /// Waits until a transaction appears in the filtered blocks from number `first` on, and returns
+    /// its block and validation code. Fails with [`Error::Timeout`] if it does not appear in time.
     pub(crate) async fn find(&self, transaction_id: &str, first: u64) -> Result<Commit> {
         let call = async {
             let mut answers = self.seek_from(first).await?;

@@ -23,7 +23,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
 /// Opens connections to one port.
 pub trait Dialer: Send + Sync {
-    /// A new connection, without TLS. Fails with [`Error::NoRoute`] or [`Error::Connection`].
+    /// Opens a new connection, without TLS. Fails with [`Error::NoRoute`] or [`Error::Connection`].
     fn dial(&self) -> BoxFuture<'_, Result<Box<dyn Connection>>>;
 }
 
@@ -33,7 +33,7 @@ impl Dialer for SocketAddr {
     }
 }
 
-/// `host:port`, which is resolved for each connection.
+/// Dials a `host:port`, and resolves the host again for each connection.
 impl Dialer for String {
     fn dial(&self) -> BoxFuture<'_, Result<Box<dyn Connection>>> {
         Box::pin(tcp(self))
@@ -55,7 +55,8 @@ pub struct ClientTls {
 }
 
 impl ClientTls {
-    /// `roots` are certificates as PEM. Fails with [`Error::Credentials`].
+    /// Trusts the CA certificates in `roots` (PEM), and presents `identity` if there is one. Fails
+    /// with [`Error::Credentials`] if there is no valid root, or if the identity is unusable.
     pub fn new(roots: &[u8], identity: Option<TlsIdentity<'_>>) -> Result<Self> {
         fn unusable(error: impl std::fmt::Display) -> Error {
             Error::Credentials(error.to_string())
@@ -91,7 +92,7 @@ impl ClientTls {
     }
 }
 
-/// The list is empty if the text is invalid.
+/// The certificates in a PEM text; empty if the text is invalid.
 fn certificates(text: &[u8]) -> Vec<CertificateDer<'static>> {
     let blocks = pem::certificates(text).unwrap_or_default();
     blocks
@@ -112,19 +113,22 @@ fn private_key(text: &[u8]) -> Option<PrivateKeyDer<'static>> {
         })
 }
 
-/// One port of a node.
+/// How to reach one port of a node: the connection, its TLS settings and the timeout.
 #[derive(Clone)]
 pub struct Endpoint {
     pub dialer: Arc<dyn Dialer>,
-    /// A name or an IP address in the node's TLS certificate.
+    /// The name or IP address that the node's TLS certificate must have. `dialer` chooses the
+    /// address to connect to.
     pub host: String,
+    /// The client's TLS settings; `None` if the port does not use TLS.
     pub tls: Option<ClientTls>,
     /// The limit for each call, including the time to connect.
     pub timeout: Duration,
 }
 
 impl Endpoint {
-    /// A new connection, without a deadline. `protocol` is the name for ALPN.
+    /// Opens a new connection, with TLS if the endpoint has it, and without a deadline. `protocol`
+    /// is the name for ALPN, such as `h2`.
     pub async fn connect(&self, protocol: &str) -> Result<Box<dyn Connection>> {
         match &self.tls {
             Some(tls) => Ok(Box::new(self.handshake(tls, protocol).await?)),
@@ -158,8 +162,8 @@ impl Endpoint {
         stream.map_err(|error| Error::from_transport(&error))
     }
 
-    /// With mutual TLS, signed requests must contain the SHA-256 of the client's certificate
-    /// (fabric `common/deliver/binding.go`).
+    /// The SHA-256 of the client's TLS certificate; empty if it has none. With mutual TLS, signed
+    /// requests must contain this hash (fabric `common/deliver/binding.go`).
     pub(crate) fn certificate_hash(&self) -> Vec<u8> {
         self.tls
             .as_ref()
@@ -167,6 +171,8 @@ impl Endpoint {
             .unwrap_or_default()
     }
 
+    /// Awaits `call` and logs how it ended. Fails with [`Error::Timeout`] after the endpoint's
+    /// timeout.
     pub(crate) async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
         let begun = Instant::now();
         let ended = tokio::time::timeout(self.timeout, call).await;

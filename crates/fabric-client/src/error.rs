@@ -18,7 +18,7 @@ pub enum Error {
     /// The connection failed or broke. The node may have received the request.
     #[error("the connection failed: {0}")]
     Connection(String),
-    /// The node may have received the request.
+    /// The node did not answer within this time. It may have received the request.
     #[error("no answer within {0:?}")]
     Timeout(Duration),
     #[error("its TLS certificate has expired")]
@@ -27,6 +27,7 @@ pub enum Error {
     UnknownAuthority,
     #[error("TLS failed: {0}")]
     Tls(String),
+    /// The node's answer cannot be decoded, or lacks a required part.
     #[error("invalid answer: {0}")]
     Malformed(String),
     /// The caller's key or certificate cannot be used.
@@ -35,7 +36,8 @@ pub enum Error {
     /// The node does not accept the caller. Peers may say this about channels they do not have.
     #[error("{0}")]
     Denied(String),
-    /// An unknown channel, block, chaincode, package, approval or snapshot request.
+    /// The node does not know the channel, block, transaction, chaincode, package, approval or
+    /// snapshot request.
     #[error("{0}")]
     NotFound(String),
     /// The node already has the channel, package, approval or snapshot.
@@ -70,8 +72,9 @@ pub enum Error {
 /// The most requests that one service of a peer handles at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConcurrencyLimit {
-    /// Its key under `peer.limits.concurrency` in core.yaml.
+    /// The limit's key under `peer.limits.concurrency` in core.yaml, such as `gatewayService`.
     pub key: &'static str,
+    /// The maximum number of concurrent requests.
     pub requests: u32,
 }
 
@@ -106,7 +109,7 @@ const TEXTS: &[(&str, Variant)] = &[
     ("has been successfully", Error::NotFound),
     ("Invalid chain ID", Error::NotFound),
     ("' not found", Error::NotFound),
-    // From an orderer that only follows the channel.
+    // An orderer that only follows the channel says this.
     ("channel creation request not allowed", Error::NotFound),
     ("channel does not exist", Error::NotFound),
     ("could not find chaincode with name", Error::NotFound),
@@ -129,7 +132,7 @@ const TEXTS: &[(&str, Variant)] = &[
     ("SERVICE_UNAVAILABLE", Error::Unavailable),
     ("code = Unavailable", Error::Unavailable),
     ("too many requests for", Error::Unavailable),
-    // From tonic, if an answer is cut off.
+    // tonic says this if an answer is cut off.
     ("grpc-status", Error::Connection),
 ];
 
@@ -142,8 +145,8 @@ impl Error {
         )
     }
 
-    /// The limit by which a peer has refused the call (fabric
-    /// `internal/peer/node/grpc_limiters.go`).
+    /// The concurrency limit because of which a peer has refused the call; `None` for other errors
+    /// (fabric `internal/peer/node/grpc_limiters.go`).
     pub fn exceeded_limit(&self) -> Option<ConcurrencyLimit> {
         let (Self::Unavailable(text) | Self::NoEndorsers(text)) = self else {
             return None;
@@ -170,7 +173,8 @@ impl Error {
         matches!(self, Self::Chaincode(text) if texts.iter().any(|part| text.contains(part)))
     }
 
-    /// From a text of a peer or of a system chaincode.
+    /// Classifies an error text of a node or a system chaincode. An unknown text becomes
+    /// [`Error::Refused`].
     pub(crate) fn from_text(text: String) -> Self {
         match TEXTS.iter().find(|(part, _)| text.contains(part)) {
             Some((_, variant)) => variant(text),
@@ -178,7 +182,8 @@ impl Error {
         }
     }
 
-    /// For a gateway without TLS, which regards all other peers as unavailable.
+    /// Reinterprets the error of a gateway without TLS, which regards all other peers as
+    /// unavailable: [`Error::NoEndorsers`] for that reason becomes [`Error::Unsupported`].
     pub(crate) fn without_tls(self) -> Self {
         match self {
             Self::NoEndorsers(text) if text.contains("unavailability of peers") => {
@@ -188,7 +193,8 @@ impl Error {
         }
     }
 
-    /// From an HTTP status. `common.Status` has the same numbers.
+    /// Classifies an HTTP status, or a `common.Status`, which has the same numbers. `info` is the
+    /// node's explanation, and may be empty.
     pub(crate) fn from_status(status: i32, info: &str) -> Self {
         let (variant, name): (Variant, &str) = match status {
             401 | 403 => (Self::Denied, "access denied"),
@@ -202,7 +208,7 @@ impl Error {
         })
     }
 
-    /// From an error of a connection, by its deepest cause.
+    /// Classifies an I/O, TLS or HTTP error of a connection by its deepest cause.
     pub(crate) fn from_transport(mut error: &(dyn std::error::Error + 'static)) -> Self {
         loop {
             if let Some(own) = error.downcast_ref::<Self>() {
@@ -242,6 +248,8 @@ impl Error {
         }
     }
 
+    /// Classifies a gRPC status by its code and text, and by the details that a gateway has
+    /// attached.
     #[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
     pub(crate) fn from_grpc(status: tonic::Status) -> Self {
         if let Some(cause) = std::error::Error::source(&status) {

@@ -11,10 +11,10 @@ use tonic::transport::{self, Channel};
 use tonic::{Request, Streaming};
 use tonic_prost::ProstCodec;
 
-/// The limit of Fabric's own clients (`internal/pkg/comm/config.go`).
+/// The maximum size of an answer, as in Fabric's own clients (`internal/pkg/comm/config.go`).
 const MAX_MESSAGE_BYTES: usize = 100 << 20;
 
-/// Clones share the connection.
+/// A gRPC client for one endpoint, which connects at its first call. Clones share the connection.
 #[derive(Clone)]
 pub(crate) struct Grpc {
     pub endpoint: Endpoint,
@@ -42,7 +42,8 @@ impl Grpc {
             .await
     }
 
-    /// Sends one message. This may wait for the first answer, so use it within [`Self::in_time`].
+    /// Sends one message, and returns the stream of answers. This may wait for the first answer, so
+    /// use it within [`Self::in_time`].
     pub(crate) async fn open<R>(
         &self,
         method: &'static str,
@@ -65,6 +66,8 @@ impl Grpc {
         Ok(answers.await.map_err(Error::from_grpc)?.into_inner())
     }
 
+    /// Awaits `call` for at most the endpoint's timeout. After a timeout or a connection error,
+    /// drops the connection, so that the next call opens a new one.
     pub(crate) async fn in_time<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T> {
         let result = self.endpoint.in_time(call).await;
         // A tunnel can stay open after the node behind it is gone.

@@ -14,11 +14,13 @@ use serde::de::DeserializeOwned;
 /// Far more than the metrics of a node with hundreds of channels.
 const MAX_BODY_BYTES: usize = 64 << 20;
 
+/// An HTTP/1.1 client for one endpoint, which reuses its connection between requests.
 pub(crate) struct Http {
     endpoint: Endpoint,
     idle: Option<SendRequest<Full<Bytes>>>,
 }
 
+/// An HTTP response with its whole body.
 pub(crate) struct Answer {
     pub status: StatusCode,
     pub body: Bytes,
@@ -36,6 +38,8 @@ impl Http {
         self.send(Request::get(path), Vec::new()).await
     }
 
+    /// Sends a request, and reads the response within the endpoint's timeout. An error status is
+    /// not a failure; see [`Answer::success`].
     pub(crate) async fn send(&mut self, request: Builder, body: Vec<u8>) -> Result<Answer> {
         let Self { endpoint, idle } = self;
         let request: Request<Full<Bytes>> = request
@@ -77,7 +81,7 @@ impl Http {
 }
 
 impl Answer {
-    /// Turns an error status into an error.
+    /// Returns the response if its status is 2xx, and otherwise the error that it describes.
     pub(crate) fn success(self) -> Result<Self> {
         #[derive(Default, Deserialize)]
         struct Failure {

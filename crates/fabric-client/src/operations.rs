@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 pub struct OperationsClient(Http);
 
 impl OperationsClient {
-    /// Does not connect yet.
+    /// Creates a client, which connects at its first call.
     pub fn new(endpoint: Endpoint) -> Self {
         Self(Http::new(endpoint))
     }
@@ -51,14 +51,16 @@ impl OperationsClient {
             .collect())
     }
 
-    /// Fails with [`crate::Error::NotFound`] unless the node's metrics provider is Prometheus.
+    /// Fetches the node's metrics. Fails with [`crate::Error::NotFound`] unless its metrics
+    /// provider is Prometheus.
     pub async fn metrics(&mut self) -> Result<NodeMetrics> {
         let body = self.0.get("/metrics").await?.success()?.body;
         Ok(NodeMetrics(String::from_utf8_lossy(&body).into_owned()))
     }
 }
 
-/// A node's metrics, in Prometheus' text format. They keep removed channels until it restarts.
+/// A node's metrics, in Prometheus's text format. They include removed channels until the node
+/// restarts.
 #[derive(Clone, Debug, Default)]
 pub struct NodeMetrics(pub String);
 
@@ -83,7 +85,7 @@ impl NodeMetrics {
         values.sum()
     }
 
-    /// The number of blocks, by channel.
+    /// The number of blocks in each of the node's ledgers, by channel name.
     pub fn heights(&self) -> BTreeMap<&str, u64> {
         self.by_channel("ledger_blockchain_height").collect()
     }

@@ -17,7 +17,7 @@ pub struct OrdererClient {
 }
 
 impl OrdererClient {
-    /// Does not connect yet.
+    /// Creates a client that signs as `signer`, and connects at its first call.
     pub fn new(endpoint: Endpoint, signer: Arc<dyn Signer>) -> Self {
         Self {
             grpc: Grpc::new(endpoint),
@@ -34,7 +34,7 @@ impl OrdererClient {
         }
     }
 
-    /// Its blocks of a channel.
+    /// A client for the orderer's blocks of a channel.
     pub fn blocks(&self, channel: &str) -> BlockStream {
         BlockStream {
             grpc: self.grpc.clone(),

@@ -10,16 +10,17 @@ use sha2::{Digest, Sha256};
 
 const CHANNELS: &str = "/participation/v1/channels";
 
-/// A client of an admin port. With TLS, the endpoint needs a client certificate.
+/// A client of the channel participation API at an orderer's admin port. With TLS, the endpoint
+/// needs a client certificate.
 pub struct Participation(Http);
 
-/// An orderer's part in a channel.
+/// An orderer's role and state in one channel, as the channel participation API reports them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct OrdererChannel {
     pub consensus_relation: Relation,
     pub status: ParticipationState,
-    /// The number of its blocks.
+    /// The number of blocks that the orderer has in the channel.
     pub height: u64,
 }
 
@@ -28,9 +29,12 @@ pub struct OrdererChannel {
 #[serde(rename_all = "kebab-case")]
 pub enum Relation {
     Consenter,
+    /// The orderer is not a consenter, and copies the channel's blocks from the others.
     Follower,
+    /// The orderer is not a consenter, and only watches the channel's configuration in case it is
+    /// added. This occurs only with a system channel.
     ConfigTracker,
-    /// Solo and Kafka.
+    /// The channel uses Solo or Kafka, which have no consenters.
     Other,
 }
 
@@ -39,13 +43,14 @@ pub enum Relation {
 #[serde(rename_all = "kebab-case")]
 pub enum ParticipationState {
     Active,
+    /// The orderer is still fetching the blocks up to the one with which it has joined.
     Onboarding,
     Inactive,
     Failed,
 }
 
 impl Participation {
-    /// Does not connect yet.
+    /// Creates a client, which connects at its first call.
     pub fn new(endpoint: Endpoint) -> Self {
         Self(Http::new(endpoint))
     }
@@ -56,7 +61,7 @@ impl Participation {
         #[serde(rename_all = "camelCase")]
         struct List {
             system_channel: Option<Entry>,
-            // Required, but it can be null.
+            // The key must be present, but its value can be null.
             #[serde(deserialize_with = "Option::deserialize")]
             channels: Option<Vec<Entry>>,
         }
@@ -74,7 +79,8 @@ impl Participation {
         Ok(all.map(|entry| entry.name).collect())
     }
 
-    /// Fails with [`crate::Error::NotFound`] if the orderer has not joined the channel.
+    /// The orderer's role, state and height in a channel. Fails with [`crate::Error::NotFound`] if
+    /// it has not joined the channel.
     pub async fn channel(&mut self, name: &str) -> Result<OrdererChannel> {
         let answer = self.0.get(&format!("{CHANNELS}/{name}")).await?;
         answer.success()?.json()

@@ -1,4 +1,6 @@
-//! The way from a chaincode call to a transaction (fabric `protoutil/txutils.go`).
+//! How a chaincode call becomes a transaction (fabric `protoutil/txutils.go`). An [`Invocation`] is
+//! signed as a [`Proposal`]. Each peer answers with an [`Endorsed`], and the answers are combined
+//! into an [`EndorsedTransaction`].
 
 use crate::{Error, Result};
 use fabric_proto::block::{endorsed_action, outcome};
@@ -22,14 +24,14 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A call of a chaincode. It cannot be printed, because transient data is secret.
 #[derive(Clone, Default)]
 pub struct Invocation {
-    /// Empty for calls that concern the whole peer.
+    /// The name of the channel; empty for calls that concern the whole peer.
     pub channel: String,
     pub chaincode: String,
     /// The function, and then its arguments.
     pub arguments: Vec<Vec<u8>>,
-    /// Endorsers get this data, but the ledger does not.
+    /// The transient data by key, which endorsers get, but the ledger does not.
     pub transient: BTreeMap<String, Vec<u8>>,
-    /// Whether it is the first call of a definition that requires `Init`.
+    /// Whether this is the `Init` call, which some definitions require before all other calls.
     pub is_init: bool,
 }
 
@@ -98,15 +100,17 @@ impl Invocation {
     }
 }
 
-/// A signed call. Sending it changes no ledger.
+/// A signed chaincode call for peers to endorse. Sending it changes no ledger.
 pub struct Proposal {
-    /// The ID of its transaction.
+    /// The transaction ID.
     pub id: String,
     pub channel: String,
+    /// Whether a system chaincode is called, whose error texts are Fabric's own.
     pub(crate) is_system: bool,
+    /// The encoded proposal with its signature, as it is sent to peers.
     pub(crate) signed: Envelope,
     header: Header,
-    /// Without the transient data.
+    /// The encoded `ChaincodeProposalPayload` without the transient data, for the transaction.
     public_payload: Vec<u8>,
 }
 
@@ -115,6 +119,7 @@ pub struct Proposal {
 pub struct Endorsed {
     /// What the chaincode returned.
     pub result: Vec<u8>,
+    /// The encoded `ProposalResponsePayload`, which the peer has signed.
     pub(crate) payload: Vec<u8>,
     pub(crate) endorsement: Option<Endorsement>,
 }
@@ -143,15 +148,18 @@ impl Endorsed {
 /// An endorsed and signed transaction. Peers apply it at most once, however often it is sent.
 #[derive(Clone, Debug)]
 pub struct EndorsedTransaction {
+    /// The transaction ID.
     pub id: String,
     pub channel: String,
     /// What the chaincode returned.
     pub result: Vec<u8>,
+    /// The signed transaction, as it is sent to orderers.
     pub envelope: Envelope,
 }
 
 impl EndorsedTransaction {
-    /// An MSP ID for each peer that has endorsed it. A peer that has signed twice counts once.
+    /// An MSP ID for each peer that has endorsed the transaction. A peer that has signed twice
+    /// counts once.
     pub fn endorsers(&self) -> Result<Vec<String>> {
         let action = endorsed_action(&Payload::decode(&*self.envelope.payload)?)?;
         let endorsements = required(action.action, "endorsement")?.endorsements;
@@ -164,7 +172,8 @@ impl EndorsedTransaction {
 }
 
 impl Proposal {
-    /// Combines endorsements. Fails if there are none, or if the peers computed different results.
+    /// Combines the peers' answers into a signed transaction. Fails if there are none, or if the
+    /// peers computed different results.
     pub fn transaction(
         &self,
         signer: &dyn Signer,

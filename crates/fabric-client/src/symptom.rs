@@ -13,8 +13,8 @@ pub enum Symptom {
     OtherBlocks,
 }
 
-/// Failures of the machine, which Fabric reports in the same words as damage.
-const OF_THE_MACHINE: [&str; 7] = [
+/// Phrases for failures of the machine, which Fabric otherwise reports in the same words as damage.
+const MACHINE_FAILURES: [&str; 7] = [
     "no space left",
     "disk quota exceeded",
     "permission denied",
@@ -24,7 +24,7 @@ const OF_THE_MACHINE: [&str; 7] = [
     "connection refused",
 ];
 
-/// In lower case. The first match counts.
+/// The phrases that indicate each symptom, in lower case. The first match counts.
 const PHRASES: [(Symptom, &[&str]); 3] = [
     (Symptom::OtherBlocks, &["previous block hash"]),
     (
@@ -67,12 +67,12 @@ impl Symptom {
         let text = text.to_lowercase();
         let has = |phrases: &[&str]| phrases.iter().any(|phrase| text.contains(phrase));
         let (symptom, _) = PHRASES.into_iter().find(|(_, phrases)| has(phrases))?;
-        (!has(&OF_THE_MACHINE)).then_some(symptom)
+        (!has(&MACHINE_FAILURES)).then_some(symptom)
     }
 }
 
 impl Error {
-    /// The damage that this answer of a node shows.
+    /// The database damage that this error of a node indicates, if any.
     pub fn symptom(&self) -> Option<Symptom> {
         match self {
             // These errors quote the request, so a caller could fake a symptom.
@@ -119,8 +119,8 @@ pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)
     })
 }
 
-/// Whether the beginning of a peer's log proves that it has started without a channel (fabric
-/// `core/peer/peer.go`, Initialize). A rotated log or a higher log level proves nothing.
+/// Whether the beginning of a peer's log proves that the peer has started without loading `channel`
+/// (fabric `core/peer/peer.go`, Initialize). A rotated log or a higher log level proves nothing.
 pub fn has_started_without(log: &[String], channel: &str) -> bool {
     let mut loaded = messages_at_start(log).filter_map(|(message, _)| {
         let rest = message.strip_prefix("Loading chain ")?;

@@ -19,7 +19,7 @@ use prost::encoding::decode_varint;
 use sha2::{Digest, Sha256};
 use std::fmt;
 
-/// `common.BlockMetadataIndex`.
+/// The index of the orderers' signatures in a block's metadata (`common.BlockMetadataIndex`).
 const SIGNATURES: usize = 0;
 const LAST_CONFIG: usize = 1;
 const TRANSACTIONS_FILTER: usize = 2;
@@ -69,15 +69,16 @@ impl fmt::Display for ValidationCode {
     }
 }
 
-/// What shows whether two nodes have the same ledger up to one block.
+/// The hashes and validation codes of one block, which show whether two nodes have the same ledger
+/// up to that block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BlockHashes {
-    /// The hash of its data, followed by that of the previous block.
+    /// The hash of the block's data, followed by the hash of the previous block.
     pub header: Vec<u8>,
     /// A peer's [`ValidationCode`] for each transaction.
     pub codes: Vec<u8>,
-    /// Covers all that a peer has written to its state so far. Empty if the peer has joined the
-    /// channel before Fabric 1.4.2 (fabric `core/ledger/kvledger/kv_ledger.go`).
+    /// The hash of all that a peer has written to its state up to this block. Empty if the peer has
+    /// joined the channel before Fabric 1.4.2 (fabric `core/ledger/kvledger/kv_ledger.go`).
     pub commit_hash: Vec<u8>,
 }
 
@@ -108,6 +109,7 @@ pub fn last_stored_block(mut files: &[u8]) -> Option<(u64, Vec<u8>)> {
 #[derive(Clone, Debug)]
 pub struct ClaimedSignature {
     pub signer: SerializedIdentity,
+    /// The signature itself.
     pub bytes: Vec<u8>,
     /// The part of the signed message that names the signer.
     header: Vec<u8>,
@@ -117,29 +119,33 @@ pub struct ClaimedSignature {
 #[derive(Clone, Debug, Default)]
 pub struct BlockTransaction {
     pub id: String,
+    /// The transaction's position in the ledger: its block number, and its index in that block.
     pub height: Height,
-    /// Seconds since 1970, as its sender claims.
+    /// When the transaction was created, in seconds since 1970, as its sender claims.
     pub time: i64,
     pub creator: SerializedIdentity,
     pub is_config: bool,
     pub chaincode: String,
     /// The function, and then its arguments.
     pub arguments: Vec<Vec<u8>>,
-    /// Its endorsements, or the signatures on the update of a configuration.
+    /// The transaction's endorsements or, for a config transaction, the signatures on its update.
     pub signatures: Vec<ClaimedSignature>,
-    /// What all of these cover.
+    /// The bytes that all `signatures` cover: the encoded `ProposalResponsePayload` or
+    /// `ConfigUpdate`.
     pub signed: Vec<u8>,
     /// What the chaincode returned.
     pub result: Vec<u8>,
     pub effects: Effects,
     pub event: Option<ChaincodeEvent>,
+    /// The peer's verdict on the transaction; `NOT_VALIDATED` if the block has none.
     pub code: ValidationCode,
-    /// Whether a peer has accepted it, although it cannot be decoded. Its effects are then unknown.
+    /// Whether a peer has accepted the transaction, although it cannot be decoded here. Its effects
+    /// are then unknown.
     pub is_unreadable: bool,
 }
 
 impl BlockTransaction {
-    /// The message that one of its signatures must fit.
+    /// The bytes against which one of the transaction's signatures must be verified.
     pub fn message_of(&self, signature: &ClaimedSignature) -> Vec<u8> {
         if self.is_config {
             [&signature.header[..], &self.signed].concat()
@@ -190,7 +196,7 @@ impl BlockTransaction {
     }
 
     fn read_update(&mut self, payload: &Payload) -> Result<()> {
-        // A genesis block has none.
+        // A genesis block has no update.
         let update = decode::<ConfigEnvelope>(&payload.data)?
             .last_update
             .unwrap_or_default();
@@ -214,21 +220,23 @@ fn arguments(action: &ChaincodeActionPayload) -> Result<Vec<Vec<u8>>> {
     Ok(spec.and_then(|spec| spec.input).unwrap_or_default().args)
 }
 
-/// The only action of an endorsed transaction.
+/// Decodes the chaincode's input and the endorsements from the payload of an endorsed transaction,
+/// which has only one action. Fails if the action is missing or damaged.
 pub fn endorsed_action(payload: &Payload) -> Result<ChaincodeActionPayload> {
     let actions = decode::<Transaction>(&payload.data)?.actions;
     let action = required(actions.first(), "action")?;
     decode(&action.payload)
 }
 
-/// What the chaincode did, from the bytes that endorsers sign.
+/// Decodes the chaincode's response, read-write sets and event from the `ProposalResponsePayload`
+/// that endorsers sign.
 pub fn outcome(signed: &[u8]) -> Result<ChaincodeAction> {
     let response = decode::<ProposalResponsePayload>(signed)?;
     decode(&response.extension)
 }
 
 impl Block {
-    /// Its position in the ledger; the genesis block has 0.
+    /// The block's position in the ledger; the genesis block has 0.
     pub fn number(&self) -> u64 {
         self.header.as_ref().map_or(0, |header| header.number)
     }
@@ -238,7 +246,8 @@ impl Block {
         Ok(Self::decode(bytes)?)
     }
 
-    /// The hash of its transactions. That of a genesis block identifies its channel.
+    /// The hash of the block's transactions, as its header states it. The data hash of a genesis
+    /// block identifies its channel.
     pub fn data_hash(&self) -> Vec<u8> {
         let header = self.header.as_ref();
         header
@@ -246,7 +255,8 @@ impl Block {
             .unwrap_or_default()
     }
 
-    /// The hash of its header, which the next block repeats (fabric `protoutil`, BlockHeaderHash).
+    /// The hash of the block's header, which the next block repeats (fabric `protoutil`,
+    /// BlockHeaderHash).
     pub fn hash(&self) -> Vec<u8> {
         // The header is hashed as DER.
         #[expect(clippy::cast_possible_truncation, reason = "real headers are short")]
@@ -262,18 +272,18 @@ impl Block {
         Sha256::digest(der(0x30, &fields.concat())).to_vec()
     }
 
-    /// The [`Self::hash`] of the block before it.
+    /// The header hash of the previous block, as this block's header states it.
     pub fn previous_hash(&self) -> &[u8] {
         let header = self.header.as_ref();
         header.map_or(&[], |header| &header.previous_hash)
     }
 
-    /// The length of [`Self::to_bytes`].
+    /// The size of the encoded block in bytes.
     pub fn size(&self) -> usize {
         self.encoded_len()
     }
 
-    /// Whether its transactions have the hash in its header.
+    /// Whether the block's transactions match the data hash in its header.
     pub fn is_intact(&self) -> bool {
         let mut hash = Sha256::new();
         for envelope in self.envelopes() {
@@ -282,7 +292,8 @@ impl Block {
         *hash.finalize() == *self.data_hash()
     }
 
-    /// For a comparison with the same block at other nodes.
+    /// The block's hashes and validation codes, for a comparison with the same block at other
+    /// nodes.
     pub fn hashes(&self) -> BlockHashes {
         let header = self.header.clone().unwrap_or_default();
         let commit_hash = Metadata::decode(self.metadata_at(COMMIT_HASH)).unwrap_or_default();
@@ -293,7 +304,8 @@ impl Block {
         }
     }
 
-    /// Removes what a node has added when it stored the block. Returns whether there was anything.
+    /// Clears the metadata that a node has added when it stored the block, such as validation codes
+    /// and the commit hash. Returns whether there was any.
     pub fn remove_additions(&mut self) -> bool {
         let entries = self.metadata.iter_mut().flat_map(|all| &mut all.metadata);
         let mut had_any = false;
@@ -304,12 +316,12 @@ impl Block {
         had_any
     }
 
-    /// The content of a block file.
+    /// Encodes the block, as the content of a block file.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.encode_to_vec()
     }
 
-    /// Its transactions. Only blocks from peers have validation codes.
+    /// Decodes the block's transactions. Only blocks from peers have validation codes.
     pub fn transactions(&self) -> Vec<BlockTransaction> {
         let codes = self.metadata_at(TRANSACTIONS_FILTER);
         let mut transactions = Vec::with_capacity(self.envelopes().len());
@@ -331,14 +343,15 @@ impl Block {
         transactions
     }
 
-    /// The configuration in a config block.
+    /// The channel configuration in a config block. Fails if the block has none.
     pub fn config(&self) -> Result<Config> {
         let envelope = Envelope::decode(&**required(self.envelopes().first(), "transaction")?)?;
         let data = Payload::decode(&*envelope.payload)?.data;
         required(ConfigEnvelope::decode(&*data)?.config, "configuration")
     }
 
-    /// The number of the latest config block (fabric `protoutil`, GetLastConfigIndexFromBlock).
+    /// The number of the channel's latest config block up to this block (fabric `protoutil`,
+    /// GetLastConfigIndexFromBlock).
     pub fn last_config(&self) -> Result<u64> {
         let value = Metadata::decode(self.metadata_at(SIGNATURES))?.value;
         if let Some(last) = OrdererBlockMetadata::decode(&*value)?.last_config {

@@ -10,13 +10,13 @@ use super::wire::WireFields;
 /// `HeaderType.MESSAGE`.
 const HEADER_TYPE_MESSAGE: i32 = 0;
 
-/// `HeaderType.CONFIG`.
+/// The `ChannelHeader.type` of a transaction with a channel's whole configuration.
 pub const HEADER_TYPE_CONFIG: i32 = 1;
 
-/// `HeaderType.CONFIG_UPDATE`.
+/// The `ChannelHeader.type` of a request to create or update a channel.
 pub const HEADER_TYPE_CONFIG_UPDATE: i32 = 2;
 
-/// `HeaderType.ENDORSER_TRANSACTION`.
+/// The `ChannelHeader.type` of a chaincode's proposal or transaction.
 pub const HEADER_TYPE_ENDORSER_TRANSACTION: i32 = 3;
 
 /// `HeaderType.ORDERER_TRANSACTION`.
@@ -43,8 +43,8 @@ messages! {
         1 metadata: Vec<Vec<u8>>;
     }
 
-    /// The entries of a block's metadata, in the order of `common.BlockMetadataIndex`. In a
-    /// block, they are printed as bytes.
+    /// One entry of a block's metadata, whose index is a `common.BlockMetadataIndex`. In the JSON
+    /// of a block, entries are printed as bytes.
     Metadata = "common.Metadata" {
         1 value: Vec<u8>;
         2 signatures: Vec<MetadataSignature>;
@@ -68,6 +68,7 @@ messages! {
     }
 
     LastConfig = "common.LastConfig" {
+        /// The number of the channel's latest config block.
         1 index: u64;
     }
 
@@ -110,7 +111,7 @@ messages! {
     }
 }
 
-/// The type of the data, which the channel header names.
+/// The type of a payload's `data`, which its channel header names.
 fn payload_data(payload: &WireFields<'_>, _: Major) -> BytesContent {
     let Some(header) = payload.merged(1) else {
         return BytesContent::Refused("its payload has no header, so its type is unknown");

@@ -56,7 +56,7 @@ messages! {
     }
 
     ConfigUpdateEnvelope = "common.ConfigUpdateEnvelope" {
-        /// Stays encoded, because these bytes are signed.
+        /// The encoded `ConfigUpdate`. It stays encoded, because the signatures cover these bytes.
         1 config_update: Vec<u8>, json(Holds(ConfigUpdate::schema));
         2 signatures: Vec<ConfigSignature>;
     }
@@ -68,12 +68,13 @@ messages! {
 }
 
 impl ConfigGroup {
-    /// The group at a path below this one.
+    /// The group at a path below this one; `None` if there is no such group.
     pub fn at(&self, path: &[impl AsRef<str>]) -> Option<&Self> {
         path.iter()
             .try_fold(self, |group, key| group.groups.get(key.as_ref()))
     }
 
+    /// The mutable group at a path below this one; `None` if there is no such group.
     pub fn at_mut(&mut self, path: &[impl AsRef<str>]) -> Option<&mut Self> {
         path.iter()
             .try_fold(self, |group, key| group.groups.get_mut(key.as_ref()))
@@ -108,7 +109,8 @@ impl ConfigGroup {
         self.values.insert(key.to_owned(), value);
     }
 
-    /// Replaces the content of an existing value.
+    /// Replaces the content of the value at `key`, and keeps its version and `mod_policy`. Does
+    /// nothing if there is no such value.
     pub fn replace_value(&mut self, key: &str, message: &impl Message) {
         if let Some(value) = self.values.get_mut(key) {
             value.value = message.encode_to_vec();
@@ -125,7 +127,7 @@ impl ConfigUpdateEnvelope {
     }
 }
 
-/// No Fabric release defines types for it.
+/// Refuses the `isolated_data` of a config update, because no Fabric release defines types for it.
 fn isolated_data(_: &WireFields<'_>, _: Major) -> BytesContent {
     BytesContent::Refused("isolated data has no known type")
 }
@@ -140,7 +142,8 @@ pub fn is_known_group(path: &[&str]) -> bool {
     )
 }
 
-/// The type of a value, given the path of its group below `/Channel` and its key.
+/// The message type of a config value, given the path of its group below `/Channel` and its key.
+/// `None` if that Fabric version does not know such a value.
 pub fn value_schema(group: &[&str], key: &str, major: Major) -> Option<SchemaOf> {
     Some(match (group, key) {
         ([], "HashingAlgorithm") => HashingAlgorithm::schema,

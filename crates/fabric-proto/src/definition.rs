@@ -9,17 +9,18 @@ use crate::rpc::lifecycle::{
 use crate::rpc::peer::ChaincodeData;
 use prost::Message;
 
-/// The parts of a definition by which peers validate transactions.
+/// The parts of a chaincode's definition by which peers validate transactions.
 #[derive(Clone, Debug, Default)]
 pub struct StoredDefinition {
-    /// `None` if the chaincode is not defined.
+    /// The chaincode's endorsement policy; `None` if the chaincode is not defined.
     pub policy: Option<ApplicationPolicy>,
     pub collections: Vec<StaticCollectionConfig>,
 }
 
 impl StoredDefinition {
-    /// Reads it with `get`, which returns the value of a key. `_lifecycle` (fabric
-    /// `core/chaincode/lifecycle/serializer.go`) takes precedence over `lscc` of Fabric 1.4.
+    /// Reads a chaincode's definition from a channel's state. `get` returns the value of a key, and
+    /// only its errors are returned. `_lifecycle` (fabric `core/chaincode/lifecycle/serializer.go`)
+    /// takes precedence over `lscc` of Fabric 1.4.
     pub fn read<E>(
         chaincode: &str,
         get: impl Fn(&StateKey) -> Result<Option<Vec<u8>>, E>,
@@ -66,11 +67,13 @@ fn decoded<M: Message + Default>(bytes: Option<Vec<u8>>) -> Option<M> {
     M::decode(&*bytes?).ok()
 }
 
-/// A version of a chaincode for a channel of Fabric 1.4. Empty fields select Fabric's defaults.
+/// The arguments to instantiate or upgrade a chaincode in Fabric 1.4's lifecycle. Empty fields
+/// select Fabric's defaults.
 #[derive(Clone, Debug, Default)]
 pub struct Instantiation {
     /// The language, the name, the version, and the arguments of `Init`.
     pub spec: ChaincodeSpec,
+    /// The chaincode's endorsement policy.
     pub policy: SignaturePolicyEnvelope,
     pub endorsement_plugin: String,
     pub validation_plugin: String,

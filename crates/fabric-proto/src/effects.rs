@@ -10,14 +10,16 @@ use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Longer names of chaincodes and collections are abbreviated, because each key repeats them.
+/// The length in bytes above which names of chaincodes and collections are abbreviated, because
+/// each key repeats them.
 const LONGEST_NAME: usize = 128;
 
 /// The place of a transaction in a ledger. It is also the version of the keys that it has written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 pub struct Height {
+    /// The number of the transaction's block.
     pub block: u64,
-    /// Its position in the block, from 0.
+    /// The transaction's position in the block, from 0.
     pub index: u64,
 }
 
@@ -25,9 +27,9 @@ pub struct Height {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StateKey {
     pub chaincode: String,
-    /// Empty for public data.
+    /// The name of the private data collection; empty for public data.
     pub collection: String,
-    /// In a collection, the SHA-256 of the key.
+    /// The key itself for public data, or its SHA-256 in a collection.
     pub key: Vec<u8>,
 }
 
@@ -36,7 +38,7 @@ pub struct StateKey {
 pub struct Effects {
     pub reads: Vec<StateRead>,
     pub ranges: Vec<RangeRead>,
-    /// One for each key, in the order of the keys.
+    /// The transaction's writes, one for each key, sorted by key.
     pub writes: Vec<Write>,
 }
 
@@ -44,7 +46,8 @@ pub struct Effects {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateRead {
     pub key: StateKey,
-    /// `None` if the key did not exist.
+    /// The position of the transaction that had last written the key; `None` if the key did not
+    /// exist.
     pub version: Option<Height>,
 }
 
@@ -52,30 +55,35 @@ pub struct StateRead {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RangeRead {
     pub chaincode: String,
+    /// The first key of the range.
     pub start: Vec<u8>,
-    /// Empty if the range is open.
+    /// The key at which the range ends; empty if the range is open. It is part of the range only if
+    /// `is_exhausted` is false.
     pub end: Vec<u8>,
-    /// If not, the chaincode has stopped at `end`, which is then part of the range.
+    /// Whether the chaincode has read the range to its end. If not, it has stopped at `end`, which
+    /// is then part of the range.
     pub is_exhausted: bool,
-    /// The keys that it has found; `None` if there were so many that only their hash is known.
+    /// The keys that the query has found; `None` if there were so many that only their hash is
+    /// known.
     pub found: Option<BTreeSet<Vec<u8>>>,
-    /// Covers the keys that it has found, and their versions.
+    /// The SHA-256 of the query with the keys that it has found, and their versions.
     pub digest: [u8; 32],
 }
 
-/// The change of one key.
+/// A transaction's change to one key of the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Write {
     pub key: StateKey,
     pub update: ValueUpdate,
-    /// The key's new endorsement policy, encoded. It is empty if the policy is removed.
+    /// The key's new endorsement policy, encoded: empty if the policy is removed, and `None` if the
+    /// write sets no policy.
     pub policy: Option<Vec<u8>>,
 }
 
-/// What happens to a value.
+/// What a write does to the value of its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ValueUpdate {
-    /// In a collection, this is the SHA-256 of the value.
+    /// The key gets this value. In a collection, the bytes are the SHA-256 of the value.
     Put(Vec<u8>),
     Delete,
     /// Only the metadata changes. Peers ignore that if the key does not exist.
@@ -112,7 +120,8 @@ impl RangeRead {
 }
 
 impl Effects {
-    /// Whether the same read has found other versions in another run of the call.
+    /// Whether `other`, the effects of another run of the same call, has read another version of a
+    /// key, or other results of a range query.
     pub fn saw_other_state(&self, other: &Self) -> bool {
         let versions: BTreeMap<_, _> = other
             .reads
@@ -224,7 +233,7 @@ impl Operations {
         self.value = value;
     }
 
-    /// The entries replace all metadata of the key.
+    /// Records a write of `entries`, which replace all metadata of the key.
     fn write_metadata(&mut self, entries: Vec<KvMetadataEntry>) {
         if entries.is_empty() {
             return self.add(Self::DELETE_METADATA);
@@ -255,7 +264,8 @@ impl Operations {
     }
 }
 
-/// Different names stay different.
+/// Shortens a name that exceeds `LONGEST_NAME` to its beginning and its hash, so that different
+/// names stay different.
 fn abbreviated(name: &str) -> String {
     if name.len() <= LONGEST_NAME {
         return name.to_owned();

@@ -15,7 +15,8 @@ messages! {
         3 collection_hashed_rwset: Vec<CollectionHashedReadWriteSet>;
     }
 
-    /// protolator looks for a field `rwset` here, but the message has none, so the hashes stay bytes.
+    /// The hashed reads and writes of one private data collection. In JSON, they stay bytes,
+    /// because protolator looks for a field `rwset`, which this message does not have.
     CollectionHashedReadWriteSet = "rwset.CollectionHashedReadWriteSet", part() {
         1 collection_name: String;
         2 hashed_rwset: Vec<u8>;

@@ -8,7 +8,7 @@ use crate::schema::{Declared, FieldKind, Label, Major, Schema};
 use crate::{Error, Result};
 use prost::encoding::{decode_varint, encode_varint};
 
-/// Deeper than the messages of a transaction are nested.
+/// The maximum depth of nested messages, which is more than a transaction needs.
 const DEEPEST: usize = 64;
 
 /// Decodes a message without the fields that do not fit it. Maps stay empty, because nothing in a
@@ -19,7 +19,8 @@ pub(crate) fn decode<M: Declared>(bytes: &[u8]) -> Result<M> {
     Ok(M::decode(&*kept)?)
 }
 
-/// The fields that the schema has with the same wire type, down to this many `levels`.
+/// Encodes a message again with only the fields that the schema has with the same wire type. `None`
+/// if it is damaged, or nested more than `levels` deep.
 fn fitting(mut bytes: &[u8], schema: &Schema, levels: usize) -> Option<Vec<u8>> {
     let mut kept = Vec::with_capacity(bytes.len());
     let mut open_groups = 0usize;

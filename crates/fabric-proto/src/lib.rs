@@ -1,6 +1,10 @@
 //! Hyperledger Fabric's protobuf messages, and the content of its blocks and transactions. Nothing
 //! here opens a connection.
 //!
+//! Start reading at [`common`], which declares blocks and envelopes, and at [`block`], which
+//! decodes the transactions in them. [`configtx`] has channel configurations, [`rpc`] the messages
+//! of calls, and [`schema`] explains how messages are declared.
+//!
 //! Field numbers are the same in 1.4, 2.5 and 3.1 (fabric-protos). fabric-config's
 //! `protolator/protoext` defines which bytes contain another message.
 

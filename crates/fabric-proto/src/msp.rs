@@ -5,13 +5,13 @@ use super::schema::{BytesContent, Declared, Major, messages};
 use super::wire::WireFields;
 use prost::Message;
 
-/// `MSPPrincipal.Classification.ROLE`.
+/// The `principal_classification` of a principal that is an [`MspRole`].
 pub const PRINCIPAL_ROLE: i32 = 0;
 
-/// `MSPPrincipal.Classification.ORGANIZATION_UNIT`.
+/// The `principal_classification` of a principal that is an [`OrganizationUnit`].
 pub const PRINCIPAL_ORGANIZATION_UNIT: i32 = 1;
 
-/// `MSPPrincipal.Classification.IDENTITY`.
+/// The `principal_classification` of a principal that is a [`SerializedIdentity`].
 pub const PRINCIPAL_IDENTITY: i32 = 2;
 
 /// `MSPConfig.type` of an MSP with certificates.
@@ -39,6 +39,7 @@ messages! {
 
     SerializedIdentity = "msp.SerializedIdentity" {
         1 mspid: String;
+        /// The identity's certificate as PEM, unless its MSP uses Idemix.
         2 id_bytes: Vec<u8>;
     }
 
@@ -48,12 +49,13 @@ messages! {
     }
 
     FabricMspConfig = "msp.FabricMSPConfig" {
+        /// The MSP ID.
         1 name: String;
         2 root_certs: Vec<Vec<u8>>;
         3 intermediate_certs: Vec<Vec<u8>>;
         4 admins: Vec<Vec<u8>>;
         5 revocation_list: Vec<Vec<u8>>;
-        /// Never set in a channel.
+        /// The identity with which a local MSP signs. It is never set in a channel.
         6 signing_identity: Option<SigningIdentityInfo>;
         7 organizational_unit_identifiers: Vec<FabricOuIdentifier>;
         8 crypto_config: Option<FabricCryptoConfig>;
@@ -92,8 +94,10 @@ messages! {
 
     IdemixMspConfig = "msp.IdemixMSPConfig" {
         1 name: String;
+        /// The issuer's public key.
         2 ipk: Vec<u8>;
-        /// Contains a secret key, so it is never set in a channel.
+        /// The credential with which a local MSP signs. It contains a secret key, so it is never
+        /// set in a channel.
         3 signer: Option<IdemixMspSignerConfig>;
         4 revocation_pk: Vec<u8>;
         5 epoch: i64;
@@ -110,14 +114,16 @@ messages! {
 }
 
 impl MspConfig {
-    /// An MSP with certificates. `None` for other types, or if it is invalid.
+    /// Decodes the configuration of an MSP with certificates. `None` for other types, or if it is
+    /// invalid.
     pub fn fabric(&self) -> Option<FabricMspConfig> {
         (self.r#type == MSP_FABRIC).then(|| FabricMspConfig::decode(self.config.as_slice()).ok())?
     }
 }
 
 impl FabricMspConfig {
-    /// All lists of certificates.
+    /// The MSP's lists of certificates: roots, intermediates, administrators, TLS roots and TLS
+    /// intermediates.
     pub fn certificates_mut(&mut self) -> [&mut Vec<Vec<u8>>; 5] {
         [
             &mut self.root_certs,

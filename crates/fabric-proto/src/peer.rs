@@ -18,7 +18,7 @@ messages! {
         2 port: i32;
     }
 
-    /// Resources by name, each with the policy that guards it.
+    /// A channel's access control lists: the policy that guards each resource, by resource name.
     Acls = "protos.ACLs" {
         1 acls: BTreeMap<String, ApiResource>;
     }
@@ -67,7 +67,7 @@ messages! {
         2 events: Vec<u8>, json(Holds(ChaincodeEvent::schema));
         3 response: Option<Response>;
         4 chaincode_id: Option<ChaincodeId>;
-        /// For tokens, which Fabric 1.4 tried but never released.
+        /// A field for tokens, which Fabric 1.4 tried but never released.
         5 token_expectation: Option<Empty>, until(Major::V1);
     }
 
@@ -101,7 +101,7 @@ messages! {
     /// A chaincode with its sources.
     ChaincodeDeploymentSpec = "protos.ChaincodeDeploymentSpec", part() {
         1 chaincode_spec: Option<ChaincodeSpec>;
-        /// A gzipped tar file.
+        /// The chaincode's sources as a gzipped tar file.
         3 code_package: Vec<u8>;
     }
 

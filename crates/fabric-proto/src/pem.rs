@@ -8,25 +8,26 @@ use memchr::{memchr, memchr3, memmem};
 use std::ops::Range;
 use zeroize::Zeroizing;
 
-/// Bytes of DER in a line of 64 columns.
+/// The number of DER bytes in a line of 64 columns.
 const LINE: usize = 48;
 
 const BEGIN: &str = "-----BEGIN";
 const END: &str = "-----END";
 const STRAY_MARKER: &str = "it has a damaged or misplaced `BEGIN` or `END` line";
 
-/// One certificate, key or revocation list.
+/// A PEM block: one certificate, key or revocation list.
 pub struct Block<'a> {
-    /// `CERTIFICATE`, `EC PRIVATE KEY` and so on.
+    /// The label in the block's `BEGIN` line, such as `CERTIFICATE` or `EC PRIVATE KEY`.
     pub label: &'a str,
-    /// Whether it has lines such as `DEK-Info: …`, which only encrypted keys need.
+    /// Whether the block has lines such as `DEK-Info: …`, which only encrypted keys need.
     pub has_headers: bool,
     pub der: Zeroizing<Vec<u8>>,
-    /// Its lines in the text.
+    /// The byte range of the block in the text, including its `BEGIN` and `END` lines.
     pub range: Range<usize>,
 }
 
-/// All blocks of a text, which can have comments around them. The error never quotes the text.
+/// Parses all PEM blocks of a text, which can have comments around them. Fails if any block is
+/// damaged, with a reason that never quotes the text.
 pub fn read(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
     let mut blocks = Vec::new();
     let mut rest = text;
@@ -66,8 +67,9 @@ pub fn read(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
     }
 }
 
-/// The certificates in a text, if Fabric sees the same ones wherever it is used. An MSP reads only
-/// the first block, whatever its label. TLS reads each `CERTIFICATE` that has no headers.
+/// The certificates in a PEM text. Fails if there are none, or if parts of Fabric would see
+/// different ones: an MSP reads only the first block, whatever its label, but TLS reads each
+/// `CERTIFICATE` that has no headers.
 pub fn certificates(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
     let mut blocks = read(text)?;
     // OpenSSL also reads labels such as `TRUSTED CERTIFICATE`.
@@ -131,8 +133,8 @@ fn decode(lines: &[&[u8]]) -> Option<Zeroizing<Vec<u8>>> {
     (length > 0).then_some(der)
 }
 
-/// A block as Go writes it: 64 columns, with a newline at the end. The buffer is never
-/// reallocated, which would leave a copy.
+/// Encodes `der` as a PEM block, as Go does: 64 columns, with a newline at the end. The buffer is
+/// never reallocated, which would leave a copy of a key in memory.
 pub fn write(label: &str, der: &[u8]) -> String {
     let begin = format!("{BEGIN} {label}-----\n");
     let end = format!("{END} {label}-----\n");
@@ -152,7 +154,8 @@ pub fn write(label: &str, der: &[u8]) -> String {
     text
 }
 
-/// Several public files as one. Each starts on a new line, or Go would skip its first block.
+/// Concatenates PEM files that have no secrets. Each starts on a new line, or Go would skip its
+/// first block.
 pub fn join<'a>(files: impl IntoIterator<Item = &'a [u8]>) -> Vec<u8> {
     let mut all = Vec::new();
     for file in files {

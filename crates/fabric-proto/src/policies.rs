@@ -5,10 +5,10 @@ use super::schema::FieldKind::{Enum, HoldsBy};
 use super::schema::{BytesContent, Declared, Major, messages};
 use super::wire::WireFields;
 
-/// `Policy.PolicyType.SIGNATURE`.
+/// The `Policy.type` of a policy whose value is a [`SignaturePolicyEnvelope`].
 pub const POLICY_SIGNATURE: i32 = 1;
 
-/// `Policy.PolicyType.IMPLICIT_META`.
+/// The `Policy.type` of a policy whose value is an [`ImplicitMetaPolicy`].
 pub const POLICY_IMPLICIT_META: i32 = 3;
 
 messages! {
@@ -28,7 +28,8 @@ messages! {
         3 identities: Vec<MspPrincipal>;
     }
 
-    /// Either the index of an identity or a gate.
+    /// A rule of a signature policy. Either `signed_by` is the index of a principal in the
+    /// envelope's `identities`, or `n_out_of` combines other rules.
     SignaturePolicy = "common.SignaturePolicy" {
         1 signed_by: Option<i32>, choice();
         2 n_out_of: Option<NOutOf>, choice();

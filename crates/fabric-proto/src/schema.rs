@@ -5,14 +5,14 @@ use super::wire::{Raw, WireFields};
 use prost::Message;
 use std::collections::BTreeMap;
 
-/// Declares messages. A field has a number, a name and a Rust type. Calls of [`FieldSchema`]'s methods
-/// can follow: `1 payload: Vec<u8>, json(Holds(Payload::schema));`.
+/// Declares messages. A field has a number, a name and a Rust type. Calls of [`FieldSchema`]'s
+/// methods can follow: `1 payload: Vec<u8>, json(Holds(Payload::schema));`.
 macro_rules! messages {
     ($(
         $(#[$doc:meta])*
         $name:ident = $full_name:literal $(, $of_message:ident())? { $($fields:tt)* }
     )*) => {
-        /// All messages that are declared here.
+        /// The schemas of all messages that this module declares.
         pub const SCHEMAS: &[super::schema::SchemaOf] =
             &[$(<$name as super::schema::Declared>::schema),*];
 
@@ -42,24 +42,25 @@ pub(super) use messages;
 /// How deep messages can be nested. Fabric's deepest messages are policies, far below this limit.
 pub const MAX_DEPTH: usize = 200;
 
-/// What the JSON output needs to know about a message.
+/// The name and fields of a protobuf message, for printing it as JSON and for lenient decoding.
 #[derive(Debug)]
 pub struct Schema {
-    /// Its name for configtxlator's `--type`: `common.Block`.
+    /// The message's name for configtxlator's `--type`, such as `common.Block`.
     pub name: &'static str,
     pub fields: &'static [FieldSchema],
-    /// Whether it only occurs within other messages, and never as a file.
+    /// Whether the message only occurs within other messages, and never as a file.
     pub is_part: bool,
 }
 
 impl Schema {
+    /// Marks the message as one that only occurs within other messages.
     pub const fn part(mut self) -> Self {
         self.is_part = true;
         self
     }
 }
 
-/// A function, so that messages can contain each other.
+/// A function that returns a message's schema. The indirection lets messages contain each other.
 pub type SchemaOf = fn() -> &'static Schema;
 
 /// A message declared with `messages!`.
@@ -67,6 +68,7 @@ pub trait Declared: Message + Default + PartialEq {
     fn schema() -> &'static Schema;
 }
 
+/// The number, name and type of a field of a protobuf message.
 #[derive(Debug)]
 pub struct FieldSchema {
     pub number: u32,
@@ -77,12 +79,12 @@ pub struct FieldSchema {
     releases: (Major, Major),
 }
 
-/// How often a field occurs.
+/// How often a field occurs in a protobuf message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Label {
     One,
     Many,
-    /// One of several fields that exclude each other. Printed only if it is set.
+    /// A member of a `oneof`, whose fields exclude each other. It is printed only if it is set.
     Choice,
     /// A map with text keys.
     Map,
@@ -98,11 +100,11 @@ pub enum FieldKind {
     Uint64,
     Text,
     Bytes,
-    /// The names of 0, 1, 2 …
+    /// An enum, with the names of its values 0, 1, 2 and so on.
     Enum(&'static [&'static str]),
     Timestamp,
     Message(SchemaOf),
-    /// Bytes that contain a message.
+    /// Bytes that contain an encoded message with the given schema.
     Holds(SchemaOf),
     /// Bytes whose type depends on the other fields of the message.
     HoldsBy(fn(&WireFields<'_>, Major) -> BytesContent),
@@ -110,21 +112,23 @@ pub enum FieldKind {
     Tree,
     /// The groups within a group.
     Groups,
-    /// Bytes whose type depends on their position in the tree.
+    /// The bytes of a config value, whose type depends on its position in the configuration tree.
     ConfigValue,
 }
 
-/// The content of bytes.
+/// How to print a field of bytes whose type depends on the other fields of its message.
 #[derive(Clone, Copy, Debug)]
 pub enum BytesContent {
+    /// The bytes are decoded as a message with the given schema.
     Message(SchemaOf),
-    /// They are printed undecoded.
+    /// The bytes are printed undecoded.
     Bytes,
-    /// configtxlator refuses them, and therefore the whole file.
+    /// configtxlator refuses the bytes, and therefore the whole file. The text says why.
     Refused(&'static str),
 }
 
-/// The major version of Fabric. Their configtxlators support and print different fields.
+/// A major version of Fabric. The configtxlator of each version supports and prints different
+/// fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Major {
     /// Fabric 1.x: absent bytes are `null`, and a channel header's extension stays bytes.
@@ -136,7 +140,8 @@ pub enum Major {
 }
 
 impl Major {
-    /// From the first number of a version.
+    /// The major version for the first number of a Fabric version. 0 counts as 1, and numbers above
+    /// 3 count as 3.
     pub fn of(major: impl Into<u64>) -> Self {
         match major.into() {
             0 | 1 => Major::V1,
@@ -147,7 +152,8 @@ impl Major {
 }
 
 impl FieldSchema {
-    /// A field with the defaults of its Rust type.
+    /// A field whose label and JSON type follow from the Rust type `T`, and that exists in all
+    /// releases.
     pub const fn new<T: FieldType>(number: u32, name: &'static str) -> Self {
         Self {
             number,
@@ -167,27 +173,31 @@ impl FieldSchema {
         self
     }
 
+    /// Sets the field's name in JSON, if it differs from the Rust name.
     pub const fn named(mut self, name: &'static str) -> Self {
         self.name = name;
         self
     }
 
+    /// Marks the field as a member of a `oneof`.
     pub const fn choice(mut self) -> Self {
         self.label = Label::Choice;
         self
     }
 
+    /// Sets the first major version of Fabric that has the field.
     pub const fn since(mut self, first: Major) -> Self {
         self.releases.0 = first;
         self
     }
 
+    /// Sets the last major version of Fabric that has the field.
     pub const fn until(mut self, last: Major) -> Self {
         self.releases.1 = last;
         self
     }
 
-    /// Whether the content on the wire can belong to the field.
+    /// Whether `raw` has the wire type that the field needs.
     pub fn fits(&self, raw: Raw<'_>) -> bool {
         let is_number = matches!(
             self.kind,
@@ -205,6 +215,7 @@ impl FieldSchema {
         }
     }
 
+    /// Whether the field exists in a major version of Fabric.
     pub fn is_in(&self, major: Major) -> bool {
         (self.releases.0..=self.releases.1).contains(&major)
     }

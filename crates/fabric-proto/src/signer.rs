@@ -10,11 +10,11 @@ use std::time::UNIX_EPOCH;
 
 /// An identity with its private key.
 pub trait Signer: Send + Sync {
-    /// Its MSP ID, and its certificate as PEM.
+    /// The signer's MSP ID, and its certificate as PEM.
     fn identity(&self) -> SerializedIdentity;
 
-    /// ECDSA over the message's SHA-256, as DER with a low S; or Ed25519 (fabric
-    /// `msp/identities.go`). Fails with [`crate::Error::Credentials`].
+    /// Signs a message: with ECDSA over its SHA-256, as DER with a low S, or with Ed25519 (fabric
+    /// `msp/identities.go`). Fails with [`crate::Error::Credentials`] if the key is unusable.
     fn sign(&self, message: &[u8]) -> Result<Vec<u8>>;
 }
 

@@ -18,6 +18,7 @@ messages! {
         7 server_tls_cert: Vec<u8>;
     }
 
+    /// The options of BFT consensus in a channel's configuration.
     Options = "orderer.smartbft.Options" {
         1 request_batch_max_count: u64;
         2 request_batch_max_bytes: u64;
@@ -41,7 +42,7 @@ messages! {
 }
 
 impl Consenter {
-    /// `host:port`.
+    /// The consenter's address as `host:port`.
     pub fn address(&self) -> String {
         format!("{}:{}", self.host, self.port)
     }

@@ -53,6 +53,7 @@ impl<'a> WireFields<'a> {
         Ok(Self(fields))
     }
 
+    /// The fields in their order on the wire, each with its number.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (u32, Raw<'a>)> + '_ {
         self.0.iter().copied()
     }
@@ -74,12 +75,14 @@ impl<'a> WireFields<'a> {
         })
     }
 
-    /// A field with bytes or text. The last occurrence counts.
+    /// The content of the bytes or text field with this number; `None` if it is absent. The last
+    /// occurrence counts.
     pub fn bytes(&self, number: u32) -> Option<&'a [u8]> {
         self.all_bytes(number).next_back()
     }
 
-    /// A number. The last occurrence counts.
+    /// The value of the integer field with this number; `None` if it is absent. The last occurrence
+    /// counts.
     pub fn varint(&self, number: u32) -> Option<u64> {
         self.0.iter().rev().find_map(|(n, raw)| match raw {
             Raw::Varint(value) if *n == number => Some(*value),
@@ -87,14 +90,14 @@ impl<'a> WireFields<'a> {
         })
     }
 
-    /// A number of 32 bits.
+    /// The value of the `int32` or enum field with this number; 0 if it is absent.
     #[expect(clippy::cast_possible_truncation, reason = "Go truncates, too")]
     pub fn int32(&self, number: u32) -> i32 {
         self.varint(number).unwrap_or_default() as i32
     }
 
-    /// A message. If the field occurs several times, their bytes are joined, because protobuf
-    /// merges such messages.
+    /// The bytes of the message field with this number; `None` if it is absent. If the field occurs
+    /// several times, the bytes are joined, because protobuf merges such messages.
     pub fn merged(&self, number: u32) -> Option<Cow<'a, [u8]>> {
         let parts: Vec<&[u8]> = self.all_bytes(number).collect();
         match parts.as_slice() {

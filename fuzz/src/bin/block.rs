@@ -12,7 +12,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     if let Ok(inspection) = Inspection::from_bytes(bytes, &place, None, None, problems) {
         let _ = (inspection.json(), inspection.summary());
     }
-    if let Ok(block) = fabkube_generate::channel::first_block(bytes) {
+    if let Ok(block) = fabkube_generate::channel::read_genesis_block(bytes) {
         let _ = (block.msps(), block.foreign_policies("Org1MSP"));
         drop(block.in_words());
     }

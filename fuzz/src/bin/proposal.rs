@@ -23,7 +23,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
             .review(&proposal, payload.configs.get("mychannel"))
         {
             let _ = (
-                review.missing(),
+                review.missing_signers(),
                 review
                     .changes
                     .iter()

@@ -50,7 +50,9 @@ impl Args {
     }
 }
 
-/// Builds the images of these servers for the cluster of a context, and returns their names.
+/// Builds the images of those servers that have sources, and returns the images' references. Each
+/// image is pushed, or loaded into the cluster of the kubeconfig context `context`. A failure is
+/// printed before it is returned.
 pub(crate) fn images<'a>(
     servers: impl Iterator<Item = &'a ChaincodeServer>,
     context: &str,
@@ -62,7 +64,7 @@ pub(crate) fn images<'a>(
         return Ok(Vec::new());
     }
 
-    let builder = ImageBuilder::find().map_err(explained)?;
+    let builder = ImageBuilder::find().map_err(report_failure)?;
     for (image, (server, build)) in &builds {
         let files = &build.sources.context;
         let dir = files.dir.path("".as_ref());
@@ -79,12 +81,13 @@ pub(crate) fn images<'a>(
         let spinner = progress::spinner().with_message("the first build can take a few minutes");
         let provided = builder.provide(server, build, context);
         spinner.finish_and_clear();
-        provided.map_err(explained)?;
+        provided.map_err(report_failure)?;
     }
     Ok(builds.into_keys().collect())
 }
 
-fn explained(BuildFailure { error, output }: BuildFailure) -> Stop {
+/// Prints the output of a failed image build, then its error and the remedy.
+fn report_failure(BuildFailure { error, output }: BuildFailure) -> Stop {
     terminal::eprint(anstream::adapter::strip_str(&output).to_string());
     report::error(format!("error: {error}\n  help: {}", error.help()));
     Stop::Reported

@@ -25,11 +25,12 @@ pub(crate) struct PackageArgs {
 impl PackageArgs {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let id = project.reported(|problems| self.write(&project.project(None), problems))?;
-        report::made(Path::new(""), &[self.output.display().to_string()]);
+        report::generated(Path::new(""), &[self.output.display().to_string()]);
         print(format!("{id}\n"))
     }
 
-    /// Returns the package ID.
+    /// Writes the package to the file of `-o`, and returns its package ID. Fails if the file
+    /// exists, or if the selected organizations have different packages.
     fn write(&self, project: &Project, problems: &mut Problems) -> Result<String, Stop> {
         let output = project.named(&self.output);
         check_output(&output, "a package", problems)?;

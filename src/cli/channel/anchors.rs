@@ -27,19 +27,21 @@ pub(crate) struct Anchors {
 impl Anchors {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut selected = project.project(self.choice.choice());
-        selected.hosts = super::hosts(self.as_written);
+        selected.hosts = super::address_form(self.as_written);
         let made = project.reported(|problems| self.transaction(&selected, problems))?;
-        report::made(Path::new(""), &made);
+        report::generated(Path::new(""), &made);
         Ok(())
     }
 
+    /// Writes the anchor peer update to the file of `-o` or to `channel-artifacts`, and returns the
+    /// names of the new files.
     fn transaction(&self, project: &Project, problems: &mut Problems) -> Result<Vec<String>, Stop> {
         if let Some(file) = &self.output.output {
             check_output(&project.named(file), "a transaction", problems)?;
         }
         let transaction = commands::anchors_transaction(project, &self.org, problems)?;
         if let Some(file) = &self.output.output {
-            return super::written(&project.named(file), &transaction.bytes);
+            return super::write_new_file(&project.named(file), &transaction.bytes);
         }
         let file = project.artifacts_store().join(&transaction.file);
         check_output(&file, "a transaction", problems)?;

@@ -13,6 +13,7 @@ pub(super) struct Choice {
 }
 
 impl Choice {
+    /// The channel and profile that the options select. `None` without `--channel`.
     pub(super) fn choice(&self) -> Option<ChannelChoice> {
         self.channel.clone().map(|channel| ChannelChoice {
             channel,

@@ -36,7 +36,7 @@ pub(crate) struct Genesis {
 impl Genesis {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut selected = project.project(self.choice.choice());
-        selected.hosts = super::hosts(self.as_written);
+        selected.hosts = super::address_form(self.as_written);
         let saved = project.reported(|problems| self.generate(&selected, problems))?;
         report::additions(&selected, &saved.additions);
         if saved.additions.blocks.is_empty() {
@@ -56,6 +56,8 @@ impl Genesis {
         Ok(())
     }
 
+    /// Generates the genesis blocks that the options ask for, and saves them in `channel-artifacts`
+    /// or in the file of `-o`.
     fn generate(&self, project: &Project, problems: &mut Problems) -> Result<Saved, Stop> {
         let progress = Bar::new();
         let options = BuildOptions {
@@ -69,7 +71,7 @@ impl Genesis {
                 check_output(&project.named(file), "a block", problems)?;
                 let block = commands::new_block(options, problems)?;
                 let mut saved = block.stores.save(problems)?;
-                saved.additions.blocks = super::written(&project.named(file), &block.bytes)?;
+                saved.additions.blocks = super::write_new_file(&project.named(file), &block.bytes)?;
                 Ok(saved)
             }
         }

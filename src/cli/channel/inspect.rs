@@ -39,8 +39,8 @@ impl Inspect {
     }
 }
 
-/// The release in `--fabric-version`. The version in values.yaml is not read, because the command
-/// needs no project.
+/// The Fabric release in `--fabric-version`; `None` without that option. The version in values.yaml
+/// is not read, because the command needs no project.
 fn version(project: &ProjectArgs, problems: &mut Problems) -> Result<Option<FabricVersion>, Stop> {
     let Some(text) = &project.fabric_version else {
         return Ok(None);

@@ -76,8 +76,8 @@ impl Command {
     }
 }
 
-/// The hosts that `--as-written` asks for.
-fn hosts(as_written: bool) -> AddressForm {
+/// The form of the nodes' addresses in generated files, for the value of `--as-written`.
+fn address_form(as_written: bool) -> AddressForm {
     if as_written {
         AddressForm::AsWritten
     } else {
@@ -85,8 +85,8 @@ fn hosts(as_written: bool) -> AddressForm {
     }
 }
 
-/// Writes a new file and returns its name.
-fn written(file: &NamedPath, bytes: &[u8]) -> Result<Vec<String>, Stop> {
+/// Writes a file, and returns a list with its path for the report. Fails if the file exists.
+fn write_new_file(file: &NamedPath, bytes: &[u8]) -> Result<Vec<String>, Stop> {
     fs::named::write_new(file, bytes, FileMode::Public)?;
     Ok(vec![file.display().to_string()])
 }

@@ -26,7 +26,7 @@ impl OrgArgs {
             profile: self.profile.as_deref(),
         };
         let mut selected = project.project(None);
-        selected.hosts = super::hosts(self.as_written);
+        selected.hosts = super::address_form(self.as_written);
         print(&project.reported(|problems| commands::organization(&selected, wanted, problems))?)
     }
 }

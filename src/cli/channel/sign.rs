@@ -31,13 +31,14 @@ pub(crate) struct Sign {
 
 impl Sign {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
-        let summary = project.reported(|problems| self.signed(project, problems))?;
+        let summary = project.reported(|problems| self.sign_file(project, problems))?;
         project.reporter.line(summary);
         Ok(())
     }
 
-    /// Returns a message with what was signed, and the signers.
-    fn signed(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
+    /// Signs the config update and writes it. Returns a message that summarizes the update and
+    /// names its signers.
+    fn sign_file(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<String, Stop> {
         self.check_output(project)?;
         // Read both before stopping, to report all problems at once.
         let update = Signable::read(&project.named(&self.file), problems);
@@ -107,7 +108,8 @@ impl Sign {
         Ok(())
     }
 
-    /// The identity in `--msp-dir`, or all administrators whose keys are here.
+    /// The identities that can sign: those in `--msp-dir`, or else all administrators whose keys
+    /// are in the project.
     fn signers(&self, project: &ProjectArgs, problems: &mut Problems) -> Result<Signers, Stop> {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(id)) => {

@@ -23,15 +23,17 @@ pub(crate) struct Tx {
 impl Tx {
     pub(super) fn run(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         let mut selected = project.project(self.choice.choice());
-        selected.hosts = super::hosts(self.as_written);
+        selected.hosts = super::address_form(self.as_written);
         let made = project.reported(|problems| self.transactions(&selected, problems))?;
-        report::made(Path::new(""), &made);
+        report::generated(Path::new(""), &made);
         if made.is_empty() {
             report::line("all channels have their transactions already");
         }
         Ok(())
     }
 
+    /// Writes the channel creation transactions to the file of `-o` or to `channel-artifacts`, and
+    /// returns the names of the new files.
     fn transactions(
         &self,
         project: &Project,
@@ -40,7 +42,7 @@ impl Tx {
         if let Some(file) = &self.output.output {
             check_output(&project.named(file), "a transaction", problems)?;
             let transaction = commands::channel_transaction(project, problems)?;
-            return super::written(&project.named(file), &transaction.bytes);
+            return super::write_new_file(&project.named(file), &transaction.bytes);
         }
         commands::store_channel_transactions(project, problems)
     }

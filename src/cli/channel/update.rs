@@ -55,7 +55,7 @@ impl From<State> for ConsensusState {
     }
 }
 
-/// The current channel, and its updates in order.
+/// A channel's current configuration, and the config updates in the order in which to send them.
 struct Changes {
     current: RunningConfig,
     updates: Vec<fabkube_generate::channel::ChannelUpdate>,
@@ -107,7 +107,7 @@ impl Update {
             Some(target) => {
                 let files =
                     commands::try_channel(&project.project(Some(self.choice(&current))), problems);
-                current.updates_to(target.for_users_of(files.as_ref()), form, problems)?
+                current.updates_to(target.with_trial_inputs_of(files.as_ref()), form, problems)?
             }
             None => self.updates_of_files(project, &current, form, problems)?,
         };
@@ -122,6 +122,8 @@ impl Update {
         }
     }
 
+    /// The config updates that make the channel match the project's files. Saves what had to be
+    /// generated for them, such as the keys of a new organization.
     fn updates_of_files(
         &self,
         project: &ProjectArgs,
@@ -130,7 +132,7 @@ impl Update {
         problems: &mut Problems,
     ) -> Result<Vec<fabkube_generate::channel::ChannelUpdate>, Stop> {
         let mut project = project.project(Some(self.choice(current)));
-        project.hosts = super::hosts(self.as_written);
+        project.hosts = super::address_form(self.as_written);
         let progress = Bar::new();
         let options = BuildOptions::generating(&project, &progress);
         let ChannelUpdates { updates, stores } =
@@ -142,7 +144,8 @@ impl Update {
         Ok(updates)
     }
 
-    /// Never overwrites an update, because others may have signed it.
+    /// Fails if `-o` is `-`, or if one of the files for `count` updates exists. An update is never
+    /// overwritten, because others may have signed it.
     fn check_output(
         &self,
         project: &Path,
@@ -154,7 +157,7 @@ impl Update {
         };
         check_is_file(output, "an update", problems)?;
         let output = NamedPath::new(output, project);
-        check_not_there(&names(&output, count), "updates", problems)
+        check_not_there(&file_names(&output, count), "updates", problems)
     }
 }
 
@@ -164,11 +167,11 @@ fn write(
     updates: &[fabkube_generate::channel::ChannelUpdate],
 ) -> anyhow::Result<()> {
     let mut written = Vec::new();
-    for (file, update) in names(output, updates.len()).iter().zip(updates) {
+    for (file, update) in file_names(output, updates.len()).iter().zip(updates) {
         fs::named::write_new(file, &update.bytes, FileMode::Public)?;
         written.push(file.display().to_string());
     }
-    report::made(Path::new(""), &written);
+    report::generated(Path::new(""), &written);
     if updates.len() > 1 {
         report::line(
             "next: send the updates in this order; before each one, wait until the orderer that \
@@ -178,8 +181,9 @@ fn write(
     Ok(())
 }
 
-/// `update.pb`, or `update.1.pb`, `update.2.pb` … for several updates.
-fn names(output: &NamedPath, count: usize) -> Vec<NamedPath> {
+/// The file names for `count` updates: `update.pb` for one, or `update.1.pb`, `update.2.pb` … for
+/// several.
+fn file_names(output: &NamedPath, count: usize) -> Vec<NamedPath> {
     if count < 2 {
         return vec![output.clone(); count];
     }

@@ -2,7 +2,7 @@
 
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
-use fabkube_generate::cluster_config::{DnsNames, Outside};
+use fabkube_generate::cluster_config::{DnsNames, ExposedHostDns};
 use fabkube_generate::pipeline;
 use fabkube_model::advice;
 use fabkube_model::words::first_few;
@@ -20,9 +20,9 @@ impl Coredns {
         let network =
             project.reported(|problems| pipeline::network(&project.project(None), problems))?;
         let outside = if self.outside {
-            Outside::Led
+            ExposedHostDns::Cluster
         } else {
-            Outside::Left
+            ExposedHostDns::External
         };
         let hosts = DnsNames::new(&network, outside);
         let lines = fabkube_generate::cluster_config::rewrites(&network, &hosts);
@@ -49,19 +49,19 @@ fn notes(hosts: &DnsNames) {
     }
     note(
         "set in `expose`",
-        &hosts.declared,
+        &hosts.left_to_external_dns,
         "; `--outside` adds them",
     );
     note("that several nodes share", &hosts.shared, "");
     note("outside the cluster", &hosts.elsewhere, "");
 }
 
-/// The most hosts in a note.
-const NAMED: usize = 10;
+/// The maximum number of hosts that a note lists.
+const MOST_NAMED_HOSTS: usize = 10;
 
 fn note(which: &str, hosts: &BTreeSet<String>, remedy: &str) {
     if !hosts.is_empty() {
-        let hosts = first_few(NAMED, hosts.iter());
+        let hosts = first_few(MOST_NAMED_HOSTS, hosts.iter());
         report::line(format!("note: no rules for hosts {which}: {hosts}{remedy}"));
     }
 }

@@ -81,7 +81,7 @@ impl Args {
     }
 }
 
-/// An entry that has a certificate.
+/// One row of `crypto list`: an expected certificate that exists, and when it expires.
 struct Line<'a> {
     entry: &'a CertificateEntry,
     certificate: &'a Certificate,
@@ -106,6 +106,8 @@ impl<'a> Line<'a> {
         })
     }
 
+    /// Whether the certificate is not revoked and expires within `span`, or has expired. Always
+    /// `true` if `span` is `None`.
     fn expires_within(&self, span: Option<Period>, now: OffsetDateTime) -> bool {
         span.is_none_or(|Period(span)| {
             self.certificate.not_after - now <= span && !self.entry.is_revoked

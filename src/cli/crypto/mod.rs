@@ -104,7 +104,7 @@ impl GenerateArgs {
             Ok((orgs, saved))
         })?;
         let dir = project.crypto_store();
-        report::made(&dir, &saved.additions.keys);
+        report::generated(&dir, &saved.additions.keys);
         // Each organization has two CAs.
         let all: usize = orgs
             .iter()

@@ -149,11 +149,12 @@ fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()
         report::line(format!("generated new keys for `{}`", revoked.holder));
         revoke::line(revoked).iter().for_each(report::line);
     }
-    revoke::next(project);
+    revoke::report_next_steps(project);
     Ok(())
 }
 
-/// `choice` is `None` if the command also names nodes or orgs.
+/// Replaces CAs and all keys that they have certified, and prints the result. `choice` is `None` if
+/// the command also names nodes or organizations, which is an error.
 fn replace_authorities(
     project: &ProjectArgs,
     choice: Option<NewAuthorities<'_>>,
@@ -179,6 +180,7 @@ fn replace_authorities(
     Ok(())
 }
 
+/// The message about one renewed certificate: its path, its copies and its changed host names.
 fn line(renewed: &Renewed) -> String {
     let places = match renewed.copies {
         0 => String::new(),
@@ -189,27 +191,28 @@ fn line(renewed: &Renewed) -> String {
         0 => String::new(),
         number => format!("; added to {}", count(number, "`admincerts` folder")),
     };
-    let gained = names("now names", &some(&renewed.gained));
-    let lost = names("no longer names", &all(&renewed.lost));
+    let gained = names_clause("now names", &abbreviated_names(&renewed.gained));
+    let lost = names_clause("no longer names", &quoted_names(&renewed.lost));
     let path = renewed.path.display();
     format!("renewed {path}{places}{beside}{gained}{lost}")
 }
 
-fn all(names: &[String]) -> Vec<String> {
+fn quoted_names(names: &[String]) -> Vec<String> {
     names.iter().map(|name| format!("`{name}`")).collect()
 }
 
-/// The first name and the number of others.
-fn some(names: &[String]) -> Vec<String> {
+/// Up to two names in backticks; of more names, only the first and the number of the others.
+fn abbreviated_names(names: &[String]) -> Vec<String> {
     match names {
         [first, rest @ ..] if rest.len() > 1 => {
             vec![format!("`{first}`"), format!("{} more", rest.len())]
         }
-        names => all(names),
+        names => quoted_names(names),
     }
 }
 
-fn names(verb: &str, names: &[String]) -> String {
+/// A clause such as `; now names a, b and c`. Empty if there are no names.
+fn names_clause(verb: &str, names: &[String]) -> String {
     match names {
         [] => String::new(),
         [one] => format!("; {verb} {one}"),

@@ -37,7 +37,8 @@ fn report_folder(project: &Project, name: &Path) {
     ));
 }
 
-/// Prints what a new network has replaced, if anything, and the way back.
+/// Prints what `--new-network` has replaced, and the command that restores it. Prints nothing if no
+/// files were replaced.
 pub(in crate::cli) fn report_new_network(project: &Project, saved: &Saved, args: &ProjectArgs) {
     let Some(folder) = &saved.replaced else {
         return;

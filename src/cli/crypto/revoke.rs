@@ -25,12 +25,13 @@ impl Args {
             let known = || format!("`{}` is already revoked", one_line(&revoked.holder));
             report::line(line(revoked).unwrap_or_else(known));
         }
-        next(project);
+        report_next_steps(project);
         Ok(())
     }
 }
 
-/// `None` if nothing new was revoked.
+/// The message that says how many certificates of a holder were revoked, and in which revocation
+/// list. `None` if nothing new was revoked.
 pub(super) fn line(revoked: &Revoked) -> Option<String> {
     let number = count(revoked.certificates, "certificate");
     let list = revoked.list.as_ref()?;
@@ -41,7 +42,8 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
     ))
 }
 
-pub(super) fn next(project: &ProjectArgs) {
+/// Prints the steps that follow a revocation: `apply`, and then a new backup.
+pub(super) fn report_next_steps(project: &ProjectArgs) {
     project.reporter.next(&[
         advice!("the old keys work until you run {}", command::apply()),
         advice!(

@@ -11,7 +11,7 @@ use fabkube_model::fs::{self, SecretBytes};
 use fabkube_model::words::count;
 use std::path::PathBuf;
 
-/// The variable with the content of an identity file.
+/// The environment variable that holds the content of an identity file, for `unseal` without `-i`.
 const VARIABLE: &str = "FABKUBE_IDENTITY";
 
 #[derive(Debug, clap::Args)]
@@ -84,7 +84,8 @@ impl SealArgs {
     }
 }
 
-/// Reads the values of an option. Messages do not repeat them, because one may be a private key.
+/// Parses the values of `--to` or `--deployer`: public keys, or files of public keys outside the
+/// repository. Errors do not repeat a value, because it may be a private key.
 fn recipients(args: &ProjectArgs, option: &str, values: &[String]) -> Result<Vec<Recipient>, Stop> {
     let refusal = |message: &str, help: &str| {
         let problem = Problem::new(Code::SealingFailed, message).at(&Place::option(option));
@@ -126,7 +127,7 @@ impl UnsealArgs {
         let Unsealed {
             restored,
             present,
-            closed,
+            for_others: closed,
         } = args.reported(|problems| {
             commands::unseal(project, &self.identities(args)?, problems, &Bar::new())
         })?;

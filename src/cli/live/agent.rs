@@ -27,7 +27,7 @@ use tokio::net::TcpListener;
 /// waits longer.
 const TIME_TO_ARRIVE: Duration = Duration::from_secs(45);
 
-/// After this exit code, a Job starts another pod.
+/// The exit code after which a Job starts another pod.
 const TRY_AGAIN: u8 = 143;
 
 #[derive(Debug, clap::Args)]
@@ -90,10 +90,8 @@ impl Args {
                     Box::pin(operate(agent)).await
                 }
                 Task::Flow { timeout, .. } => {
-                    match AgentLoop::new(loaded, history::RunKind::Flow)
-                        .run_once(*timeout, interrupted())
-                        .await
-                    {
+                    let agent = AgentLoop::new(loaded, history::RunKind::Flow);
+                    match Box::pin(agent.run_once(*timeout, interrupted())).await {
                         Some(Ending::Done) => Ok(()),
                         Some(ending) => Err(deploy::Error::Ended(ending.into(), *timeout).into()),
                         // Argo starts another pod.
@@ -146,7 +144,7 @@ impl Args {
     }
 }
 
-/// The DNS domain of this pod's cluster, if names in `wanted` do not resolve.
+/// The DNS domain of this pod's cluster, if names resolve in it but not in `wanted`; else `None`.
 fn other_domain(wanted: &str) -> Option<String> {
     #[expect(clippy::disallowed_methods, reason = "no input chooses this path")]
     let settings = std::fs::read_to_string("/etc/resolv.conf").ok()?;
@@ -188,15 +186,19 @@ async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
     }
 }
 
-/// If the Job fails, the last line says why, and what to run.
+/// Runs the loop once, for a Job. If that fails, the last printed line says why, and what to run.
 async fn run_job(loaded: Loaded, project: &ProjectArgs) -> anyhow::Result<()> {
     let desired = &loaded.live.desired;
     let scope = loaded.live.scope();
     // Enough to pull images, and to restart each node.
     let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
-    let retry = format!("`kubectl -n {} delete job {}`", scope.home(), job_name());
+    let retry = format!(
+        "`kubectl -n {} delete job {}`",
+        scope.record_namespace(),
+        job_name()
+    );
     let agent = AgentLoop::new(loaded, history::RunKind::Job);
-    let ending = match agent.run_once(timeout, interrupted()).await {
+    let ending = match Box::pin(agent.run_once(timeout, interrupted())).await {
         Some(Ending::Done) => return Ok(()),
         Some(ending) => ending,
         None => return Err(Exit(TRY_AGAIN).into()),

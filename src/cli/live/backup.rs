@@ -194,7 +194,7 @@ async fn list(input: &PlanInput, store: &BackupStore) -> anyhow::Result<()> {
     print(table.text())
 }
 
-/// The size of a backup, and the number of its volumes.
+/// Describes a backup by its size and its number of volumes, such as `1.50 GiB in 5 volumes`.
 pub(super) fn content(index: &BackupIndex) -> String {
     let size = index
         .volumes

@@ -19,10 +19,10 @@ use std::convert::Infallible;
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-/// The width of the longest bar in the histogram.
+/// The width of the longest bar in the histogram, in characters.
 const BAR_WIDTH: u64 = 40;
 
-/// More clients or calls per second would only fill this machine's memory.
+/// The maximum of `--clients` and `--rate`. More would only fill this machine's memory.
 const HEAVIEST_LOAD: u32 = 100_000;
 
 #[derive(Debug, clap::Args)]
@@ -138,7 +138,8 @@ impl Args {
     }
 }
 
-/// The first Ctrl-C ends the load, so that the report is still right. The second ends the wait.
+/// Stops sending calls at the first Ctrl-C, so that the report is still right, and returns at the
+/// second, which ends the wait for pending calls.
 async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
     interrupted().await;
     bench.stop();

@@ -84,6 +84,7 @@ impl Transient {
 }
 
 impl Call {
+    /// Runs `chaincode query`: prints the chaincode's answer, and warns if it has tried to write.
     pub(crate) fn query(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
             let Reply { result, writes } = caller.query(invocation, self.timeout).await?;
@@ -99,6 +100,8 @@ impl Call {
         })
     }
 
+    /// Runs `chaincode invoke`: sends the transaction, waits for its commit, and prints the answer.
+    /// Fails unless the transaction is committed and valid.
     pub(crate) fn invoke(&self, project: &ProjectArgs) -> anyhow::Result<()> {
         self.run(project, async |caller, invocation| {
             let note = |text: &str| report::line(one_line(text));
@@ -128,7 +131,7 @@ impl Call {
             if code != ValidationCode::VALID {
                 bail!(
                     "{outcome}\n{}",
-                    failure::invalid(caller, id, &lookup, &project.reporter).await
+                    failure::explain_invalid(caller, id, &lookup, &project.reporter).await
                 );
             }
             report::line(&outcome);
@@ -136,7 +139,8 @@ impl Call {
         })
     }
 
-    /// Runs a command with the call, and explains its failure.
+    /// Builds the invocation from the arguments, and runs `call` with it as the selected user. If
+    /// `call` fails at a node, looks for the cause and explains it.
     pub(in crate::cli) fn run(
         &self,
         project: &ProjectArgs,
@@ -216,7 +220,8 @@ impl Call {
         Err(error)
     }
 
-    /// Runs only after a failed call, because a channel can have chaincodes that the files lack.
+    /// Reports the chaincode's name as unknown if the project's files lack it. Call this only after
+    /// a failed call, because a channel can have chaincodes that the files lack.
     fn check_name(&self, caller: &Caller, problems: &mut Problems) -> Result<(), Stop> {
         let chaincodes = caller.live.desired.chaincodes();
         let mut known: Vec<_> = chaincodes.map(|chaincode| &*chaincode.name).collect();
@@ -235,7 +240,8 @@ impl Call {
     }
 }
 
-/// Pipes and files get the exact bytes, and terminals whole lines without control characters.
+/// Prints a chaincode's answer to stdout. Pipes and files get the exact bytes, and terminals get
+/// whole lines without control characters.
 fn print_answer(answer: &[u8]) -> anyhow::Result<()> {
     let mut out = terminal::raw_stdout();
     if out.is_terminal() {

@@ -7,7 +7,7 @@ use crate::cli::report::Advised;
 use crate::cli::terminal::{Text, one_line};
 use crate::cli::{Exit, report};
 use anyhow::anyhow;
-use fabkube_live::deploy::{Error, Waiting};
+use fabkube_live::deploy::{Error, WaitingProposal};
 use fabkube_live::engine::backup;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Wait};
@@ -18,7 +18,8 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Prints the details of an error, and returns the error for the exit code.
+/// Turns an error of `apply`, `repair` or a backup into the error that sets the exit code. Its
+/// details and its remedy are printed here, or added to the returned error.
 pub(super) fn explain(error: Error, args: &ProjectArgs) -> anyhow::Error {
     let message = one_line(&error.to_string());
     match error {
@@ -57,8 +58,9 @@ pub(super) fn explain(error: Error, args: &ProjectArgs) -> anyhow::Error {
     }
 }
 
-/// Names the companies that the rest depends on, and returns the error for exit code 3.
-fn wait_for_others(plan: &Plan, waiting: &[Waiting], args: &ProjectArgs) -> anyhow::Error {
+/// Prints the steps that wait for other companies, and how to get their consent. Returns the error
+/// for exit code 3.
+fn wait_for_others(plan: &Plan, waiting: &[WaitingProposal], args: &ProjectArgs) -> anyhow::Error {
     let mut steps: Vec<_> = plan
         .steps
         .iter()
@@ -101,7 +103,7 @@ fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyh
         Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
         Ending::Broken(findings) => {
             for finding in &findings {
-                // Otherwise, the progress has shown the details and the remedy.
+                // Without `--quiet`, the progress has already shown the details and the remedy.
                 report::error(if report::is_quiet() {
                     status::problem(finding, &args.reporter)
                 } else {

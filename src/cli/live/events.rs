@@ -38,6 +38,7 @@ impl Events {
         })
     }
 
+    /// The chaincode's events in the valid transactions of a block, as one JSON object per line.
     fn lines(&self, block: &Block) -> String {
         let mut lines = String::new();
         for transaction in block.transactions() {

@@ -12,15 +12,17 @@ use fabkube_model::{advice, command};
 use fabric_client::proposal::Invocation;
 use std::time::Duration;
 
-/// The most lines of a stack trace, and the most differences between endorsers.
+/// The maximum number of lines that are shown of a stack trace.
 const MOST_LINES: usize = 30;
+/// The maximum number of differences between endorsers that are shown.
 const MOST_DIFFERENCES: usize = 10;
 
 /// The time that Kubernetes gets to notice a crash.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(1);
 
-/// The lines below the message about an invalid transaction. `lookup` is the command that shows it.
-pub(super) async fn invalid(
+/// The indented lines that say why the transaction `id` is invalid. If the ledger does not tell,
+/// they suggest `lookup`, the command that shows the transaction.
+pub(super) async fn explain_invalid(
     caller: &Caller,
     id: &str,
     lookup: &command::SuggestedCommand,
@@ -40,14 +42,15 @@ pub(super) async fn invalid(
     ))
 }
 
-/// Prints how the endorsers' results differ.
+/// Asks the endorsers again, prints how their results differ, and returns the error for exit code
+/// 1.
 pub(super) async fn disagreement(
     caller: &Caller,
     invocation: &Invocation,
     timeout: Duration,
     project: &ProjectArgs,
 ) -> anyhow::Error {
-    let found = caller.compare(invocation, timeout).await;
+    let found = caller.compare_peer_answers(invocation, timeout).await;
     let mut text =
         "error: the endorsers computed different results, so nothing was sent\n".to_owned();
     for difference in found.differences.iter().take(MOST_DIFFERENCES) {
@@ -66,7 +69,8 @@ pub(super) async fn disagreement(
     Stop::Reported.into()
 }
 
-/// Prints the stack trace of a chaincode whose process has ended during the call.
+/// Prints the stack trace of a chaincode whose process has ended during the call, and returns the
+/// error for exit code 1.
 pub(super) async fn crash(
     caller: &Caller,
     chaincode: &str,
@@ -96,7 +100,8 @@ pub(super) async fn crash(
     Stop::Reported.into()
 }
 
-/// Fails if the chaincode has listed its functions, and this is none of them.
+/// Fails if `function` is not among the chaincode's `known` functions. An empty list means that
+/// they are not known, and passes.
 pub(super) fn check_function(
     chaincode: &str,
     function: &str,

@@ -10,7 +10,7 @@ use crate::cli::{print, report};
 use fabkube_generate::desired::Desired;
 use fabkube_live::cluster::{self, Cluster};
 use fabkube_live::reconcile::history::HistoryEntry;
-use fabkube_model::words::minute;
+use fabkube_model::words::format_minute;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -60,13 +60,13 @@ pub(super) async fn runs(
     Ok(entries)
 }
 
-/// A table, with the changes and the reason of each run below its row.
+/// The history as a table, with the changes and the reason of each run below its row.
 fn text(entries: &[HistoryEntry]) -> String {
     let word = |value: serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
     for entry in entries {
         table.row(&[
-            minute(entry.time),
+            format_minute(entry.time),
             word(serde_json::json!(entry.command)),
             word(serde_json::json!(entry.outcome)),
             entry.commit.clone().unwrap_or("-".to_owned()),

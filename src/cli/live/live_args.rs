@@ -38,7 +38,7 @@ pub(super) fn load(project: &ProjectArgs) -> anyhow::Result<(Network, Vec<Wallet
     project.quietly(|problems| commands::wallets(&project.project(None), problems))
 }
 
-/// The desired network, with the first blocks that tell it from another one in the cluster.
+/// The desired network, with the genesis blocks that tell it from another one in the cluster.
 pub(super) fn desired(
     project: &ProjectArgs,
     network: &Network,
@@ -57,7 +57,7 @@ pub(super) async fn interrupted() {
     }
 }
 
-/// The same for SIGTERM and the end of the terminal.
+/// Ends at SIGTERM or SIGHUP (Unix only). From its first poll on, these no longer end the program.
 pub(super) async fn terminated() {
     #[cfg(unix)]
     {
@@ -107,7 +107,7 @@ impl Access {
         self.run_optional(project, async |cluster| {
             let mut cluster = cluster?;
             cluster.compare_clocks().await;
-            if let Some(mut problem) = cluster.wrong_clock() {
+            if let Some(mut problem) = cluster.clock_skew_problem() {
                 problem.severity = Severity::Warning;
                 report::error(report::in_color(&problem, &project.reporter));
             }
@@ -115,7 +115,8 @@ impl Access {
         })
     }
 
-    /// The same for a command that may not need a cluster.
+    /// Runs a command that may not need a cluster, and adds remedies to its errors. The command
+    /// gets the cluster, or the reason why there is none.
     pub(crate) fn run_optional(
         &self,
         project: &ProjectArgs,
@@ -124,7 +125,8 @@ impl Access {
         block_on(self.with_cluster(project, command))
     }
 
-    /// The same for a command that plans changes, which a wrong clock stops.
+    /// Runs a command that plans changes in the cluster, and adds remedies to its errors. Fails
+    /// first if this machine's clock differs from the cluster's.
     pub(crate) async fn for_changes(
         &self,
         project: &ProjectArgs,
@@ -133,7 +135,7 @@ impl Access {
         let checked = async |cluster: Result<Cluster, cluster::Error>| {
             let mut cluster = cluster?;
             cluster.compare_clocks().await;
-            match cluster.wrong_clock() {
+            match cluster.clock_skew_problem() {
                 Some(problem) => Err(Stop::from(problem).into()),
                 None => command(cluster).await,
             }
@@ -178,7 +180,8 @@ pub(super) fn block_on(command: impl Future<Output = anyhow::Result<()>>) -> any
 }
 
 impl CallerArgs {
-    /// Runs a command as the selected user. `chaincode` narrows the defaults.
+    /// Runs a command as the selected user. `chaincode` narrows the default channel and
+    /// organization.
     pub(super) fn run(
         &self,
         project: &ProjectArgs,
@@ -211,7 +214,7 @@ impl CallerArgs {
     }
 }
 
-/// Errors that the user's arguments cause end with exit code 1.
+/// Adds a remedy to a node's error. Errors that the user's arguments cause end with exit code 1.
 fn explained(failure: &NodeFailure, reporter: &Reporter) -> anyhow::Error {
     let text = one_line(&failure.to_string());
     let status = command::status();

@@ -85,7 +85,8 @@ impl Args {
     }
 }
 
-/// Everything that has this name.
+/// The selectors of the pods that `name` stands for: a node, a chaincode, an organization, `job` or
+/// `operator`. Fails if the network has nothing of that name.
 pub(super) fn select<'a>(
     network: &'a Network,
     name: &str,
@@ -119,9 +120,10 @@ pub(super) fn select<'a>(
                 namespace: &builder.namespace,
                 selector: names::package_jobs_selector(&install.label),
             })),
-            // Its containers are not pods, but peers log why they cannot build or start them.
+            // Chaincodes that peers build have no pods, but the peers log why they cannot build or
+            // start them.
             PackageContent::Source { .. } => {
-                found.extend(org.nodes.iter().map(|node| pods_of(node)))
+                found.extend(org.nodes.iter().map(|node| pods_of(node)));
             }
         }
     }

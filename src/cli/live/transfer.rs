@@ -6,13 +6,14 @@ use fabkube_live::engine::backup::CopyProgress;
 use fabkube_model::advice::Advice;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 
-/// A bar for copies. It also prints a line for each, which is all that a log gets.
-pub(super) struct Bytes {
+/// A progress bar for the bytes of copied volumes. It also prints a line for each copy, which is
+/// all that a log gets.
+pub(super) struct CopyBar {
     bar: ProgressBar,
     reporter: Reporter,
 }
 
-impl Bytes {
+impl CopyBar {
     pub(super) fn new(reporter: Reporter) -> Self {
         let Bar { bar } = Bar::new();
         if let Ok(style) =
@@ -24,7 +25,7 @@ impl Bytes {
     }
 }
 
-impl CopyProgress for Bytes {
+impl CopyProgress for CopyBar {
     fn begin(&self, what: &str, bytes: u64) {
         self.note(&format!("{what} ({})", HumanBytes(bytes)));
         self.bar.reset();
@@ -44,7 +45,7 @@ impl CopyProgress for Bytes {
     }
 }
 
-impl Drop for Bytes {
+impl Drop for CopyBar {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
     }

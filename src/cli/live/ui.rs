@@ -45,7 +45,8 @@ struct Session<'a> {
     args: &'a ProjectArgs,
     live: Rc<Live>,
     site: Site<Peers>,
-    /// Rendering takes a while, so the first page does not wait for it.
+    /// The rendered project for the plan page, or why it cannot be deployed. It is computed on
+    /// first use, because rendering takes a while and the first page should not wait.
     target: OnceCell<Result<DeployTarget, String>>,
 }
 
@@ -63,11 +64,11 @@ impl Args {
             })?;
             print(format!("{}\n", server.url()))?;
             report::line("press Ctrl-C to stop");
-            let launcher = (!self.no_open).then(|| open(&server));
+            let launcher = (!self.no_open).then(|| open_browser(&server));
 
             loop {
                 let changed = async {
-                    while files.change().is_none() {
+                    while files.changed_file().is_none() {
                         tokio::time::sleep(POLL_PERIOD).await;
                     }
                 };
@@ -183,9 +184,9 @@ impl Session<'_> {
     }
 }
 
-/// Starts a browser. Other users can see its arguments, so it gets a private file that leads to the
-/// page. The file exists until the result is dropped.
-fn open(server: &Server) -> Option<tempfile::TempDir> {
+/// Starts a browser with a private file that leads to the page, because other users can see the
+/// browser's arguments. The file exists until the result is dropped. `None` if that fails.
+fn open_browser(server: &Server) -> Option<tempfile::TempDir> {
     let dir = tempfile::tempdir().ok()?;
     let file = NamedPath::without_project(dir.path()).join("fabkube.html");
     fs::named::write_new(&file, server.launcher().as_bytes(), FileMode::Secret).ok()?;

@@ -1,8 +1,8 @@
 //! Shows the work of `apply`, `repair` and `backup` in the terminal, and asks for consent.
 
-use super::apply::progress::{Printer, locked};
+use super::apply::progress::{Printer, locked_message};
 use super::apply::{proposals, text};
-use super::transfer::Bytes;
+use super::transfer::CopyBar;
 use super::{backup, live_args};
 use crate::cli::chaincode::build;
 use crate::cli::project_args::ProjectArgs;
@@ -21,15 +21,20 @@ use std::io::{self, IsTerminal};
 use std::time::Duration;
 use tokio::task::spawn_blocking;
 
-/// The terminal, and the options that answer questions in advance.
+/// The user interface of `apply`, `repair` and `backup`: the terminal, and the options that answer
+/// questions in advance.
 pub(super) struct Terminal<'a> {
     pub args: &'a ProjectArgs,
+    /// `--yes`: accept without asking. Destructive steps also need `allow_destructive`.
     pub yes: bool,
+    /// `--allow-destructive`: accept the steps that a plan, a repair or a proposal marks as
+    /// destructive.
     pub allow_destructive: bool,
+    /// `--timeout`: how long the command waits for the network before it gives up.
     pub timeout: Duration,
 }
 
-/// The words of a question.
+/// The words with which to ask for consent to a plan, a repair or a proposal.
 struct Wording {
     verb: &'static str,
     object: &'static str,
@@ -58,7 +63,7 @@ const PROPOSAL: Wording = Wording {
 };
 
 impl<'a> Terminal<'a> {
-    /// Asks every question, and waits for ten minutes.
+    /// A terminal that asks every question, with a timeout of ten minutes.
     pub(super) fn new(args: &'a ProjectArgs) -> Self {
         Self {
             args,
@@ -68,7 +73,8 @@ impl<'a> Terminal<'a> {
         }
     }
 
-    /// Fails unless the options or the user accept what was printed.
+    /// Asks for consent to what was just printed, which has `hazards` destructive parts. Fails
+    /// unless the options or the user accept it.
     async fn ask(&self, wording: Wording, hazards: usize) -> Result<(), Stop> {
         let Wording { verb, object, .. } = wording;
         let is_accepted = if hazards > 0 && !self.allow_destructive {
@@ -141,7 +147,7 @@ impl UserInterface for Terminal<'_> {
                 index.name,
                 backup::content(index)
             )),
-            Message::Locked(holder) => reporter.line(locked(holder)),
+            Message::Locked(holder) => reporter.line(locked_message(holder)),
         }
     }
 
@@ -187,7 +193,7 @@ impl UserInterface for Terminal<'_> {
         }
     }
 
-    /// Builds on another thread, so that Ctrl-C is noticed meanwhile.
+    /// Builds the chaincodes' images on another thread, so that Ctrl-C is noticed meanwhile.
     async fn build(&self, servers: Vec<ChaincodeServer>, context: String) -> Result<(), Stop> {
         spawn_blocking(move || build::images(servers.iter(), &context).map(drop))
             .await
@@ -208,7 +214,7 @@ impl UserInterface for Terminal<'_> {
     }
 
     fn copy_progress(&self) -> impl fabkube_live::engine::backup::CopyProgress {
-        Bytes::new(self.args.reporter.clone())
+        CopyBar::new(self.args.reporter.clone())
     }
 }
 
@@ -221,13 +227,15 @@ fn count_destructive(steps: &[Step]) -> usize {
     steps.iter().filter(|step| !step.hazards.is_empty()).count()
 }
 
-/// Waits on another thread, so that Ctrl-C is noticed meanwhile.
+/// Asks a question, and waits for the answer on another thread, so that Ctrl-C is noticed
+/// meanwhile.
 async fn read_answer(question: String) -> Result<String, Stop> {
     let answer = spawn_blocking(move || terminal::ask(&question)).await;
     answer.map_err(internal)?.map_err(internal)
 }
 
-/// Fails unless the user accepts. `what` begins with a verb.
+/// Asks the user to type `yes`. Fails at any other answer, or if stdin is not a terminal. `what`
+/// names the action, and begins with a verb.
 pub(super) fn confirm(what: &str) -> Result<(), Stop> {
     if !io::stdin().is_terminal() {
         return Err(no_terminal(what));

@@ -91,7 +91,10 @@ async fn compare(ledger: &LedgerBrowser<Recorded>, peer: &PeerClient, user: &dyn
         peer.endorse(&proposal.unwrap()).await.unwrap().result
     };
     assert_eq!(
-        ledger.indexed(&Silent, LedgerIndex::doubt).await.unwrap(),
+        ledger
+            .indexed(&Silent, LedgerIndex::unreadable_warning)
+            .await
+            .unwrap(),
         None
     );
 

@@ -4,7 +4,7 @@
 use super::refused;
 use crate::support::forgery::{field, pair};
 use crate::support::{Project, root};
-use fabkube_generate::channel::first_block;
+use fabkube_generate::channel::read_genesis_block;
 use fabkube_generate::pipeline::{self, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::{Problems, Stop};
@@ -109,7 +109,7 @@ fn review(project: &Project) -> Result<String, Stop> {
 
 /// The part of [`review`] that describes a block, which is much faster to get.
 fn description(block: &[u8]) -> Result<String, String> {
-    let words = first_block(block)?.in_words();
+    let words = read_genesis_block(block)?.in_words();
     Ok(without_digests(&yaml::to_text(&words.into())))
 }
 

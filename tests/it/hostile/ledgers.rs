@@ -126,7 +126,7 @@ async fn no_write_is_hidden() {
     assert!(!shown(ledger, damaged, 22).await.summary.is_unreadable);
     assert!(shown(ledger, damaged, 0).await.summary.is_unreadable);
     let doubt = ledger
-        .indexed(&Silent, LedgerIndex::doubt)
+        .indexed(&Silent, LedgerIndex::unreadable_warning)
         .await
         .unwrap()
         .unwrap();

@@ -313,7 +313,7 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
     let mut first = proposal(&signed);
     let alone = review(&block, &first);
     assert!(alone.hazards.contains("removes the member `QuayMSP`"));
-    assert_eq!(alone.missing(), Some(["MillMSP", "QuayMSP"].into()));
+    assert_eq!(alone.missing_signers(), Some(["MillMSP", "QuayMSP"].into()));
 
     let user = format!("{MILL}/users/User1@mill.example.com/msp");
     first.merge(&proposal(&sign(
@@ -334,7 +334,7 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
     assert!(!review(&block, &first).signers.contains_key("MillMSP"));
 
     first.merge(&right);
-    assert_eq!(review(&block, &first).missing(), None);
+    assert_eq!(review(&block, &first).missing_signers(), None);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use crate::generated;
 use crate::support::cluster::Cluster;
 use crate::support::{Project, unlines};
-use fabkube_generate::cluster_config::{DnsNames, Outside, rewrites as dns_rewrites};
+use fabkube_generate::cluster_config::{DnsNames, ExposedHostDns, rewrites as dns_rewrites};
 use fabkube_generate::pipeline::{self, Build, BuildMode, BuildOptions};
 use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::diag::Problems;
@@ -112,7 +112,7 @@ pub fn case(
     // External host names resolve to the same nodes.
     let rewrites = dns_rewrites(
         &made.generated.network,
-        &DnsNames::new(&made.generated.network, Outside::Led),
+        &DnsNames::new(&made.generated.network, ExposedHostDns::Cluster),
     );
     let cluster = Cluster::new(&objects, &made.generated.network.cluster_domain, &rewrites);
     Case {

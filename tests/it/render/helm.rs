@@ -36,10 +36,10 @@ fn a_new_template_ends_a_watch() {
     ));
     watch.restart(&fabkube_model::project::Project::in_dir(project.path()));
     project.write("templates/peer/.a.yaml.j2.swp", "");
-    assert_eq!(watch.change(), None);
+    assert_eq!(watch.changed_file(), None);
     project.write("templates/peer/a.yaml.j2", "");
     assert_eq!(
-        watch.change(),
+        watch.changed_file(),
         Some(project.join("templates/peer/a.yaml.j2"))
     );
 }

@@ -41,7 +41,7 @@ impl Archive {
             .map_err(|error| cannot_pack(&format!("`{path}`"), &error))
     }
 
-    /// The tar file, in gzip.
+    /// Finishes the archive, and returns the bytes of its `.tar.gz` file.
     pub(super) fn build(self) -> Result<Vec<u8>, Stop> {
         self.tar
             .into_inner()
@@ -57,7 +57,7 @@ fn cannot_pack(what: &str, error: &std::io::Error) -> Stop {
 /// A gzip member (RFC 1952) with uncompressed blocks.
 #[expect(clippy::cast_possible_truncation, reason = "explained at each cast")]
 fn gzip(data: &[u8]) -> Vec<u8> {
-    // Magic, deflate, no flags, no time, no hint of the compression, of an unknown system.
+    // The header: magic number, deflate, no flags, no time, no extra flags, unknown system.
     let mut out = vec![0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
     let mut blocks = data.chunks(LONGEST_BLOCK).peekable();
     if blocks.peek().is_none() {

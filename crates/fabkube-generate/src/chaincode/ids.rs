@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 /// How many hex digits of a package ID become the revision.
 const REVISION_DIGITS: usize = 5;
 
-/// Package IDs by namespace and name of the server.
+/// The package ID of each chaincode server, by the server's namespace and name.
 #[derive(Clone, Debug, Default)]
 pub struct PackageIds(BTreeMap<(String, String), String>);
 
 impl PackageIds {
-    /// The package ID of a server.
+    /// The package ID of a server; `None` if its package could not be built yet.
     pub fn of(&self, server: &ChaincodeServer) -> Option<&str> {
         self.0
             .get(&(server.namespace.clone(), server.name.clone()))
@@ -52,7 +52,7 @@ impl PackageIds {
         *lock != before
     }
 
-    /// Replaces the servers in the lock file.
+    /// Replaces the chaincode servers in `lock` with those of `network`, each with its package ID.
     pub fn remember(&self, network: &Network, lock: &mut Lock) {
         lock.chaincodes.clear();
         for org in &network.orgs {
@@ -87,7 +87,8 @@ fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
         .any(|install| install.content.indexes().is_some())
 }
 
-/// Packs the chaincodes of all servers, only for their IDs.
+/// Computes the package IDs of all chaincode servers by packing their chaincodes. Stops if
+/// `problems` has an error afterwards.
 pub(crate) fn ids(
     network: &Network,
     chains: &TlsChains,
@@ -115,7 +116,8 @@ pub(crate) fn ids(
     Ok(PackageIds(ids))
 }
 
-/// Checks the indexes of these chaincodes before anything is generated.
+/// Reports missing or invalid CouchDB indexes of chaincodes that run from images, before anything
+/// is generated.
 pub(crate) fn preflight(network: &Network, problems: &mut Problems) -> Result<(), Stop> {
     for chaincode in &network.chaincodes {
         let place = &chaincode.place;

@@ -8,7 +8,7 @@ use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// Contexts of clusters that share their images with Docker.
+/// The kubeconfig contexts of local clusters that use Docker's own image store.
 const SHARING_DOCKER: [&str; 4] = ["docker-desktop", "rancher-desktop", "orbstack", "colima"];
 
 /// Why an image has not reached the cluster.
@@ -16,12 +16,15 @@ const SHARING_DOCKER: [&str; 4] = ["docker-desktop", "rancher-desktop", "orbstac
 pub enum Error {
     #[error("no working Docker, Podman or Buildah was found")]
     NoBuilder,
+    /// No registry is set, and the cluster of this kubeconfig context cannot load images.
     #[error(
         "cannot load images into the cluster `{0}`, because it is not of kind, k3d or minikube"
     )]
     NoRegistry(String),
+    /// The sources in `dir` could not be copied for the build.
     #[error("the folder `{dir}` {error}")]
     Sources { dir: String, error: sources::Error },
+    /// The build of the chaincode in this folder failed.
     #[error("the chaincode in `{0}` does not build")]
     Build(String),
     #[error("cannot push `{image}`")]
@@ -29,10 +32,12 @@ pub enum Error {
         image: String,
         builder: &'static str,
     },
+    /// This program failed to save the image, or to load it into the cluster.
     #[error("`{0}` cannot load the image into the cluster")]
     Load(&'static str),
     #[error("cannot run `{program}`: {source}")]
     Start { program: String, source: io::Error },
+    /// The temporary folder of the build could not be created or used.
     #[error("cannot use a temporary folder: {0}")]
     Scratch(#[from] io::Error),
 }
@@ -44,7 +49,7 @@ impl From<fs::Error> for Error {
 }
 
 impl Error {
-    /// The remedy.
+    /// The text that tells the user how to fix this error.
     pub fn help(&self) -> String {
         const REGISTRY: &str =
             "write `chaincode: {registry: registry.example.com/team}` in values.yaml";
@@ -68,10 +73,11 @@ impl Error {
     }
 }
 
-/// An error, with the output of the program that failed.
+/// A failure to build or deliver an image, with the output of the program that failed.
 #[derive(Debug)]
 pub struct BuildFailure {
     pub error: Error,
+    /// The stdout and then the stderr of the failed program. Empty if no program has run.
     pub output: String,
 }
 
@@ -85,9 +91,11 @@ impl From<Error> for BuildFailure {
 /// How an image gets to the cluster.
 #[derive(Debug, PartialEq, Eq)]
 enum Delivery<'a> {
+    /// The image is pushed to a registry.
     Push,
-    /// A program and its arguments. The path of the image's archive is appended.
+    /// This program loads the image, with these arguments and then the path of the image's archive.
     Load(&'static str, Vec<&'a str>),
+    /// The cluster uses Docker's image store, so the image is already there.
     Shared,
 }
 
@@ -108,12 +116,13 @@ impl<'a> Delivery<'a> {
     }
 }
 
-/// Whether a context is that of a cluster on this machine.
+/// Whether the name of a kubeconfig context belongs to a local cluster that gets images without a
+/// registry, such as kind, k3d, minikube or Docker Desktop.
 pub fn is_local(context: &str) -> bool {
     Delivery::local(context).is_ok()
 }
 
-/// Docker, Podman or Buildah.
+/// The installed program that builds chaincode images: Docker, Podman or Buildah.
 pub struct ImageBuilder {
     program: &'static str,
 }
@@ -124,7 +133,7 @@ fn succeeds(program: &str, arguments: &[&str]) -> bool {
 }
 
 impl ImageBuilder {
-    /// The first one that works.
+    /// Finds the first of Docker, Podman and Buildah that works. Fails if none does.
     pub fn find() -> Result<Self, BuildFailure> {
         for program in ["docker", "podman", "buildah"] {
             // Without its plug-in, Docker cannot keep the caches of the standard Dockerfiles.
@@ -181,6 +190,7 @@ impl ImageBuilder {
         }
     }
 
+    /// Copies the sources to the folder `copy`, and builds them into an image with the tag `image`.
     fn build(&self, image: &str, build: &ImageBuild, copy: &Path) -> Result<(), BuildFailure> {
         let context = &build.sources.context;
         let dir = context.dir.path(Path::new("")).display().to_string();
@@ -214,7 +224,7 @@ impl ImageBuilder {
         Self::run(command.arg(copy), Error::Build(dir))
     }
 
-    /// `error` is the result if the program fails.
+    /// Runs `command` to its end. If the program fails, returns `error` with the program's output.
     fn run(command: &mut Command, error: Error) -> Result<(), BuildFailure> {
         let ended = command.stdin(Stdio::null()).output();
         let ended = ended.map_err(|source| Error::Start {

@@ -9,26 +9,28 @@ use fabkube_model::network::{Chaincode, Install, Lifecycle, PackageContent, Serv
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-/// A package as an org installs it.
+/// A chaincode package, as one org installs it on its peers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Package {
     /// The package ID, by which peers also find a chaincode's server.
     pub id: String,
+    /// The package label. Except in Fabric 1.4, the package ID begins with it.
     pub label: String,
+    /// The content of the package file.
     pub bytes: Vec<u8>,
-    /// The extension of its file name.
+    /// The extension of the package's file name: `tgz`, or `cds` for Fabric 1.4.
     extension: &'static str,
 }
 
 impl Package {
-    /// Its file name for an org.
+    /// The package's file name for the org with this MSP ID: `MSP_ID.LABEL.tgz`, or `.cds`.
     pub fn file(&self, msp_id: &str) -> String {
         format!("{msp_id}.{}.{}", self.label, self.extension)
     }
 }
 
-/// The package of one org; `None` if it cannot be built, which is reported, or if it needs a CA that
-/// is not in `chains` yet.
+/// Builds the package of a chaincode for one org. Returns `None` if the sources cannot be packed,
+/// which is reported, or if the package needs a TLS CA that is not in `chains` yet.
 pub(crate) fn pack(
     chaincode: &Chaincode,
     install: &Install,
@@ -102,8 +104,9 @@ pub(crate) fn pack(
     }))
 }
 
-/// How peers dial the server (fabric `core/container/externalbuilder/instance.go`,
-/// ChaincodeServerUserData; each text is a Go template to `ccaas_builder`).
+/// The text of `connection.json`, which tells peers how to dial a chaincode server. `roots` is
+/// `None` without TLS. See fabric `core/container/externalbuilder/instance.go`,
+/// ChaincodeServerUserData; `ccaas_builder` reads each text as a Go template.
 fn connection(address: &str, roots: Option<String>) -> String {
     let mut connection =
         json!({ "address": address, "dial_timeout": "10s", "tls_required": roots.is_some() });

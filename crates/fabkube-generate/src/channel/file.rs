@@ -3,7 +3,8 @@
 use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::{self, NamedPath};
 
-/// The result of reading a file; `None` also if it is a folder.
+/// Converts the result of reading a file, so that a folder at its path counts as a missing file
+/// (`None`).
 pub(super) fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option<Vec<u8>>, Stop> {
     match read {
         Err(error) if error.is_of_folder() => Ok(None),
@@ -11,7 +12,7 @@ pub(super) fn if_file(read: Result<Option<Vec<u8>>, fs::Error>) -> Result<Option
     }
 }
 
-/// Reads a file that the user named on the command line.
+/// Reads a file that the user named on the command line. Reports a missing one, and fails.
 pub(super) fn file_bytes(path: &NamedPath, problems: &mut Problems) -> Result<Vec<u8>, Stop> {
     if let Some(bytes) = if_file(fs::named::read(path))? {
         return Ok(bytes);

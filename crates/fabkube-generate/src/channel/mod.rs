@@ -22,7 +22,7 @@ pub use config::policy::{
 pub use config::signatures::{Verdict, certificate_of, verdicts};
 pub use config::update_file::Wrapping;
 pub(crate) use encode::creation::{
-    AnchorsOf, ArtifactFile, anchor_peers, channel_creation, without_time,
+    AnchorPeersRequest, ArtifactFile, anchor_peers, channel_creation, without_time,
 };
 pub(crate) use encode::definition::{as_base64, definition};
 pub use encode::definition::{definition_digest, instantiation};
@@ -42,8 +42,10 @@ pub(crate) use stored::followed::{
     belongs_to_others, imported_orderers, newest_file, stored_newest,
 };
 pub(crate) use stored::founding::{check_founder, check_founders, shared_with};
-pub use stored::genesis::first_block;
-pub(crate) use stored::genesis::{BlockContent, ReceivedBlock, as_created, config_block, sha256};
+pub use stored::genesis::read_genesis_block;
+pub(crate) use stored::genesis::{
+    BlockContent, ReceivedBlock, as_created, read_config_block, sha256,
+};
 pub(crate) use stored::history::{History, history, stored_system_channel};
 pub(crate) use stored::migration::{check_migration, migrations};
 pub(crate) use stored::overrides::OrdererHistory;
@@ -58,6 +60,6 @@ pub use update::settings::{
     ChannelSettings, Comparison, Setting, SettingHazard, SettingKey, SettingPart,
 };
 pub use update::signing::Signable;
-pub(crate) use update::start::Start;
+pub(crate) use update::start::ChannelStart;
 pub use update::wanted::WantedConfig;
 pub(crate) use update::wanted::{Faults, LocalParts, local_parts, wanted};

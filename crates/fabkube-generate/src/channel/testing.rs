@@ -96,7 +96,7 @@ fn org_public(org: &Org, dir: &Path) -> OrgCerts {
     OrgCerts {
         revocations: Revocations::default(),
         revoked_nodes: Vec::new(),
-        former: Vec::new(),
+        retired_cas: Vec::new(),
         msp,
         ca: parsed(Path::new(&format!("ca/ca.{}-cert.pem", org.domain))),
         tlsca: parsed(Path::new(&format!("tlsca/tlsca.{}-cert.pem", org.domain))),

@@ -5,31 +5,33 @@ use fabkube_model::network::{Consensus, Exposure, HostPort, Network, addresses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-/// Whether hosts in `expose` resolve to Services inside the cluster.
+/// Which DNS resolves the hosts in `expose` for clients inside the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outside {
-    /// External DNS resolves them: connections leave the cluster and come back.
-    Left,
-    /// The cluster's DNS resolves them to Services.
-    Led,
+pub enum ExposedHostDns {
+    /// External DNS resolves the exposed hosts, so connections leave the cluster and come back.
+    External,
+    /// The cluster's DNS resolves the exposed hosts to their Services.
+    Cluster,
 }
 
 /// The hosts by which nodes are dialled, in lower case and without a final dot.
 #[derive(Clone, Debug, Default)]
 pub struct DnsNames {
-    /// The Service of each host.
+    /// The hosts that the cluster's DNS must rewrite, each with the full DNS name of its Service.
     pub rules: BTreeMap<String, String>,
     /// The hosts in `expose` that are left to external DNS.
-    pub declared: BTreeSet<String>,
-    /// The hosts of several nodes with different ports, which no single Service has.
+    pub left_to_external_dns: BTreeSet<String>,
+    /// The hosts in `expose` that several Services share on different ports. No DNS rule can
+    /// resolve such a host to one Service.
     pub shared: BTreeSet<String>,
-    /// The hosts of external nodes.
+    /// The hosts that channels name for external nodes or Kafka brokers, and that no pod has in
+    /// `hostAliases`.
     pub elsewhere: BTreeSet<String>,
 }
 
 impl DnsNames {
-    /// All hosts of a network.
-    pub fn new(network: &Network, outside: Outside) -> Self {
+    /// Collects the hosts of a network, grouped by how they are resolved.
+    pub fn new(network: &Network, outside: ExposedHostDns) -> Self {
         let rules = network
             .hosts_to_resolve()
             .into_iter()
@@ -44,10 +46,10 @@ impl DnsNames {
                 || services.iter().any(|names| names.contains(&host));
             match services.as_slice() {
                 _ if is_known => {}
-                [[.., fqdn]] if outside == Outside::Led => {
+                [[.., fqdn]] if outside == ExposedHostDns::Cluster => {
                     hosts.rules.insert(host, fqdn.clone());
                 }
-                [_] => drop(hosts.declared.insert(host)),
+                [_] => drop(hosts.left_to_external_dns.insert(host)),
                 _ => drop(hosts.shared.insert(host)),
             }
         }

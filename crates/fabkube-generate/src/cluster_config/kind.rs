@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 /// The DNS domain that kubeadm gives a cluster.
 const USUAL_DOMAIN: &str = "cluster.local";
 
-/// The cluster to create.
+/// The settings of a kind cluster, from which its configuration file is generated.
 #[derive(Clone, Copy, Debug)]
 pub struct KindCluster<'a> {
     /// The number of machines besides the control plane, which runs pods only if there are no
@@ -22,11 +22,11 @@ pub struct KindCluster<'a> {
 /// How kube-proxy distributes connections to the pods behind a Service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Proxy<'a> {
-    /// With the kernel's load balancer and one of its schedulers: `rr`, `lc` and others.
+    /// IPVS, the kernel's load balancer, with the name of its scheduler, such as `rr` or `lc`.
     Ipvs(&'a str),
-    /// With rules that choose at random.
+    /// nftables rules, which choose a pod at random.
     NfTables,
-    /// The same with older rules.
+    /// iptables rules, which choose a pod at random.
     IpTables,
 }
 
@@ -43,7 +43,7 @@ struct File {
 }
 
 impl KindCluster<'_> {
-    /// The file as text; `Err` means a bug in fabkube.
+    /// kind's configuration file as YAML. `Err` means a bug in fabkube.
     pub fn text(&self) -> Result<String, String> {
         let mode = match self.proxy {
             Proxy::Ipvs(_) => "ipvs",

@@ -6,5 +6,5 @@ mod hosts;
 mod kind;
 
 pub use coredns::rewrites;
-pub use hosts::{DnsNames, Outside};
+pub use hosts::{DnsNames, ExposedHostDns};
 pub use kind::{KindCluster, Proxy};

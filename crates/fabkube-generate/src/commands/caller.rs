@@ -11,7 +11,7 @@ use fabkube_model::words::names_or;
 use fabkube_model::{advice, command};
 use std::sync::Arc;
 
-/// The network of a project, and the wallets of its orgs.
+/// Reads the network of a project and the wallets of its orgs, which are in the order of the orgs.
 pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, Vec<Wallet>), Stop> {
     let network = network(project, problems)?;
     let store = crypto::open_keys(&project.crypto_store())?;
@@ -20,29 +20,33 @@ pub fn wallets(project: &Project, problems: &mut Problems) -> Result<(Network, V
     Ok((network, wallets))
 }
 
-/// The options that say who calls, and where.
+/// The options that select the user who calls the network, and the channel of the call.
 #[derive(Clone, Copy, Debug)]
 pub struct WantedCaller<'a> {
+    /// The channel of `--channel`; `None` for the only possible one.
     pub channel: Option<&'a str>,
+    /// The org of `--org`; `None` for any org with nodes in the channel.
     pub org: Option<&'a str>,
-    /// `User1`, or `User1@org1.example.com`.
+    /// The user of `--user`, as `User1` or `User1@org1.example.com`; `None` for the default.
     pub user: Option<&'a str>,
-    /// The chaincode that is called. It need not be in network.yaml.
+    /// The chaincode that is called, if any. It need not be in network.yaml.
     pub chaincode: Option<&'a str>,
 }
 
-/// A user in a channel.
+/// The channel, org and user that [`WantedCaller::select`] has chosen for a call.
 pub struct SelectedCaller {
     pub channel: String,
     pub org: OrgId,
     pub user: Arc<Credentials>,
-    /// Says so if the user who was meant is revoked.
+    /// A note for the user if the first matching user is revoked. It names who signs instead, if
+    /// anyone.
     pub note: Option<String>,
 }
 
 impl WantedCaller<'_> {
-    /// Fills in the defaults: the only possible channel, and its first user who has a key and is
-    /// not revoked.
+    /// Chooses the channel and the user. The defaults are the only possible channel, and its first
+    /// user who has a key and is not revoked. Fails if a name is unknown, the channel is ambiguous,
+    /// or no matching user has a private key.
     pub fn select(self, network: &Network, wallets: &[Wallet]) -> Result<SelectedCaller, Stop> {
         let channel = self.channel(network)?;
         let mut users = Vec::new();
@@ -119,7 +123,8 @@ impl WantedCaller<'_> {
         ))
     }
 
-    /// The possible orgs: first those that run the chaincode, last the ordering orgs.
+    /// The orgs that can call in a channel and match `--org`: first those that run the chaincode,
+    /// last the ordering orgs. Fails if there are none.
     fn orgs<'n>(self, network: &'n Network, channel: &Channel) -> Result<Vec<&'n Org>, Stop> {
         let mut members: Vec<_> = network
             .orgs
@@ -170,6 +175,7 @@ fn is_revoked(wallet: &Wallet, user: &str) -> bool {
         .any(|entry| entry.is_revoked && entry.name == user)
 }
 
+/// The error for an option with an unknown or missing value. Its help lists the `known` values.
 pub(super) fn wrong_option<'a>(
     option: &str,
     message: String,

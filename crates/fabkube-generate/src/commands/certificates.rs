@@ -11,11 +11,11 @@ use fabkube_model::network::{Network, Org, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 
-/// Who can sign here, and whom the project knows.
+/// The administrators who can sign on this machine, and the orgs that the project knows.
 pub struct Signers {
     /// The administrators of the project's orgs whose keys exist.
     pub identities: Vec<crypto::SigningIdentity>,
-    /// Of all orgs in the files, including those of other companies.
+    /// The MSP IDs of all orgs in the files, including those of other companies.
     pub msp_ids: Vec<String>,
 }
 
@@ -32,7 +32,8 @@ pub fn administrators(project: &Project, problems: &mut Problems) -> Result<Sign
     })
 }
 
-/// Generates and saves missing keys, as cryptogen does. Returns the network's orgs with that.
+/// Generates and saves missing keys, as cryptogen does. Returns the network's orgs, and what was
+/// saved.
 pub fn generate_keys(
     options: BuildOptions<'_>,
     problems: &mut Problems,
@@ -48,7 +49,7 @@ pub fn generate_keys(
     Ok((network.orgs, stores.save(problems)?))
 }
 
-/// Every stored certificate that the project names. Generates nothing.
+/// Lists every stored certificate that the project names. Generates nothing.
 pub fn certificates(
     project: &Project,
     problems: &mut Problems,
@@ -145,7 +146,8 @@ pub fn seal(
     })
 }
 
-/// See [`crypto::unseal`].
+/// Restores the missing private keys that `identities` can open from their sealed copies. Checks
+/// all against their certificates before it writes the first.
 pub fn unseal(
     project: &Project,
     identities: &crypto::Identities,
@@ -162,7 +164,8 @@ pub fn unseal(
     )
 }
 
-/// See [`crypto::backup_key`].
+/// Reads the project's key for backups; `None` if it has never had one. Fails if the key is
+/// missing, or if the administrators' keys do not confirm it.
 pub fn backup_key(project: &Project, network: &Network) -> Result<Option<BackupKey>, Stop> {
     let store = crypto::open_keys(&project.crypto_store())?;
     crypto::backup_key(network, &store)
@@ -183,7 +186,8 @@ pub fn generate_backup_key(
     })
 }
 
-/// See [`crypto::trust_backup_key`].
+/// Confirms `key` as the project's key for backups, by writing the administrators' proofs to
+/// `backup.pub`. Fails if the stored key for backups is another one.
 pub fn trust_backup_key(
     project: &Project,
     key: &crypto::Recipient,
@@ -195,7 +199,8 @@ pub fn trust_backup_key(
     })
 }
 
-/// See [`crypto::revoke`].
+/// Revokes all certificates of some keys. Each of `names` is a user, a former node or user, or the
+/// path of a certificate. Checks everything before it writes the first file.
 pub fn revoke(
     project: &Project,
     names: &[String],
@@ -207,7 +212,7 @@ pub fn revoke(
     })
 }
 
-/// Resolves the project's network, and changes its keys.
+/// Resolves the project's network, and runs a change of its keys with [`changing_network`].
 fn changing<T>(
     project: &Project,
     problems: &mut Problems,
@@ -218,7 +223,8 @@ fn changing<T>(
     changing_network(project, &network, problems, progress, change)
 }
 
-/// Runs a change that can add private keys.
+/// Runs a change that can add private keys, while other runs wait. Keeps the key for backups
+/// trusted, and warns about unsealed keys.
 fn changing_network<T>(
     project: &Project,
     network: &Network,
@@ -234,7 +240,7 @@ fn changing_network<T>(
     })
 }
 
-/// Prevents other runs from writing keys at the same time.
+/// Runs a change of the stored keys while other runs wait, and then makes git ignore private keys.
 fn exclusively<T>(
     project: &Project,
     network: &Network,

@@ -3,7 +3,7 @@
 use crate::channel::{self, AddressForm, Encoding, LocalParts};
 use crate::crypto::Material;
 use crate::pipeline::load::{self, resolve};
-use crate::pipeline::save::lock_file::{self, needs_ports};
+use crate::pipeline::save::lock_file::{self, require_allotted_ports};
 use crate::pipeline::{BuildOptions, Stores, generate};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Stage, StandaloneOrg};
@@ -12,7 +12,9 @@ use fabkube_model::{advice, command};
 
 /// The updates of one channel, in the order of sending, and the unsaved keys in them.
 pub struct ChannelUpdates {
+    /// The configuration updates, in the order in which they must be sent.
     pub updates: Vec<channel::ChannelUpdate>,
+    /// The new keys that the updates contain, which the caller must save.
     pub stores: Stores,
 }
 
@@ -20,7 +22,9 @@ pub struct ChannelUpdates {
 /// configtx.yaml.
 #[derive(Clone, Copy, Debug)]
 pub struct WantedOrg<'a> {
+    /// The name of the org in one of the files.
     pub name: &'a str,
+    /// The profile of configtx.yaml to take the org from, if the user has named one.
     pub profile: Option<&'a str>,
 }
 
@@ -33,7 +37,7 @@ pub fn organization(
     let mut inputs = fabkube_model::input::load(project, problems)?;
     let mut lock = lock_file::load(project, problems)?;
     let network = resolve(project, &inputs, &mut lock, Stage::Keys, problems)?;
-    // Without a channel, there is nothing to guess its hosts from.
+    // Without a channel, there is nothing to guess the org's hosts from.
     inputs.hosts = AddressForm::AsWritten;
     let org = fabkube_model::network::organization(
         &inputs,
@@ -48,7 +52,7 @@ pub fn organization(
         StandaloneOrg::Application(member) => !member.anchor_peers.is_empty(),
     };
     if has_addresses {
-        needs_ports(project, &network, problems)?;
+        require_allotted_ports(project, &network, problems)?;
     }
     channel::organization(
         &network,
@@ -82,9 +86,9 @@ pub fn channel_updates(
     Ok(ChannelUpdates { updates, stores })
 }
 
-/// A channel as the files define it, if there is a project with this channel and its keys. Commands
-/// that work without one use it only to try an update. Warns if the project has the channel, but
-/// cannot be read.
+/// The configuration of the selected channel as the files define it; `None` without a project that
+/// has this channel and its keys. Commands that work without a project use it only to try an
+/// update. Warns if the project has the channel, but cannot be read.
 pub fn try_channel(project: &Project, problems: &mut Problems) -> Option<channel::WantedConfig> {
     let wanted = channel_of_files(project);
     let name = &project.channel.as_ref()?.channel;

@@ -8,7 +8,7 @@ use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
 use fabkube_model::project::Project;
 use std::path::PathBuf;
 
-/// `--org` and `--user`.
+/// The options `--org` and `--user` of `connect`. `None` selects the default.
 #[derive(Clone, Copy, Debug)]
 pub struct WantedUser<'a> {
     pub org: Option<&'a str>,
@@ -21,15 +21,17 @@ pub struct LocalUser {
     pub org: OrgId,
     /// The user's folder, with `msp` and `tls`.
     pub dir: PathBuf,
-    /// A name in the TLS certificates of the org's peers. Those from cryptogen may lack
-    /// `localhost`.
+    /// A host name in the TLS certificates of the org's peers: `localhost`, or the first peer's
+    /// host if they lack it, as those from cryptogen may.
     pub host: String,
-    /// The file with the TLS root of the first orderer.
+    /// The file with the TLS root certificate of the first orderer; `None` if the project has no
+    /// orderer.
     pub orderer_roots: Option<PathBuf>,
 }
 
 impl WantedUser<'_> {
-    /// Fills in the defaults: the first org with peers, and its first user who is not revoked.
+    /// Chooses the org and the user. The defaults are the first org with peers, and its first user
+    /// who is not revoked. Fails if a name is unknown, or if keys are missing.
     pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
         let network = crate::pipeline::network(project, problems)?;
         let material = stored_material(project, &network, problems)?;
@@ -65,7 +67,7 @@ impl WantedUser<'_> {
         let is_local = of_org
             .nodes
             .iter()
-            .all(|node| node.tls.certificate.names(LOCALHOST));
+            .all(|node| node.tls.certificate.is_valid_for_host(LOCALHOST));
         let host = match org.nodes.first() {
             Some(node) if !is_local => node.host.clone(),
             _ => LOCALHOST.to_owned(),

@@ -12,8 +12,9 @@ use fabkube_model::network::agent::{Flow, missing_image};
 use fabkube_model::project::Project;
 use fabkube_model::words::names_or;
 
-/// The network, and the objects of a flow, with the administrators' Secrets unless `apply` creates
-/// these anyway. A flow generates no keys and no blocks, because the network already has them.
+/// Returns the network and the manifests of a flow, with the administrators' Secrets unless `apply`
+/// creates these anyway. Generates no keys and no blocks, because the network already has them.
+/// Fails if no image of fabkube is set, or if the flow names an unknown chaincode.
 pub fn flow(
     project: &Project,
     flow: &Flow,

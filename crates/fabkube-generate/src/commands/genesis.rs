@@ -1,4 +1,4 @@
-//! Genesis blocks without manifests, as configtxgen creates them.
+//! Creates genesis blocks without manifests, as configtxgen does.
 
 use crate::channel::{self, Encoding};
 use crate::pipeline::build::bundle;
@@ -31,16 +31,19 @@ pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Re
 /// A genesis block that is not in the store, and the unsaved keys in it.
 pub struct NewBlock {
     channel: Channel,
+    /// The encoded genesis block.
     pub bytes: Vec<u8>,
+    /// The new keys that the block contains, which the caller must save.
     pub stores: Stores,
 }
 
-/// Creates the genesis block of one channel, even if it has one.
+/// Creates the genesis block of one channel in memory, even if one is stored. Fails unless exactly
+/// one selected channel starts with a genesis block.
 pub fn new_block(options: BuildOptions<'_>, problems: &mut Problems) -> Result<NewBlock, Stop> {
     let mut network = load::network_for(options.project, Stage::Channels, problems)?;
     let channel = one_channel_with_block(&network, problems)?.clone();
-    // If all orgs have their MSPs, the block only needs these and the consenters. Otherwise,
-    // generates the keys of peers and users too.
+    // If all orgs have their MSPs, the block needs only these and the consenters. Otherwise, the
+    // keys of peers and users are generated too.
     let store = Store::open(&options.project.crypto_store())?;
     let exist: Vec<bool> = network
         .orgs
@@ -66,7 +69,7 @@ fn one_channel_with_block<'a>(
     network: &'a Network,
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
-    one(
+    only_channel(
         &network.channels_with_block().collect::<Vec<_>>(),
         "starts with a genesis block",
         "channel tx",
@@ -75,9 +78,10 @@ fn one_channel_with_block<'a>(
     )
 }
 
-/// The only channel of those that a command supports. `kind` describes them, and `other` is the
-/// command for other channels.
-pub(super) fn one<'a>(
+/// The only one of the `channels` that a command supports. Fails if there are none or several, or
+/// if the channel belongs to other companies. For the messages, `kind` describes the supported
+/// channels, and `other` is the command for the rest.
+pub(super) fn only_channel<'a>(
     channels: &[&'a Channel],
     kind: &str,
     other: &str,
@@ -146,7 +150,7 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
     let file = PathBuf::from(channel.file());
     let mut kept = None;
     if let Some(old) = store.read(&file)? {
-        let path = store.free_folder("replaced")?.join(&file);
+        let path = store.unused_dated_folder("replaced")?.join(&file);
         store.add(&path, &old, FileMode::Public)?;
         kept = Some(store.path(&path));
     }

@@ -1,5 +1,5 @@
-//! Install packages of chaincodes. Generates no keys. If peers use TLS with a chaincode, the org's
-//! TLS CA must exist, because the package contains its certificate.
+//! Packs chaincodes into install packages. Generates no keys. If peers use TLS with a chaincode,
+//! the org's TLS CA must exist, because the package contains its certificate.
 
 use crate::chaincode::{self, Package};
 use crate::crypto::TlsChains;
@@ -10,7 +10,7 @@ use fabkube_model::network::{Chaincode, Install, Network, names};
 use fabkube_model::project::Project;
 use fabkube_model::words::names_or;
 
-/// Selects install packages.
+/// The options that select a chaincode, and the orgs whose install packages are wanted.
 #[derive(Clone, Copy, Debug)]
 pub struct WantedPackages<'a> {
     /// The name of a chaincode, or its name and version like in its label: `basic_1.0`.
@@ -20,21 +20,22 @@ pub struct WantedPackages<'a> {
     pub org: Option<&'a str>,
 }
 
-/// The package that one org installs.
+/// The chaincode package that one org installs.
 #[derive(Clone, Debug)]
 pub struct OrgPackage {
     pub msp_id: String,
     pub package: Package,
 }
 
-/// The packages of a chaincode, one for each selected org, in the user's order.
+/// Packs a chaincode for each selected org, in the user's order. Fails if the chaincode is unknown
+/// or ambiguous, if no selected org installs it, or if it cannot be packed.
 pub fn packages(
     project: &Project,
     wanted: WantedPackages<'_>,
     problems: &mut Problems,
 ) -> Result<Vec<OrgPackage>, Stop> {
     let network = network(project, problems)?;
-    let chaincode = the_one(&network, wanted.chaincode, problems)?;
+    let chaincode = select_chaincode(&network, wanted.chaincode, problems)?;
     let installs = installs(&network, chaincode, wanted.org, problems)?;
 
     let mut chains = TlsChains::new();
@@ -56,7 +57,8 @@ pub fn packages(
     Ok(packages)
 }
 
-fn the_one<'n>(
+/// The chaincode with this name or label. Fails if there is none, or if it has several versions.
+fn select_chaincode<'n>(
     network: &'n Network,
     name: &str,
     problems: &mut Problems,
@@ -89,7 +91,7 @@ fn the_one<'n>(
     Err(Stop::Reported)
 }
 
-/// How the selected orgs install a chaincode.
+/// The installs of a chaincode by the `wanted` org, or by all orgs. Fails if there are none.
 fn installs<'c>(
     network: &Network,
     chaincode: &'c Chaincode,

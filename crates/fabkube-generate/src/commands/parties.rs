@@ -13,8 +13,8 @@ use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use std::collections::BTreeMap;
 
-/// The file that other members need about the project's orgs, or about one org. Generates missing
-/// keys, but no blocks.
+/// Builds the export that other members need about the project's orgs, or about one org. Generates
+/// and saves missing keys and node ports, but no blocks.
 pub fn export(
     project: &Project,
     asked: ExportOptions<'_>,
@@ -35,18 +35,19 @@ pub fn export(
     Ok(export)
 }
 
-/// The imported content, and the files that were created from it.
+/// The result of [`import`]: the imported content, and the files that were created from it.
 pub struct Imported {
     pub import: Import,
+    /// The paths that the import has written, to report them.
     pub generated: Vec<String>,
-    /// YAML to copy into configtx.yaml.
+    /// The YAML that the user must copy into configtx.yaml for the imported content.
     pub entries: String,
-    /// Whether companies outside the cluster can reach any of our nodes.
+    /// Whether companies outside the cluster can reach any of the project's nodes.
     pub is_exposed: bool,
 }
 
-/// Imports the files of other members. Imports nothing if there is an error. See
-/// [`LocalState::trusted`].
+/// Checks and stores the files of other members, and records them in the lock file. Imports nothing
+/// if a check fails. `trusted` has the fingerprints that the user accepts with `--trust`.
 pub fn import(
     project: &Project,
     files: &[PartyFile],
@@ -57,13 +58,13 @@ pub fn import(
     let inputs = fabkube_model::input::load(project, problems)?;
     let keys = Store::open(&project.crypto_store())?;
     let blocks = Store::open(&project.artifacts_store())?;
-    // Before reading the lock file, because another run may be writing it.
+    // The store is locked before the lock file is read, because another run may be writing it.
     let _dir_lock = keys.lock_exclusive(progress)?;
     let mut known = lock_file::load(project, problems)?;
     let network = |lock: &Lock, problems: &mut Problems| {
         fabkube_model::network::resolve(&inputs, lock, Stage::Keys, problems)
     };
-    // Without the known external nodes, because the imported files may correct them.
+    // The known external nodes are left out, because the imported files may correct them.
     let before = network(
         &Lock {
             external_nodes: BTreeMap::new(),
@@ -84,7 +85,7 @@ pub fn import(
     )?;
     let former = known.clone();
     import.remember(&mut known);
-    // Checks that the external nodes can be reached, before anything is written.
+    // Resolving again checks that the external nodes can be reached, before anything is written.
     let mut found = Problems::new();
     let resolved = network(&known, &mut found);
     problems.extend(found.iter().cloned().map(|mut problem| {

@@ -10,8 +10,8 @@ use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use std::collections::BTreeSet;
 
-/// Reports what `render` would, and whether a clone has the sealed keys to deploy. Returns the
-/// redacted manifests.
+/// Reports the problems that `render` would, and warns if a clone lacks the sealed keys to deploy.
+/// Returns the redacted manifests.
 pub fn check(
     project: &Project,
     templates: &Templates,
@@ -44,7 +44,7 @@ pub fn check(
     Ok(manifests)
 }
 
-/// All images of a network and of its Jobs, sorted and without duplicates.
+/// The references of all container images that a network and its Jobs need.
 pub fn images(
     project: &Project,
     templates: &Templates,

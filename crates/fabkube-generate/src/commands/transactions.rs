@@ -1,9 +1,9 @@
 //! Transactions that create channels or set anchor peers. They need no keys.
 
-use super::genesis::one;
+use super::genesis::only_channel;
 use crate::channel::{self, ArtifactFile};
 use crate::pipeline::load;
-use crate::pipeline::save::lock_file::needs_ports;
+use crate::pipeline::save::lock_file::require_allotted_ports;
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::FileMode;
 use fabkube_model::network::{Channel, CreatedBy, Network, Stage};
@@ -11,7 +11,8 @@ use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use std::path::Path;
 
-/// The transaction that creates the only channel of this kind.
+/// Builds the transaction that creates a channel. Fails unless exactly one selected channel is
+/// created by a transaction.
 pub fn channel_transaction(
     project: &Project,
     problems: &mut Problems,
@@ -26,7 +27,7 @@ fn one_created<'a>(
     project: &Project,
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
-    one(
+    only_channel(
         &created_channels(network, project),
         "is created by a transaction",
         "channel genesis",
@@ -62,7 +63,7 @@ pub fn store_channel_transactions(
     store_artifacts(project, &missing)
 }
 
-/// Adds files to the folder of artifacts. Fails if one exists.
+/// Adds files to `channel-artifacts/`, and returns their paths. Fails if one already exists.
 pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<String>, Stop> {
     let store = Store::open(&project.artifacts_store())?;
     let mut generated = Vec::new();
@@ -71,26 +72,26 @@ pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<
         generated.push(store.path(Path::new(file)).display().to_string());
     }
     if !generated.is_empty() {
-        store.keep()?;
+        store.sync_to_disk()?;
     }
     Ok(generated)
 }
 
-/// The transaction that sets the anchor peers of an org. The channel must have been created by a
-/// transaction.
+/// Builds the transaction that sets the anchor peers of an org in the selected channel. The channel
+/// must have been created by a transaction.
 pub fn anchors_transaction(
     project: &Project,
     org: &str,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
     let network = load::network_for(project, Stage::Channels, problems)?;
-    needs_ports(project, &network, problems)?;
+    require_allotted_ports(project, &network, problems)?;
     let store = Store::open(&project.artifacts_store())?;
     let with_application = network
         .channels
         .iter()
         .filter(|channel| channel.config.application.is_some());
-    let channel = one(
+    let channel = only_channel(
         &with_application.collect::<Vec<_>>(),
         "has an Application section",
         "channel genesis",
@@ -101,7 +102,7 @@ pub fn anchors_transaction(
         || store.has(Path::new(&channel.transaction_file()))?;
     channel::anchor_peers(
         channel,
-        &channel::AnchorsOf {
+        &channel::AnchorPeersRequest {
             network: &network,
             org,
             hosts: project.hosts,

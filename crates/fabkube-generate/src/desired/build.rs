@@ -1,4 +1,4 @@
-//! Takes from the model what a running network must have.
+//! Converts the model's `Network` into [`Desired`].
 
 use super::project::volumes;
 use super::{
@@ -13,15 +13,16 @@ use fabkube_model::network::{
 use std::collections::BTreeSet;
 
 impl Desired {
-    /// The network with the keys that the project has saved. `wallets` are in the order of the
-    /// network's orgs, and `first_blocks` are those of the lock file.
+    /// Describes a network with the keys that the project has saved. `wallets` are in the order of
+    /// the network's orgs, and `first_blocks` are the genesis block fingerprints in the lock file.
     pub fn new(network: &Network, wallets: &[Wallet], first_blocks: BTreeSet<String>) -> Self {
         Self::with_tls_keys(network, wallets, first_blocks, |node| {
             saved_tls_key(node, &wallets[node.id.org().index()])
         })
     }
 
-    /// Like [`Self::new`], for a build. `tls_key` returns the [`DesiredNode::tls_key`] of a node.
+    /// Describes a network whose keys may not be saved yet, as in a build. `tls_key` returns the
+    /// [`DesiredNode::tls_key`] of a node; the other arguments are as for [`Self::new`].
     pub(crate) fn with_tls_keys(
         network: &Network,
         wallets: &[Wallet],
@@ -53,13 +54,14 @@ impl Desired {
                 })
                 .collect(),
             channels: channels(network),
-            first_blocks,
+            genesis_fingerprints: first_blocks,
             other_namespaces: &other_namespaces(network) | &partner_namespaces(network),
-            allowed_hazards: network.agents.allowed.clone(),
+            allowed_hazards: network.agents.allowed_changes.clone(),
         }
     }
 }
 
+/// The fingerprint of a node's TLS key; `None` if the wallet has no TLS certificate for the node.
 fn saved_tls_key(node: &Node, wallet: &Wallet) -> Option<String> {
     let mut entries = wallet.certificates.iter();
     let tls = entries.find(|entry| entry.usage == Usage::Tls && entry.name == node.common_name)?;
@@ -76,8 +78,8 @@ fn org(org: &fabkube_model::network::Org, name: &str, wallet: &Wallet) -> Desire
             .unwrap_or_default(),
         secret: Key::new(&org.namespace, &org.secrets.msp),
         authorities: wallet.authorities.clone(),
-        retired_cas: wallet.former.iter().map(retired_ca).collect(),
-        users: if wallet.former.is_empty() {
+        retired_cas: wallet.retired_cas.iter().map(retired_ca).collect(),
+        users: if wallet.retired_cas.is_empty() {
             Vec::new()
         } else {
             users(org).collect()
@@ -169,8 +171,8 @@ fn channels(network: &Network) -> Vec<DesiredChannel> {
                 .consenters()
                 .iter()
                 .any(|consenter| consenter.node().is_none()),
-        others: channel.others(),
-        without_anchors: channel
+        external_msp_ids: channel.external_msp_ids(),
+        orgs_without_anchors: channel
             .config
             .application_orgs()
             .iter()
@@ -192,14 +194,14 @@ fn retired_ca(former: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
     (former.key().clone(), described)
 }
 
-/// See [`DesiredOrg::users`].
+/// The common names of an org's users, and "the users of NAME" for each of its Fabric CAs.
 fn users(org: &fabkube_model::network::Org) -> impl Iterator<Item = String> {
     let generated = org.users.iter().map(|user| user.common_name.clone());
     let authorities = org.fabric_ca.iter();
     generated.chain(authorities.map(|ca| format!("the users of {}", ca.name)))
 }
 
-/// The namespaces of applications, and of the Jobs of chaincodes.
+/// The namespaces that get the Secrets of applications, or that run the Jobs of chaincodes.
 fn other_namespaces(network: &Network) -> BTreeSet<String> {
     let users = network.orgs.iter().flat_map(|org| &org.users);
     let of_applications = users.filter_map(|user| user.secret_namespace());
@@ -208,7 +210,7 @@ fn other_namespaces(network: &Network) -> BTreeSet<String> {
     of_applications.chain(of_jobs).map(str::to_owned).collect()
 }
 
-/// See [`super::ProjectFacts::partner_namespaces`].
+/// The namespaces with redirections to partners, except those in [`other_namespaces`].
 pub(super) fn partner_namespaces(network: &Network) -> BTreeSet<String> {
     let own = other_namespaces(network);
     network
@@ -219,7 +221,7 @@ pub(super) fn partner_namespaces(network: &Network) -> BTreeSet<String> {
         .collect()
 }
 
-/// Whether the nodes of an org have a channel's ledger.
+/// Whether the nodes of an org join a channel, and so have its ledger.
 pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::network::Channel) -> bool {
     // A peer org can be listed under `Orderer` too, but that gives its peers no ledger.
     if network.org(org).kind == fabkube_model::network::OrgKind::Peer {
@@ -234,6 +236,7 @@ pub fn joins(network: &Network, org: OrgId, channel: &fabkube_model::network::Ch
     orders(channel) || inherits_orderers && system.any(orders)
 }
 
+/// The name of an org, or `NAME.NAMESPACE` if another org has the same name.
 fn unique_name(network: &Network, org: &fabkube_model::network::Org) -> String {
     let is_ambiguous = network
         .orgs
@@ -246,7 +249,7 @@ fn unique_name(network: &Network, org: &fabkube_model::network::Org) -> String {
     }
 }
 
-/// `None` if fabkube does not call this port.
+/// Describes how to connect to a port of a node; `None` if fabkube never calls this port.
 fn port(
     network: &Network,
     node: &Node,
@@ -296,7 +299,13 @@ fn node(network: &Network, node: &Node, org: &str, tls_key: Option<String>) -> D
     }
 }
 
-fn chaincode(network: &Network, Defined { chaincode, of }: Defined<'_>) -> DesiredChaincode {
+fn chaincode(
+    network: &Network,
+    Defined {
+        chaincode,
+        channel: of,
+    }: Defined<'_>,
+) -> DesiredChaincode {
     let orgs = of.orgs.iter().map(|org| network.org(*org));
     let servers = orgs
         .clone()

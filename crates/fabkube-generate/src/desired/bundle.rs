@@ -1,5 +1,5 @@
-//! What a pod that runs fabkube knows about the files. It is kept in ConfigMaps, and contains no
-//! secrets.
+//! The bundle: everything that a pod that runs fabkube knows about the user's files. It is kept in
+//! ConfigMaps, and contains no secrets.
 
 use super::wire::WireNetwork;
 use super::{ChannelFacts, Desired, Digests, GenesisFacts, PlanFacts, SettingDigests};
@@ -11,28 +11,31 @@ use fabric_proto::common::Block;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A change that an older or a newer fabkube would misread needs a new number.
+/// The version of the bundle's JSON format. A change that an older or a newer fabkube would misread
+/// needs a new number.
 const FORMAT: u64 = 1;
 
-/// What actions send to nodes.
+/// The channel configurations, genesis artifacts and chaincode packages that actions send to nodes.
 #[derive(Clone, Debug, Default)]
 pub struct Payload {
-    /// By channel.
+    /// The configuration of each channel as the files define it, by channel name.
     pub configs: BTreeMap<String, WantedConfig>,
-    /// By channel: its genesis block, or the `ConfigUpdate` that creates it.
+    /// Each channel's genesis block, or the `ConfigUpdate` that creates the channel, by channel
+    /// name.
     pub genesis_artifacts: BTreeMap<String, Vec<u8>>,
-    /// By ID.
+    /// The bytes of each chaincode install package, by package ID.
     pub packages: BTreeMap<String, Vec<u8>>,
 }
 
-/// The network in the files, with everything that leads there.
+/// The desired network, with the facts to plan changes and the data to carry them out.
 pub struct Bundle {
     pub desired: Desired,
     pub facts: PlanFacts,
     pub payload: Payload,
 }
 
-/// A bundle as agents get it, with what they cannot read from the project.
+/// A [`Bundle`] as agents get it, with the digests and certificates that other runs read from the
+/// project.
 pub struct AgentBundle {
     pub bundle: Bundle,
     pub settings: SettingDigests,
@@ -61,7 +64,8 @@ struct Json {
 }
 
 impl Bundle {
-    /// Computes each channel's [`Digests`], and its [`GenesisFacts`] if it begins with a block.
+    /// Computes each channel's [`Digests`], and its [`GenesisFacts`] unless a transaction creates
+    /// it. Fails if a genesis block is invalid.
     pub fn channel_facts(&self, problems: &mut Problems) -> Result<ChannelFacts, Stop> {
         let mut all = ChannelFacts::default();
         for channel in &self.desired.channels {
@@ -77,7 +81,7 @@ impl Bundle {
             let current = RunningConfig::from_bytes(block, channel.place.clone(), problems)?;
             let wanted = self.payload.configs.get(name);
             let genesis = GenesisFacts {
-                hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
+                data_hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
                 comparison: wanted.and_then(|wanted| current.compare(wanted).ok()),
             };
             all.genesis.insert(name.clone(), genesis);
@@ -92,7 +96,8 @@ impl AgentBundle {
         serde_json::to_vec(&WireNetwork::new(self)).unwrap_or_default()
     }
 
-    /// JSON with a line for each value, so that reviewers can read its diffs.
+    /// Serializes the bundle as JSON with a line for each value, so that reviewers can read its
+    /// diffs.
     pub fn into_text(self) -> String {
         let network = WireNetwork::new(&self);
         let payload = self.bundle.payload;
@@ -107,8 +112,8 @@ impl AgentBundle {
         serde_json::to_string_pretty(&json).unwrap_or_default() + "\n"
     }
 
-    /// Reads the result of [`Self::into_text`]. `None` if another version of fabkube has written
-    /// it.
+    /// Parses the result of [`Self::into_text`]. `None` if the text is invalid, or if a version of
+    /// fabkube with another format has written it.
     pub fn from_text(text: &str) -> Option<Self> {
         let json: Json = serde_json::from_str(text).ok()?;
         if json.format != FORMAT {

@@ -9,10 +9,11 @@ use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// The subject that no files have. It marks a channel that may be between two versions of them.
+/// The subject that marks a channel which may be between two versions of the files. The digests of
+/// the files never contain it.
 const UNFINISHED: &str = "unfinished";
 
-/// In place of a digest: the value does not exist.
+/// The placeholder for the digest of a value that does not exist.
 const ABSENT: &str = "none";
 
 /// The digest of each subject, such as `/Channel/Orderer BatchSize` or `chaincode assets`. As text,
@@ -27,7 +28,8 @@ const ABSENT: &str = "none";
 pub struct Digests(BTreeMap<String, String>);
 
 impl Digests {
-    /// Everything about a channel that kubectl cannot change.
+    /// Computes the digests of everything about a channel that kubectl cannot change: its
+    /// configuration, genesis block, members, retired keys and chaincodes.
     pub fn new(channel: &DesiredChannel, bundle: &Bundle) -> Self {
         let Bundle {
             desired,
@@ -97,7 +99,8 @@ impl Digests {
         all
     }
 
-    /// From a text that identifies each subject, or `None` if it does not exist.
+    /// Computes digests from a text that identifies the value of each subject, by subject. `None`
+    /// stands for a value that does not exist.
     pub(crate) fn of_subjects(subjects: &BTreeMap<String, Option<String>>) -> Self {
         let all = subjects
             .iter()
@@ -135,7 +138,7 @@ impl Digests {
         self.0.insert(plain(subject), digest(value.as_bytes()));
     }
 
-    /// Reads their text, and skips other lines.
+    /// Parses the text form of digests. Skips lines that have no space.
     pub fn parse(text: &str) -> Self {
         let lines = text.lines().filter_map(|line| line.split_once(' '));
         Self(
@@ -149,41 +152,45 @@ impl Digests {
         self.0.is_empty()
     }
 
-    /// Whether they give a setting or a chaincode the value with this digest; `None` for no value.
+    /// Whether a subject has the digest of `value`, possibly as one of several. With `None`,
+    /// whether the subject is absent.
     pub fn has(&self, subject: &str, value: Option<&str>) -> bool {
         self.of(subject)
             .split(',')
             .any(|known| known == token(value))
     }
 
-    /// The digest of a subject, or a placeholder if it does not exist.
+    /// The digest of a subject, or `none` if the subject does not exist.
     pub(crate) fn of(&self, subject: &str) -> &str {
         self.0.get(&plain(subject)).map_or(ABSENT, String::as_str)
     }
 
-    /// Whether scripts can have changed a subject since the loop last finished.
+    /// Whether the scripts of a Job may have changed a subject since the loop last finished.
     pub fn is_editable(&self, subject: &str) -> bool {
         !self.is_unfinished() && self.0.contains_key(&plain(&format!("value of {subject}")))
     }
 
+    /// Whether [`Self::unfinished`] has marked these digests: the channel may be between two
+    /// versions of the files.
     pub fn is_unfinished(&self) -> bool {
         self.0.contains_key(UNFINISHED)
     }
 
-    /// Whether a version of a chaincode has run.
+    /// Whether these digests record that a version of a chaincode has run.
     pub fn has_version(&self, chaincode: &str, version: &str) -> bool {
         self.0.contains_key(&version_subject(chaincode, version))
     }
 
-    /// The same, with the versions of chaincodes that `earlier` digests have.
-    pub fn after(&self, earlier: Option<&Self>) -> Self {
+    /// A copy of these digests that also has the chaincode versions recorded in `earlier`.
+    pub fn with_versions_from(&self, earlier: Option<&Self>) -> Self {
         let mut all = earlier.cloned().unwrap_or_default();
         all.0.retain(|subject, _| subject.starts_with("version "));
         all.0.extend(self.0.clone());
         all
     }
 
-    /// The same, marked so that scripts accept no files.
+    /// A copy of these digests with the mark of an unfinished change, so that the scripts of a Job
+    /// accept no files.
     pub fn unfinished(&self) -> Self {
         let mut marked = self.clone();
         marked.add(UNFINISHED, "");
@@ -205,7 +212,7 @@ pub(crate) fn version_subject(chaincode: &str, version: &str) -> String {
     plain(&format!("version {version} of {chaincode}"))
 }
 
-/// A subject as digests have it: on one line, and without special characters.
+/// A subject in the form that digests use: line breaks and special characters become `?`.
 pub(crate) fn plain(subject: &str) -> String {
     subject.replace(
         |c: char| !c.is_ascii_alphanumeric() && !" /.:_-()".contains(c),
@@ -213,6 +220,7 @@ pub(crate) fn plain(subject: &str) -> String {
     )
 }
 
+/// The digest of a value, or [`ABSENT`] for `None`.
 fn token(value: Option<&str>) -> String {
     value.map_or(ABSENT.to_owned(), |value| digest(value.as_bytes()))
 }

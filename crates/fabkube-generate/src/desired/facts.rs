@@ -10,29 +10,29 @@ pub type OrgPackages = BTreeMap<String, String>;
 /// The keys, revocations and packages that a plan needs in addition to [`super::Desired`].
 #[derive(Clone, Debug, Default)]
 pub struct PlanFacts {
-    /// The certificates that each org has revoked with its present and its retired CAs, by
-    /// [`DesiredOrg::name`].
+    /// The names of the certificates that each org has revoked with its present and its retired
+    /// CAs, by [`DesiredOrg::name`].
     pub revocations: BTreeMap<String, BTreeSet<String>>,
     /// The names of the orgs that have revoked their own administrator.
     pub locked_out_orgs: BTreeSet<String>,
-    /// The fingerprint of each node's signing key.
+    /// The fingerprint of each node's signing key, by [`DesiredNode::key`].
     pub signing_keys: BTreeMap<Key, String>,
-    /// The nodes of which an earlier certificate is revoked.
+    /// The nodes that have a revoked certificate, current or old.
     pub nodes_with_revoked_key: BTreeSet<Key>,
     /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
     pub secrets: BTreeMap<Key, BTreeMap<String, String>>,
-    /// The IDs of the packages that each peer installs.
+    /// The IDs of the chaincode packages that each peer installs, by [`DesiredNode::key`].
     pub installs: BTreeMap<Key, Vec<String>>,
-    /// The packages of the chaincodes, by the name of the channel and that of the chaincode.
+    /// The IDs of the orgs' chaincode packages, by channel name and then by chaincode name.
     pub packages: BTreeMap<String, BTreeMap<String, OrgPackages>>,
-    /// The name of the system channel, if the files no longer have it.
+    /// The name of the system channel, if the lock file has one but the user's files no longer do.
     pub former_system_channel: Option<String>,
-    /// The public key for backups. Agents know it only if backups are scheduled.
+    /// The public key to which backups are encrypted. Agents know it only if backups are scheduled.
     pub backup_key: Option<String>,
 }
 
 impl PlanFacts {
-    /// The certificates that an org has revoked with its present and its retired CAs.
+    /// The names of the certificates that an org has revoked with its present and its retired CAs.
     pub fn revocations_of(&self, org: &DesiredOrg) -> &BTreeSet<String> {
         static NONE: BTreeSet<String> = BTreeSet::new();
         self.revocations.get(&org.name).unwrap_or(&NONE)
@@ -43,12 +43,12 @@ impl PlanFacts {
         self.locked_out_orgs.contains(&org.name)
     }
 
-    /// The fingerprint of a node's signing key.
+    /// The fingerprint of a node's signing key; empty for an unknown node.
     pub fn signing_key_of(&self, node: &DesiredNode) -> &str {
         self.signing_keys.get(&node.key).map_or("", String::as_str)
     }
 
-    /// Whether an earlier certificate of a node is revoked.
+    /// Whether a certificate of a node, current or old, is revoked.
     pub fn has_revoked_key(&self, node: &DesiredNode) -> bool {
         self.nodes_with_revoked_key.contains(&node.key)
     }
@@ -59,12 +59,12 @@ impl PlanFacts {
         self.secrets.get(&node.key).unwrap_or(&NONE)
     }
 
-    /// The IDs of the packages that a node installs.
+    /// The IDs of the chaincode packages that a node installs; empty for an orderer.
     pub fn installs_of(&self, node: &DesiredNode) -> &[String] {
         self.installs.get(&node.key).map_or(&[], Vec::as_slice)
     }
 
-    /// The packages of a chaincode in a channel.
+    /// The ID of each org's package of a chaincode in a channel, by MSP ID; empty if there is none.
     pub fn packages_of(&self, channel: &str, chaincode: &str) -> &OrgPackages {
         static NONE: OrgPackages = OrgPackages::new();
         let of_channel = self.packages.get(channel);
@@ -74,21 +74,23 @@ impl PlanFacts {
     }
 }
 
-/// What follows from the blocks and configurations of the channels. Bundles do not store it: see
-/// [`super::Bundle::channel_facts`].
+/// The facts that follow from the genesis blocks and configurations of the channels. Bundles do not
+/// store them: [`super::Bundle::channel_facts`] computes them.
 #[derive(Clone, Debug, Default)]
 pub struct ChannelFacts {
-    /// The genesis block of each channel that no transaction creates, by channel name.
+    /// The facts about the genesis block of each channel that no transaction creates, by channel
+    /// name.
     pub genesis: BTreeMap<String, GenesisFacts>,
     /// The digests of each channel, by channel name.
     pub digests: BTreeMap<String, Digests>,
 }
 
-/// The genesis block of a channel.
+/// The facts that a plan needs about the genesis block of a channel.
 #[derive(Clone, Debug)]
 pub struct GenesisFacts {
-    /// The hash of the block's data, not of its header.
-    pub hash: Vec<u8>,
-    /// Its configuration, beside that in the files; `None` if no update can lead there.
+    /// The hash of the genesis block's data, not of its header.
+    pub data_hash: Vec<u8>,
+    /// The comparison of the genesis block's configuration with that in the files; `None` if no
+    /// update can lead from one to the other.
     pub comparison: Option<Comparison>,
 }

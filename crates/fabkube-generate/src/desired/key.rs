@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Identifies an object of any kind.
+/// The kind, namespace and name of a Kubernetes object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ObjectKey {
     pub kind: String,
-    /// Its namespace is empty if the object is cluster-wide.
+    /// The namespace and name of the object. The namespace is empty if the object is cluster-wide.
     pub key: Key,
 }
 
@@ -20,13 +20,13 @@ impl ObjectKey {
         }
     }
 
-    /// Whether it has pods.
+    /// Whether the object is a StatefulSet or a Deployment.
     pub fn is_workload(&self) -> bool {
         matches!(&*self.kind, "StatefulSet" | "Deployment")
     }
 }
 
-/// Identifies an object of a known kind. It prints as its name.
+/// The namespace and name of a Kubernetes object whose kind is known. It prints as only its name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Key {
     pub namespace: String,
@@ -49,14 +49,15 @@ impl Key {
         }
     }
 
-    /// Whether a claim has a name that this workload gives its claims: `data-NAME-0` for a pod of a
-    /// StatefulSet, or its own name.
+    /// Whether a volume claim has a name that this workload gives its claims: `data-NAME-0` for a
+    /// pod of a StatefulSet, or the workload's own name.
     pub fn is_owner_of(&self, claim: &str) -> bool {
         let pod = claim.trim_end_matches(|c: char| c.is_ascii_digit());
         claim == self.name || pod.ends_with(&format!("-{self}-"))
     }
 
-    /// The claim of this StatefulSet's only pod for one of its templates.
+    /// The volume claim that this StatefulSet's only pod gets from a claim template, such as
+    /// `data-NAME-0`.
     pub fn claim(&self, template: &str) -> Key {
         Key::new(&self.namespace, &format!("{template}-{self}-0"))
     }

@@ -1,28 +1,31 @@
-//! The annotation by which a node's volume claim says whose ledgers it has. It is in no manifest,
-//! so kubectl never overwrites it, and it exists exactly as long as the volume.
+//! The mark: the annotation of a node's volume claim that says which network its ledgers belong to.
+//! It is in no manifest, so kubectl never overwrites it, and it exists exactly as long as the
+//! volume.
 
 use super::{Desired, DesiredNode};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// Identifies a network. Channels and CAs come and go, so a volume collects all that it has seen,
-/// and one of each is enough for a match. `templates/job/_volumes.jq` has the same rules.
+/// The annotation of a volume claim that identifies the network of its ledgers. Channels and CAs
+/// come and go, so a volume collects all that it has seen, and one of each is enough for a match.
+/// `templates/job/_volumes.jq` has the same rules.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
-    /// See [`Desired::first_blocks`].
+    /// The fingerprints of the network's genesis blocks, present and former.
     pub blocks: BTreeSet<String>,
-    /// Fingerprints of the CAs of the node's org. Companies share blocks, but not these.
+    /// The key fingerprints of the CAs of the node's org, present and retired. Companies share
+    /// genesis blocks, but not CAs.
     pub authorities: BTreeSet<String>,
 }
 
 impl Mark {
-    /// Whether both are of the same network.
+    /// Whether two marks belong to the same network: they share a genesis block and a CA.
     pub fn matches(&self, other: &Self) -> bool {
         !self.blocks.is_disjoint(&other.blocks) && !self.authorities.is_disjoint(&other.authorities)
     }
 
-    /// The same, with everything that an `earlier` one has.
-    pub fn after(mut self, earlier: Option<&Self>) -> Self {
+    /// Adds the genesis blocks and CAs of an `earlier` mark to this one.
+    pub fn merged_with(mut self, earlier: Option<&Self>) -> Self {
         if let Some(earlier) = earlier.cloned() {
             self.blocks.extend(earlier.blocks);
             self.authorities.extend(earlier.authorities);
@@ -32,12 +35,13 @@ impl Mark {
 }
 
 impl Desired {
-    /// The mark for the volume of a node. `None` if the project has no first block.
+    /// The mark for the volume of a node. `None` if the project has no genesis block, or the node's
+    /// org is unknown.
     pub fn mark(&self, node: &DesiredNode) -> Option<Mark> {
         let org = self.orgs.iter().find(|org| org.name == node.org)?;
         let authorities = org.authorities.iter().chain(org.retired_cas.keys());
-        (!self.first_blocks.is_empty()).then(|| Mark {
-            blocks: self.first_blocks.clone(),
+        (!self.genesis_fingerprints.is_empty()).then(|| Mark {
+            blocks: self.genesis_fingerprints.clone(),
             authorities: authorities.cloned().collect(),
         })
     }

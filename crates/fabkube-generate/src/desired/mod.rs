@@ -1,4 +1,12 @@
-//! What the files say should run. It contains no secrets.
+//! What the user's files say should run, without secrets. The loop reads these types, and not the
+//! model's `Network`:
+//!
+//! - [`Desired`] has the orgs, workloads, nodes and channels, which every live command knows.
+//! - [`PlanFacts`] and [`ChannelFacts`] add what only a plan needs, from a build or a bundle.
+//! - [`ProjectFacts`] adds what only the user's machine knows.
+//! - [`Bundle`] joins [`Desired`] and [`PlanFacts`] with the data that actions send to nodes.
+//!
+//! `fabkube-live` combines them with the `RunLimits` of one run into a `PlanInput`.
 
 mod build;
 mod bundle;
@@ -30,67 +38,77 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The network in the files, as far as every command knows it. Lists are in the user's order.
+/// The network that the user's files describe, as far as every live command knows it. [`PlanFacts`]
+/// and [`ProjectFacts`] have the rest. Lists are in the user's order.
 #[derive(Clone, Debug)]
 pub struct Desired {
     pub name: String,
+    /// The version of Fabric that the network runs.
     pub version: FabricVersion,
+    /// The DNS domain of the Kubernetes cluster, such as `cluster.local`.
     pub cluster_domain: String,
+    /// The orgs of this project, without those of other companies.
     pub orgs: Vec<DesiredOrg>,
-    /// All StatefulSets and Deployments, including those of nodes.
+    /// All StatefulSets and Deployments, including those of nodes, but not chaincode servers with 0
+    /// replicas.
     pub workloads: Vec<DesiredWorkload>,
     pub nodes: Vec<DesiredNode>,
     pub channels: Vec<DesiredChannel>,
-    /// The hashes of the first blocks of its present and former channels, as in the lock file.
-    pub first_blocks: BTreeSet<String>,
-    /// Those that the files name besides the namespaces of workloads: for applications, for the
-    /// Jobs of chaincodes, and for redirections to partners.
+    /// The fingerprints of the genesis blocks of present and former channels, as in the lock file.
+    pub genesis_fingerprints: BTreeSet<String>,
+    /// The namespaces that the files name for other purposes than workloads: for applications, for
+    /// the Jobs of chaincodes, and for redirections to partners.
     pub other_namespaces: BTreeSet<String>,
     /// The IDs of the hazards that `operator.allow` accepts.
     pub allowed_hazards: BTreeSet<String>,
 }
 
-/// An organization.
+/// An organization of the project, with its administrator, its CAs and its revocations.
 #[derive(Clone, Debug, Default)]
 pub struct DesiredOrg {
-    /// Its name in labels; with its namespace, if another org has that name too.
+    /// The org's name as in labels, or `NAME.NAMESPACE` if another org has the same name.
     pub name: String,
     pub msp_id: String,
-    /// The common name of its administrator.
+    /// The common name of the org's administrator; empty if it has none.
     pub admin: String,
-    /// The Secret with its root certificates.
+    /// The Secret with the org's root certificates.
     pub secret: Key,
-    /// Fingerprints of the keys of its CAs; empty if the project has none yet.
+    /// The key fingerprints of the org's CAs and TLS CAs; empty if the project has none yet.
     pub authorities: BTreeSet<String>,
-    /// The CAs that it has replaced, by the fingerprints of their keys.
+    /// The CAs that the org has replaced, by the fingerprints of their keys.
     pub retired_cas: BTreeMap<String, RetiredCaFacts>,
     /// The users who may still hold certificates from a replaced CA. Empty if no CA was replaced.
     pub users: Vec<String>,
-    /// The certificates that its present CAs have revoked, as [`crate::crypto::Revocations::names`]
-    /// names them. [`PlanFacts::revocations`] also has those of retired CAs.
+    /// The certificates that the org's present CAs have revoked, as
+    /// [`crate::crypto::Revocations::names`] names them. [`PlanFacts::revocations`] also has those
+    /// of retired CAs.
     pub current_revocations: BTreeSet<String>,
 }
 
-/// A CA that an organization has replaced. See [`crate::crypto::RetiredCa`].
+/// The facts that the loop needs about a CA that an org has replaced: a summary of a
+/// `crate::crypto::RetiredCa`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RetiredCaFacts {
-    /// The fingerprint of the CA that it has certified.
+    /// The key fingerprint of the new CA that this retired CA has certified; `None` if it has
+    /// certified none.
     pub successor: Option<String>,
+    /// Whether nodes still run with certificates from this retired CA.
     pub is_in_use: bool,
-    /// The certificates that it had revoked.
+    /// The names of the certificates that this CA had revoked.
     #[serde(default)]
     pub revoked: BTreeSet<String>,
 }
 
 impl DesiredOrg {
-    /// Whether it has replaced the CA with this fingerprint, and its nodes no longer use it.
-    pub fn has_left(&self, authority: &str) -> bool {
+    /// Whether the org has replaced the CA with this key fingerprint, and its nodes no longer use
+    /// that CA.
+    pub fn has_stopped_using_ca(&self, authority: &str) -> bool {
         let retired = self.retired_cas.get(authority);
         retired.is_some_and(|retired| !retired.is_in_use)
     }
 
-    /// Whether channels still have to trust a CA that it has replaced.
+    /// Whether channels still have to trust a CA that the org has replaced.
     pub fn is_replacing_ca(&self) -> bool {
         self.retired_cas
             .keys()
@@ -101,18 +119,20 @@ impl DesiredOrg {
 /// A StatefulSet or a Deployment.
 #[derive(Clone, Debug, Default)]
 pub struct DesiredWorkload {
+    /// The namespace and name of the StatefulSet or Deployment.
     pub key: Key,
-    /// Of its main container; empty if a patch may have changed it.
+    /// The image of the main container; empty if a patch may have changed it.
     pub image: String,
-    /// See [`DesiredOrg::name`]; empty for Kafka and for operators.
+    /// The [`DesiredOrg::name`] of the workload's org; empty for Kafka, ZooKeeper and operators.
     pub org: String,
-    /// Its label `app.kubernetes.io/component`.
+    /// The value of the workload's label `app.kubernetes.io/component`.
     pub component: String,
-    /// The number of its pods, if it is a StatefulSet; otherwise 0.
+    /// The number of pods if the workload is a StatefulSet; otherwise 0.
     pub stateful_pods: usize,
 }
 
-/// The owner of the one volume in a backup that all orderers get.
+/// The [`DesiredWorkload::owner`] of all orderers. A backup has one volume for them, which each of
+/// them gets in a restore.
 pub const ORDERERS: &str = "orderers";
 
 impl DesiredWorkload {
@@ -120,12 +140,14 @@ impl DesiredWorkload {
         self.component == Role::Orderer.as_str()
     }
 
-    /// Whether it is Kafka or ZooKeeper.
+    /// Whether the workload belongs to no org: true for Kafka and ZooKeeper, and also for
+    /// operators.
     pub fn is_broker(&self) -> bool {
         self.org.is_empty()
     }
 
-    /// Identifies the volumes of one of its pods in a backup, independently of its namespace.
+    /// The name that identifies the volumes of one pod in a backup, independently of the namespace:
+    /// `ORG/NAME-ORDINAL`, or [`ORDERERS`] for an orderer.
     pub fn owner(&self, ordinal: usize) -> String {
         if self.is_orderer() {
             ORDERERS.to_owned()
@@ -134,7 +156,7 @@ impl DesiredWorkload {
         }
     }
 
-    /// Whether it is fabkube's operator.
+    /// Whether the workload is fabkube's operator.
     pub fn is_operator(&self) -> bool {
         self.component == names::OPERATOR
     }
@@ -143,21 +165,25 @@ impl DesiredWorkload {
 /// A peer or an orderer.
 #[derive(Clone, Debug)]
 pub struct DesiredNode {
+    /// The namespace and name of the node's StatefulSet.
     pub key: Key,
     pub role: Role,
-    /// See [`DesiredOrg::name`].
+    /// The [`DesiredOrg::name`] of the node's org.
     pub org: String,
     pub msp_id: String,
     pub common_name: String,
-    /// The fingerprint of its TLS key, by which channels know a consenter.
+    /// The fingerprint of the node's TLS key, by which channels know a consenter. `None` if the
+    /// project has no TLS certificate for the node.
     pub tls_key: Option<String>,
-    /// The channels that it joins.
+    /// The names of the channels that the node joins.
     pub channels: Vec<String>,
+    /// Whether the node joins channels with their genesis block or from a snapshot.
     pub join_by: JoinBy,
+    /// Where the peer's CouchDB runs; `None` for an orderer, and for a peer with LevelDB.
     pub couchdb: Option<CouchDbLocation>,
-    /// A name in its TLS certificate.
+    /// The host name of the node, which its TLS certificate contains.
     pub host: String,
-    /// Those that fabkube calls.
+    /// The node's ports that fabkube calls: gRPC, admin and operations.
     pub ports: Vec<DesiredPort>,
 }
 
@@ -165,23 +191,28 @@ pub struct DesiredNode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CouchDbLocation {
+    /// CouchDB is a container in the peer's pod.
     InPod,
+    /// CouchDB is a server that fabkube does not deploy.
     External,
 }
 
 impl DesiredNode {
-    /// The only pod of its StatefulSet.
+    /// The only pod of the node's StatefulSet.
     pub fn pod(&self) -> Key {
         Key::new(&self.key.namespace, &format!("{}-0", self.key))
     }
 }
 
-/// A port of a node.
+/// A port of a node that fabkube calls, and how to connect to it.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct DesiredPort {
+    /// The endpoint that listens on the port, such as gRPC or operations.
     pub listener: Listener,
+    /// The port number on the pod.
     pub of_pod: u16,
+    /// The port number on the node's Service; that of the pod if the Service lacks the port.
     pub of_service: u16,
     pub security: Security,
 }
@@ -190,28 +221,32 @@ pub struct DesiredPort {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Security {
+    /// No TLS.
     Plain,
-    /// Without a client certificate: the node would refuse those of its own org.
+    /// TLS without a client certificate, because the node would refuse those of its own org.
     Tls,
-    /// With the user's client certificate, if there is one.
+    /// TLS with the user's client certificate, if there is one.
     MutualTls,
 }
 
-/// A channel.
+/// A channel as the user's files describe it, with its consenters and chaincodes.
 #[derive(Clone, Debug)]
 pub struct DesiredChannel {
     pub name: String,
-    /// Those of this project.
+    /// The project's orderers that the channel's profile lists as consenters. Empty for Solo and
+    /// Kafka, and if the channel inherits its consenters.
     pub consenters: Vec<Key>,
     pub chaincodes: Vec<DesiredChaincode>,
     pub created_by: CreatedBy,
     pub is_bft: bool,
-    /// Whether it also has consenters that are not in [`Self::consenters`].
+    /// Whether the channel also has consenters of other companies, which are not in
+    /// [`Self::consenters`].
     pub has_other_consenters: bool,
-    /// The MSP IDs of other companies in it.
-    pub others: BTreeSet<String>,
-    /// The names of the orgs that have no anchor peers in the files.
-    pub without_anchors: Vec<String>,
+    /// The MSP IDs of the channel's members that other companies run.
+    pub external_msp_ids: BTreeSet<String>,
+    /// The names of the application orgs that have no anchor peers in the files.
+    pub orgs_without_anchors: Vec<String>,
+    /// Where the user's files define the channel, for messages; empty if read from a bundle.
     pub place: Place,
 }
 
@@ -219,18 +254,20 @@ pub struct DesiredChannel {
 #[derive(Clone, Debug)]
 pub struct DesiredChaincode {
     pub name: String,
-    /// Its sequence is 0 if fabkube counts.
+    /// The chaincode definition in the files. Its sequence is 0 if fabkube chooses the number.
     pub definition: Definition,
     pub lifecycle: Lifecycle,
-    /// Of its sources, if peers build it.
+    /// The language of the chaincode's sources; `None` unless peers build it.
     pub language: Option<Language>,
-    /// The arguments of its first call.
+    /// The arguments of the chaincode's first `Init` call, while it has no data.
     pub init_arguments: Vec<String>,
-    /// See [`fabkube_model::network::DesiredChaincode::upgrade_arguments`].
+    /// The arguments of `Init` for each later version; `None` if no upgrade may call `Init`.
     pub upgrade_arguments: Option<Vec<String>>,
-    /// The MSP IDs of the orgs whose peers run it.
+    /// The MSP IDs of the orgs whose peers run the chaincode.
     pub orgs: Vec<String>,
+    /// The workloads of the chaincode servers that run this version; empty if it has no servers.
     pub servers: BTreeSet<Key>,
+    /// Where the user's files define the chaincode, for messages; empty if read from a bundle.
     pub place: Place,
 }
 
@@ -239,8 +276,8 @@ impl Desired {
         self.nodes.iter().filter(|node| node.role == Role::Orderer)
     }
 
-    /// Whether the files make an orderer a consenter. Solo and Kafka have none, and channels that a
-    /// transaction has created usually inherit theirs.
+    /// Whether the files make an orderer a consenter of a channel. A channel that lists none
+    /// inherits those of the system channel. With Solo and Kafka, this is true for every orderer.
     pub fn is_consenter(&self, orderer: &DesiredNode, channel: &DesiredChannel) -> bool {
         let channel = match self.system_channel() {
             Some(system) if channel.consenters.is_empty() => system,
@@ -271,8 +308,8 @@ impl Desired {
             .collect()
     }
 
-    /// Whether the state of a peer can outlive its volume. Other peers empty their CouchDB when
-    /// they start without any channel.
+    /// Whether the state database of a peer can outlive the peer's volume. Other peers use LevelDB,
+    /// or empty their CouchDB when they start without any channel.
     pub fn keeps_state(&self, peer: &DesiredNode) -> bool {
         match peer.couchdb {
             Some(CouchDbLocation::InPod) => !self.version.features().empties_couchdb,
@@ -288,7 +325,8 @@ impl Desired {
             .find(|channel| channel.created_by == CreatedBy::SystemBlock)
     }
 
-    /// Whether orderers create channels themselves, and cannot join or leave them on request.
+    /// Whether the network has a system channel. Orderers then create channels themselves, and
+    /// cannot join or leave them on request.
     pub fn has_system_channel(&self) -> bool {
         self.system_channel().is_some()
     }
@@ -318,7 +356,8 @@ impl Desired {
     }
 }
 
-/// Identifies the content of a file, without the white space around it.
+/// A short digest of some content, without the white space around it: the first 10 bytes of its
+/// SHA-256, in hex.
 pub fn digest(bytes: &[u8]) -> String {
     hex::encode(&Sha256::digest(bytes.trim_ascii())[..10])
 }

@@ -11,15 +11,17 @@ use time::OffsetDateTime;
 /// status and to destroy a network. Agents have no project, and use the default: no facts at all.
 #[derive(Clone, Debug, Default)]
 pub struct ProjectFacts {
+    /// The volumes that the StatefulSets of nodes and Fabric CAs claim.
     pub volumes: Vec<DesiredVolume>,
+    /// The validity period of each of the project's certificates.
     pub certificates: Vec<CertificateValidity>,
     /// The namespaces that the files name only for redirections to partners.
     pub partner_namespaces: BTreeSet<String>,
     /// The administrators' Secrets, if `render` may print them for Jobs.
     pub job_secrets: BTreeSet<Key>,
-    /// The name of the claim that stores backups.
+    /// The name of the volume claim that stores backups; `None` if they are stored elsewhere.
     pub backup_claim: Option<String>,
-    /// The images that `chaincode build` provides.
+    /// The references of the images that `chaincode build` provides.
     pub built_images: BTreeSet<String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
     pub jobs_run_loop: bool,
@@ -28,16 +30,17 @@ pub struct ProjectFacts {
 /// A volume that a StatefulSet claims.
 #[derive(Clone, Debug)]
 pub struct DesiredVolume {
+    /// The namespace and name of the StatefulSet.
     pub workload: Key,
-    /// The name of its claim template.
+    /// The name of the volume's claim template, such as `data`.
     pub name: &'static str,
     pub storage: Storage,
 }
 
-/// A certificate in the project.
+/// The period in which one of the project's certificates is valid.
 #[derive(Clone, Debug)]
 pub struct CertificateValidity {
-    /// The common name of its holder.
+    /// The common name of the certificate's holder.
     pub holder: String,
     pub role: EntryRole,
     pub begins: OffsetDateTime,
@@ -45,6 +48,7 @@ pub struct CertificateValidity {
 }
 
 impl ProjectFacts {
+    /// Collects the facts from a network and the wallets of its orgs.
     pub fn new(network: &Network, wallets: &[Wallet]) -> Self {
         let entries = wallets.iter().flat_map(|wallet| &wallet.certificates);
         let certificates = entries.filter_map(|entry| {
@@ -73,8 +77,9 @@ impl ProjectFacts {
         }
     }
 
-    /// Whether an object with the network's labels can be this project's. Partners propose their
-    /// namespaces, and these can contain another network with the same name.
+    /// Whether an object with the network's labels, in this namespace and with this component
+    /// label, can belong to this project. Partners propose their namespaces, and these can contain
+    /// another network with the same name.
     pub fn can_own(&self, desired: &Desired, namespace: &str, component: &str) -> bool {
         component == names::EXTERNAL_NODE
             || !self.partner_namespaces.contains(namespace)
@@ -85,6 +90,7 @@ impl ProjectFacts {
     }
 }
 
+/// The volumes that the StatefulSets of nodes and Fabric CAs claim.
 pub(super) fn volumes(network: &Network) -> Vec<DesiredVolume> {
     let volume =
         |workload: &fabkube_model::network::Workload, name, storage: &Storage| DesiredVolume {
@@ -103,7 +109,7 @@ pub(super) fn volumes(network: &Network) -> Vec<DesiredVolume> {
         .collect()
 }
 
-/// See [`ProjectFacts::job_secrets`].
+/// The Secrets with the MSP and the TLS keys of each org's administrator; empty without Jobs.
 fn job_secrets(network: &Network) -> BTreeSet<Key> {
     let mut all = BTreeSet::new();
     if network.agents.has_jobs {

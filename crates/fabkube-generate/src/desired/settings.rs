@@ -10,12 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The [`WorkloadSettings::digests`] that show whether others have applied the manifests.
 #[derive(Clone, Debug, Default)]
 pub struct SettingDigests {
-    /// The digests of each workload whose settings are compared.
+    /// The digests of the settings in each workload's manifest, by workload. A workload without an
+    /// entry is not compared.
     pub by_workload: BTreeMap<Key, BTreeSet<String>>,
 }
 
 impl SettingDigests {
-    /// The digests of the network's workloads in these manifests.
+    /// Computes the digests of the network's workloads from their manifests, except for operators.
     pub fn new(objects: &[Manifest], desired: &Desired) -> Self {
         let mut manifests = BTreeMap::new();
         for object in objects.iter().filter(|object| object.is_workload()) {
@@ -36,7 +37,8 @@ impl SettingDigests {
         Self { by_workload }
     }
 
-    /// Whether a workload with the `found` digests has all the settings of its manifest.
+    /// Whether a workload with the `found` digests has all the settings of its manifest. Also true
+    /// for a workload that is not compared.
     pub fn are_applied(&self, workload: &Key, found: &BTreeSet<String>) -> bool {
         let wanted = self.by_workload.get(workload);
         wanted.is_none_or(|wanted| wanted.is_subset(found))
@@ -47,7 +49,7 @@ impl SettingDigests {
 pub struct WorkloadSettings<'a> {
     /// The image of the first container.
     pub image: &'a str,
-    /// The names and values of that container's variables.
+    /// The names and values of the first container's environment variables.
     pub variables: Vec<(&'a str, &'a str)>,
     /// The annotations of the pod template.
     pub annotations: Vec<(&'a str, &'a str)>,
@@ -56,7 +58,7 @@ pub struct WorkloadSettings<'a> {
 }
 
 impl<'a> WorkloadSettings<'a> {
-    /// Reads a rendered manifest.
+    /// Extracts the settings from the rendered manifest of a workload.
     pub fn of_manifest(manifest: &'a Value) -> Self {
         let template = &manifest["spec"]["template"];
         let container = &template["spec"]["containers"][0];

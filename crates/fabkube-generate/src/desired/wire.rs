@@ -115,13 +115,14 @@ struct WireChaincode {
 }
 
 impl WireNetwork {
+    /// Merges the desired network, its facts, settings and certificates into their JSON form.
     pub(super) fn new(all: &AgentBundle) -> Self {
         let Bundle { desired, facts, .. } = &all.bundle;
         Self {
             name: desired.name.clone(),
             version: desired.version,
             cluster_domain: desired.cluster_domain.clone(),
-            first_blocks: desired.first_blocks.clone(),
+            first_blocks: desired.genesis_fingerprints.clone(),
             other_namespaces: desired.other_namespaces.clone(),
             allowed_hazards: desired.allowed_hazards.clone(),
             orgs: desired
@@ -149,6 +150,7 @@ impl WireNetwork {
         }
     }
 
+    /// Splits the JSON form into the parts of a bundle, and adds the payload.
     pub(super) fn into_bundle(self, payload: Payload) -> AgentBundle {
         let facts = self.facts();
         let mut settings = SettingDigests::default();
@@ -170,7 +172,7 @@ impl WireNetwork {
             name: self.name,
             version: self.version,
             cluster_domain: self.cluster_domain,
-            first_blocks: self.first_blocks,
+            genesis_fingerprints: self.first_blocks,
             other_namespaces: self.other_namespaces,
             allowed_hazards: self.allowed_hazards,
             orgs: self.orgs.into_iter().map(WireOrg::into_desired).collect(),
@@ -343,8 +345,8 @@ impl WireChannel {
             created_by: channel.created_by,
             is_bft: channel.is_bft,
             has_other_consenters: channel.has_other_consenters,
-            others: channel.others.clone(),
-            without_anchors: channel.without_anchors.clone(),
+            others: channel.external_msp_ids.clone(),
+            without_anchors: channel.orgs_without_anchors.clone(),
             chaincodes: chaincodes.collect(),
         }
     }
@@ -356,8 +358,8 @@ impl WireChannel {
             created_by: self.created_by,
             is_bft: self.is_bft,
             has_other_consenters: self.has_other_consenters,
-            others: self.others,
-            without_anchors: self.without_anchors,
+            external_msp_ids: self.others,
+            orgs_without_anchors: self.without_anchors,
             chaincodes: self
                 .chaincodes
                 .into_iter()

@@ -9,40 +9,47 @@ use fabkube_model::network::{
 
 pub use svg::svg;
 
-/// What a picture shows, in the order of the user's files.
+/// The organizations and channels that a picture of the network shows, in the order of the user's
+/// files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Graph {
+    /// The network's name with its Fabric version.
     pub title: String,
     pub orgs: Vec<OrgBox>,
     pub channels: Vec<Lane>,
 }
 
-/// An organization with its nodes.
+/// The box of an organization in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrgBox {
     pub name: String,
     pub msp_id: String,
+    /// The organization's peers or orderers. Empty if another company runs it.
     pub nodes: Vec<NodeBox>,
-    /// The address of its gateway outside the cluster.
+    /// The address of the organization's gateway outside the cluster, or `exposed` if the address
+    /// is unknown. `None` if the gateway is not exposed.
     pub outside: Option<String>,
 }
 
-/// A node by its short name.
+/// The box of a peer or an orderer in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeBox {
+    /// The node's common name without its organization's domain, such as `peer0`.
     pub name: String,
-    /// Its address outside the cluster.
+    /// The node's address outside the cluster, or `exposed` if the address is unknown. `None` if
+    /// the node is not exposed.
     pub outside: Option<String>,
 }
 
-/// A channel and the places of its organizations in [`Graph::orgs`].
+/// The line of a channel in the picture, which connects the channel's organizations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lane {
     pub name: String,
+    /// The text below the channel's name: its consensus type, and its chaincodes with versions.
     pub caption: String,
-    /// They run orderers.
+    /// The channel's orderer organizations, as indexes into [`Graph::orgs`].
     pub ordering: Vec<usize>,
-    /// They run peers.
+    /// The channel's application organizations, as indexes into [`Graph::orgs`].
     pub members: Vec<usize>,
 }
 
@@ -54,8 +61,8 @@ impl Graph {
             channels: Vec::new(),
         };
         for channel in &network.channels {
-            let ordering = graph.places(network.ordering_config(channel).orderer_orgs());
-            let members = graph.places(channel.config.application_orgs());
+            let ordering = graph.org_indexes(network.ordering_config(channel).orderer_orgs());
+            let members = graph.org_indexes(channel.config.application_orgs());
             graph.channels.push(Lane {
                 name: channel.name.clone(),
                 caption: caption(channel, network),
@@ -66,18 +73,19 @@ impl Graph {
         graph
     }
 
-    /// The indexes of these organizations in [`Self::orgs`].
-    fn places(&mut self, orgs: &[MemberOrg]) -> Vec<usize> {
+    /// The indexes of these organizations in [`Self::orgs`]. Adds the organizations that others
+    /// run.
+    fn org_indexes(&mut self, orgs: &[MemberOrg]) -> Vec<usize> {
         orgs.iter()
             .map(|org| match &org.msp {
                 MspSource::Org(id) => id.index(),
-                MspSource::Folder(_) | MspSource::Idemix(_) => self.elsewhere(&org.msp_id),
+                MspSource::Folder(_) | MspSource::Idemix(_) => self.external_org_index(&org.msp_id),
             })
             .collect()
     }
 
-    /// The place of an organization that others run; it is added when a channel first names it.
-    fn elsewhere(&mut self, msp_id: &str) -> usize {
+    /// The index of an organization that others run. It is added when a channel first names it.
+    fn external_org_index(&mut self, msp_id: &str) -> usize {
         let known = self.orgs.iter().position(|org| org.msp_id == msp_id);
         known.unwrap_or_else(|| {
             self.orgs.push(OrgBox {

@@ -4,13 +4,13 @@
 use super::{Graph, Lane, NodeBox, OrgBox};
 use std::fmt::Write as _;
 
-/// All lengths are in pixels.
+/// The space around the picture, in pixels like all lengths in this module.
 const MARGIN: usize = 28;
 const TOP: usize = 76;
 const GAP: usize = 18;
 const ORG_HEAD: usize = 52;
 const NODE: usize = 26;
-/// A node with its address outside the cluster.
+/// The height of a node's box that also shows an address outside the cluster.
 const EXPOSED_NODE: usize = 42;
 const NODE_GAP: usize = 8;
 const LANE: usize = 52;
@@ -27,7 +27,7 @@ const STYLE: &str = "text{font-family:system-ui,'Segoe \
 
 const LEGEND: &str = "○ runs orderers   ● has peers   ↗ address outside the cluster";
 
-/// Where things are.
+/// The sizes from which all positions in the picture are computed.
 struct Layout {
     /// The width of the channels' names.
     names: usize,
@@ -35,10 +35,11 @@ struct Layout {
     columns: Vec<usize>,
     /// The height of the tallest organization.
     org: usize,
+    /// The number of channels.
     lanes: usize,
 }
 
-/// A whole SVG document.
+/// Draws the graph as a complete SVG document.
 pub fn svg(graph: &Graph) -> String {
     let layout = Layout::new(graph);
     let width =
@@ -206,7 +207,7 @@ fn org_height(org: &OrgBox) -> usize {
     ORG_HEAD + nodes.max(20) + gateway + 6
 }
 
-/// About as wide as a text is, with `letter` pixels for each letter.
+/// Estimates the width of a text, with `letter` pixels for each character.
 fn text_width(text: &str, letter: usize) -> usize {
     text.chars().count() * letter
 }

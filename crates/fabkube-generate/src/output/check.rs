@@ -18,7 +18,8 @@ pub struct Differences {
     pub diff: String,
 }
 
-/// Compares a folder with what would be rendered.
+/// Compares a folder with `objects`, including obsolete files and the kustomization. Fails if a
+/// file cannot be read, or if a differing file has a merge conflict.
 pub fn compare(
     objects: &[Manifest],
     dir: &Dir,
@@ -65,8 +66,9 @@ enum Content {
 }
 
 impl Content {
-    /// Secrets are hidden, unless both texts are redacted. The old text is checked separately: it
-    /// may have been rendered with other options, or from other templates.
+    /// Decides whether the diff of a file is shown. Secrets are hidden, unless both texts are
+    /// redacted. The old text is checked separately: it may have been rendered with other options,
+    /// or from other templates.
     fn of(secrets: SecretsMode, old: &str, new: Option<&Manifest>) -> Self {
         let was_secret = old.lines().any(|line| line == "kind: Secret");
         let is_secret = was_secret || new.is_some_and(Manifest::is_secret);

@@ -14,15 +14,16 @@ use std::path::{Path, PathBuf};
 /// The file that makes a folder a base for Kustomize.
 pub(super) const KUSTOMIZATION: &str = "kustomization.yaml";
 
-/// Its first line. A file without it belongs to the user.
+/// The first line of fabkube's own kustomization. One without it belongs to the user.
 const HEADER: &str =
     "# Written by fabkube. To change the manifests, use this folder in an overlay.\n";
 
-/// The result of [`write()`].
+/// A summary of the manifests that [`write()`] has written to a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrittenManifests {
+    /// The number of manifests, including unchanged ones, without the kustomization.
     pub files: usize,
-    /// Whether any of them is new or differs from before.
+    /// Whether any manifest file is new or has new content. Deleted files do not count.
     pub has_changed: bool,
 }
 
@@ -33,8 +34,8 @@ pub fn open(path: &NamedPath) -> Result<Dir, fs::Error> {
     Ok(dir)
 }
 
-/// The object in every file of the folder, by the file's path. Each object has its own file: if a
-/// path is taken, also in another case, it gets a number.
+/// Assigns each object its file in the output folder, and returns the objects by relative path. If
+/// a path is taken, even in another letter case, the file name gets a number.
 pub fn files(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
     let mut files = BTreeMap::new();
     let mut taken = BTreeSet::new();
@@ -48,6 +49,7 @@ pub fn files(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
     files
 }
 
+/// The path of an object's file in the output folder. A `number` above 1 becomes part of the name.
 /// The prefix `00-` makes `kubectl` apply cluster-wide objects first, because namespaces are among
 /// them.
 fn path(object: &Manifest, number: usize) -> PathBuf {
@@ -109,7 +111,8 @@ pub fn write_only(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
     Ok(has_changed)
 }
 
-/// Writes the folder: whole files, and only those that differ.
+/// Updates a folder of manifests: writes the files that differ, deletes fabkube's obsolete files,
+/// and writes the kustomization if the folder gets one.
 pub fn write(
     objects: &[Manifest],
     dir: &Dir,
@@ -129,8 +132,9 @@ pub fn write(
     })
 }
 
-/// The files to delete, with their text: a controller would restore their objects after `apply` has
-/// deleted them. Until then, annotations keep the objects.
+/// The manifests to delete because they are no longer rendered, with their text by path. If they
+/// stayed, a GitOps controller would restore their objects after `apply` has deleted them. Until
+/// `apply` does so, annotations keep the objects.
 pub(super) fn obsolete(
     dir: &Dir,
     wanted: &BTreeMap<PathBuf, &Manifest>,
@@ -145,8 +149,8 @@ pub(super) fn obsolete(
     Ok(files)
 }
 
-/// The text of [`KUSTOMIZATION`]; `None` for reviews, for only the Secrets, and if the folder has
-/// the user's own.
+/// The text of [`KUSTOMIZATION`] for these objects. `None` if the output is redacted or has only
+/// Secrets, or if the folder has the user's own kustomization.
 pub(super) fn kustomization(
     objects: &[Manifest],
     dir: &Dir,
@@ -204,7 +208,8 @@ fn stale(
     Ok(stale)
 }
 
-/// A file as it was written, before git added the other side of a conflict, or changed line endings.
+/// A file as it was written, before git added the other side of a conflict, or changed line
+/// endings.
 fn our_side(text: &str) -> String {
     match Conflict::find(text.as_bytes()) {
         Some(conflict) => conflict.ours.text,
@@ -221,7 +226,8 @@ pub(super) fn read_text(dir: &Dir, path: &Path) -> Result<String, fs::Error> {
 /// Stands in for the text of a real Secret.
 const UNOPENED: &str = "kind: Secret\n";
 
-/// Like [`read_text`]. A review does not open a real Secret.
+/// Reads a file like [`read_text`]. Unless the output has real Secrets, the file of a real Secret
+/// is not opened, and a placeholder text is returned.
 pub(super) fn read_to_compare(
     dir: &Dir,
     path: &Path,

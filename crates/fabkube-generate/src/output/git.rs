@@ -12,8 +12,9 @@ use std::path::{Path, PathBuf};
 /// above. It lists itself, so that it stays when another commit is checked out.
 const RULES: &str = "\n# Written by fabkube: private keys\n/.gitignore\n*.secret.yaml\n";
 
-/// Makes git ignore real Secrets. Call it before they are written. Fails if git tracks one of
-/// their files, because no rule applies to those, or if that is unknown.
+/// Adds `.gitignore` rules for the real Secrets among `objects`. Call it before they are written.
+/// Fails if git already tracks one of their files, because rules do not apply to tracked files, or
+/// if the tracked files cannot be listed.
 pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     let secrets = secret_files(objects);
     if secrets.is_empty() {
@@ -47,7 +48,8 @@ pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Whether [`ignore_secrets`] was called for this file, so that it is a real Secret.
+/// Whether `file` is an existing, unredacted Secret, as shown by the rules that [`ignore_secrets`]
+/// has written beside it.
 pub(super) fn is_real_secret(dir: &Dir, file: &Path) -> Result<bool, fs::Error> {
     Ok(fs::is_key_file(file)
         && dir.exists(file)?

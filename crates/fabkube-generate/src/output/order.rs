@@ -30,7 +30,8 @@ const KINDS: &[&str] = &[
     "Ingress",
 ];
 
-/// Objects by kind; within a kind, in the order of the model. Unknown kinds come last.
+/// Sorts objects by kind in the order of installation, with unknown kinds last. Objects of the same
+/// kind keep their order.
 pub(super) fn ordered(objects: &[Manifest]) -> Vec<&Manifest> {
     let mut ordered: Vec<&Manifest> = objects.iter().collect();
     ordered.sort_by_cached_key(|object| {

@@ -16,7 +16,7 @@ pub fn stream(objects: &[Manifest], out: &mut dyn Write) -> io::Result<()> {
     out.flush()
 }
 
-/// An object as a YAML document.
+/// An object as a YAML document, after `---` and a comment with its template's name.
 pub(super) fn document(object: &Manifest) -> String {
     parts(object).concat()
 }

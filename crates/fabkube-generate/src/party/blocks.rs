@@ -12,24 +12,27 @@ use fabkube_model::network::CreatedBy;
 use fabkube_model::store::Store;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A config block in one of the files.
+/// A config block in one of the files that are being imported.
 pub(super) struct SentBlock {
     pub received: ReceivedBlock,
-    /// What the sender can print for it. A peer adds bytes of its own, which are not stored.
+    /// `sha256:` and the SHA-256 of the block as it was sent, which the sender can print too. It
+    /// includes the bytes that a peer adds, which are not stored.
     pub fingerprint: String,
     pub place: Place,
 }
 
 impl SentBlock {
-    /// Reads a file that is not text.
+    /// Reads a binary file as a config block. Fails if it is not a valid block of a channel for
+    /// peers.
     pub(super) fn read(given: &PartyFile) -> Result<Self, Box<Problem>> {
         let place = Place::file(&given.file);
         let bytes = channel::as_created(given.bytes.clone());
-        let content = channel::config_block(&bytes).and_then(|content| match content.defect() {
-            Some(defect) => Err(defect.to_owned()),
-            None if content.is_for_peers() => Ok(content),
-            None => Err("it describes a system channel, or names no valid orderer".to_owned()),
-        });
+        let content =
+            channel::read_config_block(&bytes).and_then(|content| match content.defect() {
+                Some(defect) => Err(defect.to_owned()),
+                None if content.is_for_peers() => Ok(content),
+                None => Err("it describes a system channel, or names no valid orderer".to_owned()),
+            });
         let reason = match content {
             Ok(content) => {
                 return Ok(Self {
@@ -45,7 +48,7 @@ impl SentBlock {
         Err(problem.help(WHAT_TO_SEND).into())
     }
 
-    /// Lines with its fingerprint, its members and its orderers, to compare by phone.
+    /// Lines with the block's fingerprint, its members and its orderers, to compare by phone.
     pub(super) fn describe(&self) -> Vec<String> {
         let BlockContent {
             channel, number, ..
@@ -63,7 +66,8 @@ impl SentBlock {
         trusted.into_iter().map(|line| format!("  {line}"))
     }
 
-    /// The same for a block in an export. If our files define its channel, they show whom it trusts.
+    /// Lines that describe a block from an export, to compare by phone. They list its members and
+    /// orderers only if our files do not define its channel.
     pub(super) fn describe_in_export(&self, local: LocalState<'_>) -> Vec<String> {
         let content = &self.received.content;
         let mut lines = vec![trust::describe_block(&content.channel, &self.fingerprint)];
@@ -74,7 +78,9 @@ impl SentBlock {
         lines
     }
 
-    /// Refuses a block for a channel that only this project defines, unless it is the stored one.
+    /// The problem of a block that conflicts with a channel that our files define; `None` if it may
+    /// be imported. Such a channel takes no later block, and another genesis block only if it is
+    /// shared.
     pub(super) fn refusal(&self, local: LocalState<'_>) -> Result<Option<Problem>, Stop> {
         let name = &self.received.content.channel;
         let known = local.network.channel(name);
@@ -101,7 +107,8 @@ impl SentBlock {
         Ok(Some(problem.at(&known.place).help(help)))
     }
 
-    /// Reports a later block that gives one of our orgs other CAs. The others may have replaced theirs.
+    /// Reports a later block that gives one of our orgs other CAs. The others may have replaced
+    /// theirs.
     fn check_own_orgs(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
         let own = &local.network.orgs;
         let mut content = self.received.content.clone();
@@ -115,7 +122,8 @@ impl SentBlock {
             .collect())
     }
 
-    /// Asks for consent to what a later block adds to the `known` one.
+    /// The problem that asks for consent to what a later block changes from the `known` one. `None`
+    /// if it changes no trust, or the user has accepted its fingerprint.
     fn check_trust(&self, known: &BlockContent, local: LocalState<'_>) -> Option<Problem> {
         let mut lines = additions(&self.received.content, Some(known));
         let orderers = self.received.content.orderers();
@@ -126,7 +134,7 @@ impl SentBlock {
         {
             lines.insert(format!("no orderer at {} any more, so your peers redirect that address in all their channels", address.escape_debug()));
         }
-        if self.received.content.summary().bft != known.summary().bft {
+        if self.received.content.lock_entry().bft != known.lock_entry().bft {
             lines.insert("another type of consensus".to_owned());
         }
         if self.received.content.number < known.number {
@@ -146,7 +154,7 @@ impl SentBlock {
     }
 }
 
-/// The CAs, administrators and orderers that a block has beyond an earlier one.
+/// Lines that describe the CAs, administrators and orderers that a block has beyond an earlier one.
 fn additions(block: &BlockContent, earlier: Option<&BlockContent>) -> BTreeSet<String> {
     let known: BTreeMap<_, _> = earlier.iter().flat_map(|earlier| earlier.msps()).collect();
     let nothing = MspFolder::default();
@@ -165,7 +173,7 @@ fn additions(block: &BlockContent, earlier: Option<&BlockContent>) -> BTreeSet<S
     lines
 }
 
-/// The two blocks that are kept of an imported channel.
+/// The blocks that are kept of an imported channel: its genesis block and its newest config block.
 #[derive(Clone, Debug)]
 struct Blocks {
     first: ReceivedBlock,
@@ -176,13 +184,14 @@ struct Blocks {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Channels {
     changed: BTreeMap<String, Blocks>,
-    /// Those that the files do not list.
+    /// The names of the imported channels that network.yaml does not list.
     pub unlisted: BTreeSet<String>,
     orderers: OrdererHistory,
 }
 
 impl Channels {
-    /// Compares genesis blocks and `later` ones with the channels that were imported before.
+    /// Compares the genesis blocks in `first` and the `later` config blocks with the channels that
+    /// were imported before. Reports conflicts, and new trust that the user has not accepted.
     pub(super) fn read(
         first: &[SentBlock],
         mut later: Vec<SentBlock>,
@@ -226,7 +235,7 @@ impl Channels {
             places.insert(name.clone(), block.place);
         }
 
-        // A channel that network.yaml no longer lists has no say.
+        // A channel that network.yaml no longer lists cannot cause a conflict.
         let mut all = stored;
         all.retain(|name, _| local.network.channel(name).is_some());
         let before = history(&all, local);
@@ -255,11 +264,12 @@ impl Channels {
         })
     }
 
+    /// Records the imported channels, and how their orderers have changed, in the lock file.
     pub(super) fn remember(&self, lock: &mut Lock) {
         for (name, Blocks { first, newest }) in &self.changed {
             let mut entry = ImportedChannel {
                 block: channel::sha256(&first.bytes),
-                ..newest.content.summary()
+                ..newest.content.lock_entry()
             };
             if newest.content.number > 0 {
                 entry.newest = channel::sha256(&newest.bytes);
@@ -269,6 +279,7 @@ impl Channels {
         self.orderers.remember(lock);
     }
 
+    /// Whether any of these channels has a config block that is newer than its genesis block.
     pub(super) fn has_newer_blocks(&self) -> bool {
         self.newer_blocks().next().is_some()
     }
@@ -292,7 +303,7 @@ impl Channels {
             made.push(store.path(&file).display().to_string());
         }
         if !made.is_empty() {
-            store.keep()?;
+            store.sync_to_disk()?;
         }
         Ok(made)
     }
@@ -308,7 +319,7 @@ fn stored(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks>, Stop> {
         };
         let stored = local.blocks.read(format!("{name}.block").as_ref())?;
         let bytes = channel::as_created(stored.unwrap_or_default());
-        let Ok(content) = channel::first_block(&bytes) else {
+        let Ok(content) = channel::read_genesis_block(&bytes) else {
             continue;
         };
         let first = ReceivedBlock { bytes, content };

@@ -5,8 +5,8 @@ use super::organization::{Organization, PartyNode};
 use fabkube_model::network::{OrgKind, Policy};
 use serde_json::json;
 
-/// An anchor for an organization that means nothing else in `configtx`, the text of the user's file.
-/// A repeated anchor would take the place of the first one in all profiles.
+/// A YAML anchor for an organization that means nothing else in `configtx`, the text of the user's
+/// file. A repeated anchor would take the place of the first one in all profiles.
 fn anchor(msp_id: &str, configtx: &str) -> String {
     // YAML 1.1, which configtxgen reads, allows fewer characters in anchors than MSP IDs can
     // contain.
@@ -28,8 +28,9 @@ fn anchor(msp_id: &str, configtx: &str) -> String {
     anchor
 }
 
-/// An entry of `Organizations` for the text `configtx`, and for an ordering organization also its
-/// consenters.
+/// The YAML to copy into configtx.yaml for an imported organization: its entry in `Organizations`,
+/// and for an ordering organization also its consenters. `configtx` is the file's text, whose
+/// anchors must not be reused.
 pub(super) fn entry(organization: &Organization, configtx: &str) -> String {
     let Organization { msp_id, nodes, .. } = organization;
     let is_orderer = organization.kind() == Some(OrgKind::Orderer);
@@ -53,7 +54,7 @@ pub(super) fn entry(organization: &Organization, configtx: &str) -> String {
     for node in nodes {
         text.push_str(&format!("      - {}:{}\n", node.host, node.port));
     }
-    // Such a file lacks the certificates of consenters.
+    // The JSON of `configtxgen -printOrg` lacks the certificates of consenters.
     if organization.printed.is_some() {
         return text;
     }

@@ -9,7 +9,10 @@ use std::net::IpAddr;
 /// What is known about access from outside the cluster.
 #[derive(Debug, Default)]
 pub struct ExternalAccess {
+    /// The external address of the cluster's machines; `None` if the user has given none.
     pub machines: Option<Machines>,
+    /// The cluster's Services with their assigned addresses (`--services`); `None` if they are not
+    /// given.
     pub services: Option<Services>,
 }
 
@@ -88,10 +91,11 @@ struct LoadBalancerIngress {
 }
 
 impl Services {
-    /// The command that prints them.
+    /// The command that prints the list of Services, in backticks for messages.
     pub const SOURCE: &str = "`kubectl get services -A -o json`";
 
-    /// Reads them, or reports why it cannot.
+    /// Parses the list of Services that kubectl prints. If it is invalid, reports that and returns
+    /// `None`.
     pub fn read(json: &[u8], place: &Place, problems: &mut Problems) -> Option<Self> {
         match serde_json::from_slice(json) {
             Ok(services) => Some(services),
@@ -152,7 +156,7 @@ impl ExternalAccess {
             (ExposedBy::LoadBalancer { .. }, Some(Machines::Below(_))) => {
                 at_machines(port.service_port)
             }
-            // These are dialled by the hosts that channels contain.
+            // Nodes that are exposed in these ways are dialled by the hosts that channels contain.
             (
                 ExposedBy::LoadBalancer { .. }
                 | ExposedBy::Ingress { .. }

@@ -10,7 +10,8 @@ use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
 use std::collections::BTreeSet;
 
-/// Reads a genesis block, and checks that it belongs to the named channel.
+/// Reads a genesis block from an export. If it is invalid, or belongs to another channel than the
+/// named one, reports that and returns `None`.
 pub(super) fn check(
     channel: &Spanned<PartyChannel>,
     bytes: &[u8],
@@ -18,7 +19,7 @@ pub(super) fn check(
 ) -> Option<BlockContent> {
     let name = &channel.name;
     let place = &channel.place;
-    let (code, message) = match channel::first_block(bytes) {
+    let (code, message) = match channel::read_genesis_block(bytes) {
         Ok(first) if first.channel != *name => (
             Code::BlockOfOtherChannel,
             format!(
@@ -63,7 +64,8 @@ pub(super) fn other_than_locked(first: &BlockContent, place: &Place) -> Problem 
         )
 }
 
-/// Reports blocks that contain other CAs for an organization than this party knows.
+/// Returns a problem for each CA or TLS CA of an organization that differs between a block and the
+/// MSP folders that this party knows.
 pub(super) fn check_roots(
     first: &BlockContent,
     local: LocalState<'_>,
@@ -79,9 +81,9 @@ pub(super) fn check_roots(
         // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
         let same = imported.iter().filter(|other| other.msp_id == org.msp_id);
         let former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
-        for kind in trust::known(&org.msp_id, local, imported)?
+        for kind in trust::known_msp_folders(&org.msp_id, local, imported)?
             .iter()
-            .flat_map(|known| org.others_than(known, &former))
+            .flat_map(|known| org.mismatched_ca_kinds(known, &former))
         {
             let message = format!(
                 "the {which} block of channel `{}` contains another {kind} for `{}` than your \

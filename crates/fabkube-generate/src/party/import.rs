@@ -20,17 +20,20 @@ use fabkube_model::{advice, command, guard};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// A file that others sent.
+/// A file that another company has sent: an export, a config block, or the JSON of
+/// `configtxgen -printOrg`.
 #[derive(Clone, Debug)]
 pub struct PartyFile {
-    /// Its path, for messages.
+    /// The file's path, for messages.
     pub file: PathBuf,
     pub bytes: Vec<u8>,
-    /// The domain of the organization, which the JSON of `configtxgen -printOrg` lacks.
+    /// The organization's domain from `--domain`. Only the JSON of `configtxgen -printOrg` needs
+    /// it.
     pub domain: Option<String>,
 }
 
-/// The most bytes of a file. The configuration of a hundred organizations has less than 1 MiB.
+/// The maximum size of a file to import, in bytes. The configuration of a hundred organizations has
+/// less than 1 MiB.
 pub const LARGEST_FILE: usize = 16 << 20;
 
 /// The problem of a file with more than [`LARGEST_FILE`] bytes.
@@ -46,21 +49,23 @@ pub(super) const WHAT_TO_SEND: &str = "ask the sender for a block from `peer cha
                             channel fetch config`, for the JSON of `configtxgen -printOrg`, or for \
                             a file from `fabkube export`";
 
-/// The checked content of the files.
+/// The checked organizations and blocks from the files of other parties, ready to be stored.
 #[derive(Clone, Debug, Default)]
 pub struct Import {
     organizations: Vec<Spanned<Organization>>,
-    /// Messages for the user.
+    /// Lines for the user: what each file makes this party trust, and what the import changes.
     pub messages: Vec<String>,
     keys: New,
     blocks: New,
-    /// The genesis blocks by channel, for the lock file.
+    /// The lock file's entry for each imported genesis block, by channel name.
     begun: BTreeMap<String, ChannelLock>,
+    /// The imported channels that this import adds or changes.
     pub(super) channels: Channels,
 }
 
 impl Import {
-    /// Entries to copy into configtx.yaml, whose text is `configtx`.
+    /// The YAML entries of the imported organizations, to copy into configtx.yaml. `configtx` is
+    /// that file's current text.
     pub fn for_configtx(&self, configtx: &str) -> String {
         let mut entries = String::new();
         for organization in &self.organizations {
@@ -69,12 +74,12 @@ impl Import {
         entries
     }
 
-    /// The channels of its blocks that the files do not list yet.
+    /// The names of the imported channels that network.yaml does not list yet.
     pub fn unlisted_channels(&self) -> impl Iterator<Item = &String> {
         self.channels.unlisted.iter()
     }
 
-    /// Whether one of their nodes needs a redirection.
+    /// Whether an imported node has a host that must be redirected to its real address.
     pub fn has_redirections(&self) -> bool {
         let mut nodes = self.organizations.iter().flat_map(|org| &org.nodes);
         nodes.any(|node| node.at.is_some())
@@ -115,8 +120,8 @@ impl Import {
         }
     }
 
-    /// Adds certificates and blocks to their stores, and returns the new ones. Renewed certificates
-    /// replace the old ones, which are kept.
+    /// Adds certificates and blocks to their stores, and returns the paths of the new files.
+    /// Renewed certificates replace the old ones, which are kept.
     pub fn store(&mut self, keys: &Store, blocks: &Store) -> Result<Vec<String>, Stop> {
         let mut made = Vec::new();
         if !self.blocks.is_empty() || self.channels.has_newer_blocks() {
@@ -161,21 +166,23 @@ impl Import {
                     ));
                 }
             }
-            store.keep()?;
+            store.sync_to_disk()?;
         }
         made.extend(self.channels.store(blocks)?);
         Ok(made)
     }
 }
 
-/// The state of this party.
+/// This party's own project, with which imported files are compared.
 #[derive(Clone, Copy)]
 pub struct LocalState<'a> {
     pub network: &'a Network,
     pub lock: &'a Lock,
+    /// The store of keys and certificates: `crypto-config/`.
     pub keys: &'a Store,
+    /// The store of blocks: `channel-artifacts/`.
     pub blocks: &'a Store,
-    /// The fingerprints of keys and blocks that the user accepts.
+    /// The fingerprints of the keys, files and blocks that the user accepts with `--trust`.
     pub trusted: &'a [String],
 }
 
@@ -188,7 +195,8 @@ impl LocalState<'_> {
     }
 }
 
-/// Reads files of other parties, and compares them with each other and with the local state.
+/// Reads files of other parties, and compares them with each other and with the local state. Writes
+/// nothing. Fails on invalid files, on conflicts, and on new trust that the user has not accepted.
 pub fn read(
     files: &[PartyFile],
     local: LocalState<'_>,
@@ -226,7 +234,7 @@ pub fn read(
         for organization in read.organizations {
             import.add_organization(organization, local, problems)?;
         }
-        // `export` always writes them, and writes them last.
+        // `export` always writes `channels`, and writes it last, so a file without it was cut off.
         let Some(channels) = read.channels else {
             let message = format!(
                 "`{}` is incomplete: `channels` is missing",
@@ -402,7 +410,8 @@ impl Import {
     }
 }
 
-/// Files to add, by folder, because the files of an org are added together or not at all.
+/// The content of the files to add, by folder and then by path within it. The files of an org are
+/// added together or not at all.
 type New = BTreeMap<PathBuf, BTreeMap<PathBuf, Vec<u8>>>;
 
 /// What a file contains.

@@ -22,7 +22,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{
-    ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_inner,
+    ExternalNode, HostPort, Listener, Network, Node, Org, Role, is_cluster_internal,
 };
 use fabkube_model::yaml::{self, Spanned};
 use fabkube_model::{advice, command, guard};
@@ -35,7 +35,7 @@ use std::net::IpAddr;
 const VERSION: &str = "fabkube/v1";
 const KIND: &str = "Party";
 
-/// The file as it is written.
+/// A party's file, as `export` writes it.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct ExportedFile {
@@ -45,7 +45,7 @@ struct ExportedFile {
     channels: Vec<PartyChannel>,
 }
 
-/// The file as it is read.
+/// A party's file, as `import` reads it.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct ImportedFile {
@@ -64,26 +64,26 @@ struct PartyChannel {
     block: String,
 }
 
-/// Who reads the file.
+/// Where the recipients of an export run, which decides the addresses that it contains.
 #[derive(Debug)]
 pub enum Readers {
-    /// They run in other clusters, and need external addresses.
+    /// The recipients run in other clusters, and need external addresses.
     Elsewhere(ExternalAccess),
-    /// They run in other namespaces of this cluster.
+    /// The recipients run in other namespaces of this cluster.
     InThisCluster,
 }
 
 /// What to export.
 #[derive(Clone, Copy, Debug)]
 pub struct ExportOptions<'a> {
-    /// Only this org, by its name, its Domain or its MSP ID.
+    /// The only org to export, by its name, its Domain or its MSP ID. `None` exports all orgs.
     pub org: Option<&'a str>,
-    /// Only the genesis block of this channel.
+    /// The only channel whose genesis block is exported. `None` exports all genesis blocks.
     pub channel: Option<&'a str>,
     pub readers: &'a Readers,
 }
 
-/// The file for other parties.
+/// The result of `export`: the file for other parties, and its fingerprints.
 #[derive(Debug)]
 pub struct Export {
     pub yaml: String,
@@ -91,7 +91,8 @@ pub struct Export {
     pub fingerprints: Vec<String>,
 }
 
-/// Describes the project's organizations and channels.
+/// Builds the file for other parties, with the project's organizations and genesis blocks. Fails if
+/// a selected org or channel is unknown, or if others could not use the addresses in it.
 pub(crate) fn export(
     network: &Network,
     public: &PublicMaterial,
@@ -181,7 +182,7 @@ fn organization(
         if node.role != Role::Orderer {
             continue;
         }
-        // The certificates that configtx.yaml names for a consenter.
+        // Others need these certificates to name the orderer as a consenter in configtx.yaml.
         let name = &node.common_name;
         files.insert(
             format!("orderers/{name}/tls/server.crt"),
@@ -204,7 +205,7 @@ fn organization(
         role: role_name(org.kind).to_owned(),
         files,
         nodes,
-        former_cas: of_org.former_keys(),
+        former_cas: of_org.retired_ca_fingerprints(),
         printed: None,
     }
 }
@@ -248,11 +249,11 @@ fn dialled(
         return None;
     };
     let external = ExternalNode { address, at };
-    if let Err(reason) = external.way(&network.name, &network.cluster_domain) {
+    if let Err(reason) = external.redirect(&network.name, &network.cluster_domain) {
         let message = format!("others cannot connect to `{}`: {reason}", node.name);
         let problem = Problem::new(Code::UnreachableExternalNode, message).at(&node.place);
         problems.push(problem.help(
-            if is_inner(&external.address.host, &network.cluster_domain) {
+            if is_cluster_internal(&external.address.host, &network.cluster_domain) {
                 "use `--node-ip IP` instead, with an IP address that others can reach: it also \
                  works if the ports differ. Or set a `host` in `expose` that their DNS resolves \
                  (`fabkube explain parties`)"
@@ -298,7 +299,8 @@ fn is_known_by_domain(network: &Network, node: &Node, address: &HostPort) -> boo
         .iter()
         .flat_map(|exposure| &exposure.ports)
         .filter(|port| port.name == Listener::Grpc);
-    !is_inner(&address.host, &network.cluster_domain) && ports.any(|port| port.port == address.port)
+    !is_cluster_internal(&address.host, &network.cluster_domain)
+        && ports.any(|port| port.port == address.port)
 }
 
 /// The public files of an org's MSP, by their paths.
@@ -320,7 +322,7 @@ fn is_reachable(address: &HostPort, network: &Network, outside: &ExternalAccess)
         .nodes()
         .filter(|node| within(node).as_ref() == Some(address));
     let mut external = network.external_nodes.iter();
-    !is_inner(&address.host, &network.cluster_domain)
+    !is_cluster_internal(&address.host, &network.cluster_domain)
         || own.any(|node| outside.address_of(node).is_some())
         || external.any(|node| node.address == *address)
 }
@@ -333,7 +335,7 @@ fn check_addresses(
     outside: &ExternalAccess,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let addresses = channel::first_block(&block.bytes)
+    let addresses = channel::read_genesis_block(&block.bytes)
         .map_err(Stop::Internal)?
         .addresses;
     let unreachable = addresses

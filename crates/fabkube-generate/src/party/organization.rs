@@ -10,22 +10,24 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The public data of an organization.
+/// An organization in a party's file: its MSP ID, its public files and the addresses of its nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Organization {
     pub name: String,
     pub msp_id: String,
     pub domain: String,
-    /// `peer` or `orderer`, like the sections of crypto-config.yaml.
+    /// The kind of organization: `peer` or `orderer`, like the sections of crypto-config.yaml.
     pub role: String,
-    /// Public files by their paths in the org's folder, in cryptogen's layout.
+    /// The text of each public file, by its path in the org's folder, in cryptogen's layout.
     pub files: BTreeMap<String, String>,
     pub nodes: Vec<PartyNode>,
-    /// The fingerprints of the CAs that it has replaced, which genesis blocks can still contain.
+    /// The key fingerprints of the CAs that the organization has replaced, which genesis blocks can
+    /// still contain.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_cas: Vec<String>,
-    /// Set if it comes from `configtxgen -printOrg`.
+    /// What the JSON of `configtxgen -printOrg` adds; `None` if the organization comes from an
+    /// export.
     #[serde(skip)]
     pub printed: Option<Printed>,
 }
@@ -33,20 +35,21 @@ pub(super) struct Organization {
 /// What only the JSON of `configtxgen -printOrg` says about an organization.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Printed {
-    /// The fingerprint of the file.
-    pub file: String,
-    /// By name.
+    /// The fingerprint of the JSON file: `sha256:` and its hex SHA-256.
+    pub file_fingerprint: String,
+    /// The organization's policies, by name.
     pub policies: BTreeMap<String, Policy>,
 }
 
 impl Organization {
-    /// Its MSP, from `files`.
+    /// The organization's MSP folder, built from `files`.
     pub(super) fn msp(&self) -> MspFolder {
         let files = self.files.iter();
         MspFolder::from_files(files.map(|(path, text)| (Path::new(path), text.as_bytes())))
     }
 
-    /// Its nodes by name, as the lock file has them.
+    /// The address of each of the organization's nodes, by common name, as the lock file records
+    /// it.
     pub(super) fn addresses(&self) -> BTreeMap<String, ExternalNodeLock> {
         let addresses = self.nodes.iter().map(|node| {
             let address = node.address().to_string();
@@ -56,13 +59,14 @@ impl Organization {
         addresses.collect()
     }
 
+    /// The kind of organization that `role` names; `None` if `role` is invalid.
     pub(super) fn kind(&self) -> Option<OrgKind> {
         [OrgKind::Orderer, OrgKind::Peer]
             .into_iter()
             .find(|kind| role_name(*kind) == self.role)
     }
 
-    /// Its folder in cryptogen's layout.
+    /// The organization's folder in cryptogen's layout, such as `peerOrganizations/acme.com`.
     pub(super) fn dir(&self) -> PathBuf {
         let kind = self.kind().unwrap_or(OrgKind::Peer);
         kind.dir(&self.domain)
@@ -94,11 +98,11 @@ impl Organization {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PartyNode {
-    /// Its common name.
+    /// The common name in the node's certificate.
     pub name: String,
     pub host: String,
     pub port: u16,
-    /// Its real address, if DNS does not resolve its host: `203.0.113.7:30000`.
+    /// The node's real address if DNS does not resolve `host`, such as `203.0.113.7:30000`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
 }
@@ -117,7 +121,8 @@ pub(super) fn role_name(kind: OrgKind) -> &'static str {
     }
 }
 
-/// Checks a single organization.
+/// Checks that an organization can be imported. Fails if it has an unsafe value, the MSP ID or
+/// domain of one of our orgs, or invalid certificates.
 pub(super) fn check(
     organization: &Spanned<Organization>,
     network: &Network,

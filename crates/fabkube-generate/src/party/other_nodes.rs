@@ -9,19 +9,21 @@ use fabkube_model::network::{HostPort, Listener, Network};
 use fabkube_model::yaml::Spanned;
 use std::path::{Path, PathBuf};
 
-/// A known node.
+/// A node of any party, with the name and the addresses that no other organization may use.
 struct Known<'a> {
-    /// The folder of its org, in cryptogen's layout.
+    /// The folder of the node's org, in cryptogen's layout.
     dir: PathBuf,
     name: &'a str,
-    /// `None` if no channel uses it any more, so that others may take it.
+    /// The address that channels have for the node; `None` if none uses it any more, so that others
+    /// may take it.
     address: Option<HostPort>,
-    /// The real address, if it is another one.
+    /// The real address to which `address` is redirected; `None` if there is no redirection.
     at: Option<&'a str>,
 }
 
 impl Known<'_> {
-    /// What both nodes have, although only one can have it.
+    /// Describes the name or address that both nodes claim, for a message; `None` if they do not
+    /// conflict.
     fn shares(&self, other: &Self) -> Option<String> {
         if plain(self.name) == plain(other.name) {
             return Some("the same name".to_owned());
@@ -77,7 +79,7 @@ fn known_nodes<'a>(
         let is_named = network
             .channels
             .iter()
-            .any(|channel| channel.has_elsewhere(Path::new(dir)));
+            .any(|channel| channel.has_external_org(Path::new(dir)));
         known.extend(nodes.iter().map(|(name, node)| {
             let address = if is_named {
                 node.address.parse().ok()

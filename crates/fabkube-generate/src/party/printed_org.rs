@@ -1,5 +1,5 @@
-//! Reads an organization from the JSON of `configtxgen -printOrg`, and turns its MSP into the folder
-//! that configtx.yaml needs.
+//! Reads an organization from the JSON of `configtxgen -printOrg`, and turns its MSP into the
+//! folder that configtx.yaml needs.
 
 use super::organization::{Organization, PartyNode, Printed, is_plain, role_name};
 use crate::channel;
@@ -29,10 +29,11 @@ const ROLES: [(&str, &str); 4] = [
     ("orderer_ou_identifier", "OrdererOUIdentifier"),
 ];
 
-/// No real MSP has more files in one folder.
+/// The most files in one folder of an MSP, and the most units. No real MSP has more.
 const MOST_FILES: usize = 1000;
 
-/// The organization, or why the bytes are not one.
+/// Reads an organization from the JSON of `configtxgen -printOrg`, or returns why the bytes are not
+/// one.
 pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
     // PowerShell writes a byte order mark.
     let json = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
@@ -74,7 +75,7 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
             .collect::<Result<_, _>>()?,
         former_cas: Vec::new(),
         printed: Some(Printed {
-            file: channel::sha256(bytes),
+            file_fingerprint: channel::sha256(bytes),
             policies: policies(&group["policies"])?,
         }),
     })
@@ -92,7 +93,8 @@ fn node(address: &str) -> Result<PartyNode, String> {
     })
 }
 
-/// The files are named after their keys, so that a renewed certificate replaces the old one.
+/// The PEM files of an MSP, by their paths in the org's folder. They are named after their keys, so
+/// that a renewed certificate replaces the old one.
 fn files(msp: &Value) -> Result<BTreeMap<String, String>, String> {
     let mut files = BTreeMap::new();
     for (key, folder) in FOLDERS {

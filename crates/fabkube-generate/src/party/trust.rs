@@ -12,7 +12,7 @@ use fabkube_model::yaml::Spanned;
 
 /// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml,
 /// and of `imported` ones.
-pub(super) fn known(
+pub(super) fn known_msp_folders(
     msp_id: &str,
     local: LocalState<'_>,
     imported: &[Spanned<Organization>],
@@ -46,7 +46,7 @@ pub(super) fn check_organization(
 ) -> Result<(), Stop> {
     let dir = organization.dir();
     let new = organization.msp();
-    let mut folders = known(&organization.msp_id, local, earlier)?;
+    let mut folders = known_msp_folders(&organization.msp_id, local, earlier)?;
     folders.push(MspFolder::read_unchecked(local.keys, &dir.join("msp"))?);
     for other in earlier.iter().filter(|other| other.dir() == dir) {
         folders.push(other.msp());
@@ -55,7 +55,7 @@ pub(super) fn check_organization(
     let name = &organization.msp_id;
     let mut ask = |added: &Trusted, message: String| {
         let printed = organization.printed.as_ref();
-        let fingerprint = printed.map_or(&added.fingerprint, |printed| &printed.file);
+        let fingerprint = printed.map_or(&added.fingerprint, |printed| &printed.file_fingerprint);
         if !local.trusts(fingerprint) {
             let help = match printed {
                 Some(_) => ask_for_checksum(fingerprint),
@@ -88,7 +88,8 @@ pub(super) fn check_organization(
     Ok(())
 }
 
-/// Reports a block that lets others act for an organization that this party knows.
+/// The problem of a genesis block that lets others act for an organization that this party knows;
+/// `None` if it does not. The help offers `hash` for `--trust`.
 pub(super) fn check_block(
     block: &BlockContent,
     hash: &str,
@@ -98,7 +99,7 @@ pub(super) fn check_block(
     let mut lines = Vec::new();
     for (id, msp) in block.msps() {
         let is_own = local.network.orgs.iter().any(|org| org.msp_id == id);
-        let mut folders = known(&id, local, imported)?;
+        let mut folders = known_msp_folders(&id, local, imported)?;
         if is_own && folders.is_empty() {
             folders.push(MspFolder::default());
         }
@@ -137,7 +138,7 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
     if let Some(printed) = &organization.printed {
-        lines.push(format!("  the file ({})", printed.file));
+        lines.push(format!("  the file ({})", printed.file_fingerprint));
     }
     lines.extend(trusted.iter().map(|trusted| format!("  {trusted}")));
     lines.extend(address_lines(organization));
@@ -171,7 +172,8 @@ pub(super) fn describe_block(channel: &str, hash: &str) -> String {
     format!("the genesis block of `{channel}` ({hash})")
 }
 
-/// The help for a file from Fabric's tools, which has this fingerprint.
+/// The help that asks the user to confirm the fingerprint of a file from Fabric's tools by phone,
+/// and to pass it to `--trust`.
 pub(super) fn ask_for_checksum(fingerprint: &str) -> String {
     format!(
         "ask the sender by phone whether `sha256sum` prints this number for the file; if so, add \

@@ -6,8 +6,8 @@
 //! 3. `build`: [`build()`] runs `generate`, and renders all objects.
 //! 4. `save`: [`Stores::save`] writes what is new. No other stage writes anything.
 //!
-//! `render`, `check`, `plan` and `apply` run these stages. [`crate::commands`] has the commands that
-//! need only some of them.
+//! `render`, `check`, `plan` and `apply` run these stages. [`crate::commands`] builds the other
+//! offline commands from them.
 
 mod options;
 pub(crate) mod load;
@@ -22,5 +22,5 @@ pub use load::network;
 pub use options::{BuildMode, BuildOptions};
 pub use save::ci::KeyLifetime;
 pub use save::ignored::{commit_advice, warn_of_ignored};
-pub use save::lock_file::{locked_blocks, locked_namespaces, save_stages};
+pub use save::lock_file::{locked_blocks, locked_namespaces, save_ca_rotations};
 pub use save::{Additions, Saved, Stores};

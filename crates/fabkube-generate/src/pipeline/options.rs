@@ -1,36 +1,41 @@
-//! What a command asks of a build.
+//! The options with which a command runs the pipeline.
 
 use crate::crypto::PrivateKeys;
 use fabkube_model::diag::{Progress, Silent};
 use fabkube_model::lock::{LockPolicy, Replacements};
 use fabkube_model::project::Project;
 
-/// What happens to missing keys, blocks and node ports.
+/// How a build treats missing keys, genesis blocks and node ports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BuildMode {
-    /// They are errors, and nothing is ever saved (`--frozen`).
+    /// Missing keys, blocks and node ports are errors, and nothing is ever saved (`--frozen`).
     Frozen,
-    /// They are generated in memory. Other runs do not wait, so saving them later can fail.
+    /// Missing keys, blocks and node ports are generated in memory. Other runs do not wait, so
+    /// saving them later can fail.
     Plan,
-    /// They are generated in memory, and other runs wait until they are saved.
+    /// Missing keys, blocks and node ports are generated in memory, and other runs wait until they
+    /// are saved.
     Generate(LockPolicy),
 }
 
-/// The options of a build.
+/// The project to build, and what the build may generate and read.
 #[derive(Clone, Copy)]
 pub struct BuildOptions<'a> {
     pub project: &'a Project,
     pub mode: BuildMode,
+    /// Whether the build needs the private keys, and whether it may open them.
     pub private_keys: PrivateKeys,
-    /// Whether it may create the genesis block of a channel with other companies (`--found`).
+    /// Whether the build may create the genesis block of a channel with other companies
+    /// (`--found`).
     pub creates_shared_channels: bool,
-    /// How far the cluster has come with new CAs, if that differs from the lock file.
+    /// The unfinished CA replacements as the cluster has them; `None` to use those of the lock
+    /// file.
     pub replacing: Option<&'a Replacements>,
     pub progress: &'a dyn Progress,
 }
 
 impl<'a> BuildOptions<'a> {
-    /// For a command that prints no private keys.
+    /// The options for a command that prints no private keys, and shows no progress.
     pub fn new(project: &'a Project, mode: BuildMode) -> Self {
         Self {
             project,
@@ -42,7 +47,7 @@ impl<'a> BuildOptions<'a> {
         }
     }
 
-    /// For a command that saves what is missing.
+    /// The options for a command that generates and saves missing keys, blocks and node ports.
     pub fn generating(project: &'a Project, progress: &'a dyn Progress) -> Self {
         Self {
             progress,
@@ -50,7 +55,8 @@ impl<'a> BuildOptions<'a> {
         }
     }
 
-    /// For a command that may get the files of a stranger's pull request.
+    /// The options for a command that may get the files of a stranger's pull request. The build
+    /// opens no private key, and nothing can be saved.
     pub fn for_review(project: &'a Project) -> Self {
         Self {
             private_keys: PrivateKeys::Unopened,
@@ -58,6 +64,7 @@ impl<'a> BuildOptions<'a> {
         }
     }
 
+    /// How the build treats the existing lock file. Only [`BuildMode::Generate`] has a choice.
     pub(crate) fn lock_policy(&self) -> LockPolicy {
         match self.mode {
             BuildMode::Generate(policy) => policy,

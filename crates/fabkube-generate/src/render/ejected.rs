@@ -6,11 +6,12 @@ use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::{advice, command};
 use sha2::{Digest, Sha256};
 
-/// Comes before `NAME@DIGEST` in the comment.
+/// The start of the comment in an ejected template. `NAME@DIGEST` of the original follows.
 const MARK: &str = "# Ejected from ";
 
 impl Template {
-    /// The text for a user's copy. It renders the same as the original.
+    /// The text for a user's copy of this template, with a first comment that names the original
+    /// and its digest. The copy renders the same as the original.
     pub fn ejected(&self) -> String {
         let Self { name, text, .. } = self;
         let comment = format!(
@@ -59,8 +60,9 @@ impl Template {
 }
 
 impl Templates {
-    /// Whether one ConfigMap can serve several peers. A core.yaml that the user has changed can
-    /// depend on the peer, and an older StatefulSet mounts the ConfigMap with its own name.
+    /// Whether these templates allow one ConfigMap to serve several peers. They do not if the user
+    /// has changed core.yaml, which may then depend on the peer, or has an older StatefulSet that
+    /// mounts the ConfigMap by the peer's name.
     pub(super) fn let_peers_share_config(&self) -> bool {
         self.users().all(|own| match own.name.as_str() {
             "peer/configmap.yaml.j2" | "peer/_core.yaml.j2" => {

@@ -9,7 +9,8 @@ use fabkube_model::yaml;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-/// Replaces redacted Secrets by ExternalSecrets.
+/// Replaces each redacted Secret in `objects` by an ExternalSecret. Reports a problem and fails if
+/// `settings` names no store.
 pub(super) fn replace(
     objects: &mut [Manifest],
     settings: &ExternalSecrets,
@@ -67,7 +68,8 @@ fn external(secret: &Manifest, settings: &ExternalSecrets) -> Result<Manifest, S
     Manifest::new(&external, secret.template.clone(), secret.place.clone())
 }
 
-/// The entry of a Secret in the store: its key, and its data as JSON in one line.
+/// The line with which a Secret is loaded into the external store: its key in the store, a space,
+/// and its data as a JSON object with base64 values.
 pub fn secret_store_entry(secret: &Manifest, settings: &ExternalSecrets) -> String {
     let secret_fields = secret.value();
     let mut data = json!(secret_fields["data"]);

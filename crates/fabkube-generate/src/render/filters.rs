@@ -7,7 +7,7 @@ use minijinja::value::Value;
 use minijinja::{Error, ErrorKind, Output, State};
 use std::collections::BTreeMap;
 
-/// Jinja's own test, but an undefined value is an error.
+/// The template test `is none`. Unlike Jinja's own, it fails for an undefined value.
 pub(super) fn is_none(value: &Value) -> Result<bool, Error> {
     if value.is_undefined() {
         Err(Error::from(ErrorKind::UndefinedError))
@@ -40,7 +40,8 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
     Ok(())
 }
 
-/// The function `script(name)`, which returns the text of a script.
+/// Creates the template function and filter `script(name)`, which returns the text of a script
+/// without its comment lines, and fails for an unknown name.
 pub(super) fn script(templates: &Templates) -> impl Fn(&str) -> Result<Value, Error> + use<> {
     let scripts: BTreeMap<String, Value> = templates
         .iter()
@@ -53,7 +54,8 @@ pub(super) fn script(templates: &Templates) -> impl Fn(&str) -> Result<Value, Er
     }
 }
 
-/// Every node would repeat the comments of its scripts, and restart when one is reworded.
+/// Removes the comment lines of a script. Otherwise, every node would repeat them, and restart when
+/// one is reworded.
 fn without_comments(script: &str) -> String {
     script
         .lines()

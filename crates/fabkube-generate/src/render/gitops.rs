@@ -1,12 +1,13 @@
-//! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the output
-//! of all templates, including the user's, before it becomes text.
+//! Annotations that keep Argo CD, Flux and Helm from harming a network. They are added to the
+//! output of all templates, including the user's, before it becomes text.
 
 use super::metadata::annotate;
 use fabkube_model::network::names;
 use fabkube_model::yaml::Value;
 
-/// Lets controllers delete only what runs once, and replace the Job. As with kubectl, all other
-/// objects stay until `fabkube apply` or `destroy` deletes them.
+/// Annotates an object so that Argo CD, Flux and Helm do not delete it, unless it runs only once.
+/// As with kubectl, such objects stay until `fabkube apply` or `destroy` deletes them. The Job is
+/// annotated so that controllers may replace it.
 pub(super) fn protect(object: &mut Value, template: &str) {
     // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they have
     // no owner, and only the labels of the selector. Secrets are often not in git at all.
@@ -34,7 +35,8 @@ pub(super) fn protect(object: &mut Value, template: &str) {
     }
 }
 
-/// Keeps Flux from changing the text of an object. Call it when the object is complete.
+/// Disables Flux's variable substitution for an object that contains `${` or `$$`. Call it when the
+/// object is complete.
 pub(super) fn keep_variables(object: &mut Value) {
     if has_variables(object) {
         annotate(object, names::FLUX_SUBSTITUTE, "disabled");
@@ -50,7 +52,8 @@ fn has_variables(value: &Value) -> bool {
     }
 }
 
-/// Flux replaces `${name}`, and turns `$$` into `$`. It leaves `$name` and `$(name)`.
+/// Whether Flux's substitution would change a text. Flux replaces `${name}`, and turns `$$` into
+/// `$`. It leaves `$name` and `$(name)`.
 fn has_variable(text: &str) -> bool {
     memchr::memchr_iter(b'$', text.as_bytes())
         .any(|index| text[index + 1..].starts_with(['{', '$']))

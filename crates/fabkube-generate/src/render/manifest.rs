@@ -10,17 +10,17 @@ use std::ops::Range;
 pub struct Manifest {
     pub kind: String,
     pub name: String,
-    /// `None` for cluster-wide objects.
+    /// The object's namespace; `None` for cluster-wide objects.
     pub namespace: Option<String>,
-    /// The template that rendered it: `peer/statefulset.yaml.j2`.
+    /// The name of the template that rendered the object, such as `peer/statefulset.yaml.j2`.
     pub template: String,
-    /// The same, for problems.
+    /// The template's file, as the place at which problems with this object are reported.
     pub place: Place,
     text: String,
 }
 
 impl Manifest {
-    /// Whether it is a Job, or one of its ConfigMaps.
+    /// Whether the object comes from a template in `job/`: a Job, or one of its ConfigMaps.
     pub(super) fn is_of_job(&self) -> bool {
         self.template.starts_with("job/")
     }
@@ -48,13 +48,13 @@ impl Manifest {
         })
     }
 
-    /// Whether it is a Secret.
+    /// Whether the object is a Kubernetes Secret, and not a custom resource of the same kind.
     pub fn is_secret(&self) -> bool {
         // A custom resource can have the same kind.
         self.kind == "Secret" && self.text.lines().any(|line| line == "apiVersion: v1")
     }
 
-    /// Whether it has pods that keep running.
+    /// Whether the object is a StatefulSet or a Deployment.
     pub fn is_workload(&self) -> bool {
         matches!(&*self.kind, "StatefulSet" | "Deployment")
     }
@@ -74,7 +74,7 @@ impl Manifest {
         .concat();
     }
 
-    /// The place of a top-level map in the canonical text: this line, and those below it.
+    /// The byte range of a top-level map in the text: `first_line` and the indented lines below it.
     fn section(&self, first_line: &str) -> Range<usize> {
         let mut lines = self.text.split_inclusive('\n');
         let start: usize = lines
@@ -89,14 +89,15 @@ impl Manifest {
         start..self.text.len().min(start + first_line.len() + below)
     }
 
-    /// Changes its fields. This is slow, because it parses the text again.
+    /// Applies `change` to the object's fields. This is slow, because it parses the text again.
     pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
         let mut value = self.value();
         change(&mut value);
         self.text = yaml::to_text(&value);
     }
 
-    /// Adds a top-level field that it does not have yet, unless the field is empty.
+    /// Appends the top-level map `field`, which the object must not have yet. Does nothing if
+    /// `entries` is empty.
     pub(super) fn append(&mut self, field: &str, entries: Mapping) {
         if !entries.is_empty() {
             let fields = [(field.into(), entries.into())].into_iter().collect();
@@ -105,7 +106,7 @@ impl Manifest {
         }
     }
 
-    /// Canonical YAML, ending with a newline.
+    /// The object as canonical YAML, ending with a newline.
     pub fn text(&self) -> &str {
         &self.text
     }

@@ -1,6 +1,6 @@
-//! Adds a namespace, labels and annotations to the output of templates, before it becomes text. Only
-//! the object's own `metadata` changes: selectors and claim templates are immutable, and a change to a
-//! pod template would restart the pods.
+//! Adds a namespace, labels and annotations to the output of templates, before it becomes text.
+//! Only the object's own `metadata` changes: selectors and claim templates are immutable, and a
+//! change to a pod template would restart the pods.
 
 use super::Scope;
 use fabkube_model::yaml::{Mapping, Value};
@@ -31,8 +31,8 @@ const CLUSTER_WIDE: &[&str] = &[
     "VolumeSnapshotContent",
 ];
 
-/// Gives an object a namespace unless it has one, because kubectl would use its own default. An
-/// empty one stays, for cluster-wide kinds that are not known here.
+/// Sets the namespace of a namespaced object that has none, because kubectl would use its own
+/// default. An empty string stays, for cluster-wide kinds that are not known here.
 pub(super) fn add_namespace(object: &mut Value, namespace: &str) {
     let kind = object["kind"].as_str().unwrap_or_default();
     if kind.starts_with("Cluster") && kind != "Cluster" || CLUSTER_WIDE.contains(&kind) {
@@ -45,7 +45,7 @@ pub(super) fn add_namespace(object: &mut Value, namespace: &str) {
     }
 }
 
-/// Adds `commonLabels` and `commonAnnotations`.
+/// Adds `commonLabels` and `commonAnnotations` to an object. The object's own entries win.
 pub(super) fn add_common(object: &mut Value, scope: &Scope) {
     for (field, variable) in [
         ("labels", "common_labels"),

@@ -43,7 +43,7 @@ use fabkube_model::network::Network;
 use patches::Patches;
 use std::collections::BTreeMap;
 
-/// Begins the digest that replaces a secret value.
+/// The prefix of the digest that replaces a secret value in placeholders and redacted manifests.
 pub(crate) const REDACTED: &str = "redacted:";
 
 /// Renders the scopes of one network.
@@ -66,14 +66,16 @@ impl<'a> Renderer<'a> {
         })
     }
 
-    /// The last step, with all objects of the network.
+    /// Completes rendering, given all objects of the network: lowers the Pod Security level of
+    /// namespaces for patched pods, and reports unused patches and duplicate objects.
     pub(crate) fn finish(&self, objects: &mut [Object], problems: &mut Problems) {
         patches::admit_pods(self.scopes.network, objects);
         self.engine.patches.warn_of_unmatched(problems);
         check_unique(objects, problems);
     }
 
-    /// The objects of namespaces, orgs and nodes, scope by scope in the order of the model.
+    /// Renders the objects of the whole network, in the order of the model, except those of agents,
+    /// Jobs and descriptions. Reports each template error once.
     pub(crate) fn network(
         &self,
         artifacts: &Artifacts,
@@ -101,7 +103,7 @@ impl<'a> Renderer<'a> {
         objects
     }
 
-    /// The objects that the templates of one scope render.
+    /// Renders the templates of one scope. Reports template errors, and keys outside of Secrets.
     pub(crate) fn scope(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
         let objects = self.engine.render(scope, problems);
         problems.extend(
@@ -133,7 +135,7 @@ fn misplaced_key(object: &Object, scope: &Scope) -> Option<Problem> {
     Some(problem.at(&manifest.place))
 }
 
-/// Reports objects that would replace each other.
+/// Reports objects with the same kind, namespace and name, which would replace each other.
 pub(crate) fn check_unique(objects: &[Object], problems: &mut Problems) {
     let mut known = BTreeMap::new();
     for object in objects.iter().map(|object| &object.manifest) {
@@ -162,7 +164,8 @@ fn duplicate(object: &Manifest, other: &Manifest) -> Problem {
     ))
 }
 
-/// Checks the user's templates without a network, to find errors before keys are generated.
+/// Compiles the user's templates without a network, to find syntax errors before keys are
+/// generated. Stops if `problems` has an error afterwards.
 pub fn check_templates(templates: &Templates, problems: &mut Problems) -> Result<(), Stop> {
     Engine::new(templates, &[])?.check(problems);
     problems.stop_on_errors()

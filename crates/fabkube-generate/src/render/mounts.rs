@@ -5,7 +5,8 @@ use super::{Manifest, Object};
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::network::Network;
 
-/// Reports each of the user's mounts once, for the first node that lacks its volume.
+/// Reports each of the user's volume mounts that names no volume of the rendered pod. A mount is
+/// reported once, for the first node that lacks its volume.
 pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Problems) {
     let mut reported = Vec::new();
     for node in network

@@ -11,17 +11,19 @@ use sha2::{Digest, Sha256};
 /// A Kubernetes object before it is printed.
 #[derive(Clone)]
 pub(crate) struct Object {
-    /// Without its checksum, and without the data of a Secret.
+    /// The object's text, without its checksum annotation, and without the data of a Secret.
     pub manifest: Manifest,
     /// The digest of `manifest`, with which a plan finds changed objects.
     pub checksum: String,
-    /// Whether only Jobs and flows need it. `apply` does their work, and leaves it out.
+    /// Whether only Jobs and flows need the object. `apply` does their work, and leaves it out.
     pub is_for_jobs: bool,
+    /// The data that was taken out of a Secret. Empty for other kinds.
     pub(super) secret_data: SecretData,
     /// The keys of a ConfigMap whose values fabkube has supplied, such as the files of a Job.
     pub(super) supplied_files: Vec<String>,
+    /// The digests and lists in the object that its redacted manifest leaves out.
     pub(super) repeats: Repeats,
-    /// The level that its pods need, if a patch has weakened it.
+    /// The Pod Security level that the object's pods need, if a patch has weakened it.
     pub(super) pod_security: Option<PodSecurity>,
 }
 
@@ -29,15 +31,16 @@ pub(crate) struct Object {
 pub(super) const FILES: [&str; 2] = ["data", "binaryData"];
 
 impl Object {
-    /// Its manifest as a cluster gets it, unless it is a Secret.
+    /// The object's manifest with its checksum annotation, as a cluster gets it. Not meant for
+    /// Secrets, whose data it lacks.
     pub(crate) fn with_checksum(&self) -> Manifest {
         let mut manifest = self.manifest.clone();
         manifest.add_checksum(&self.checksum);
         manifest
     }
 
-    /// Creates an object from a rendered document, or returns why it is not an object. See
-    /// [`SecretData::take`] for `salt`.
+    /// Creates an object from a rendered document, or returns why it is not an object. `salt` goes
+    /// into the digests that replace the private values of a Secret.
     pub(super) fn new(
         mut fields: Value,
         template: &Template,
@@ -78,7 +81,7 @@ impl Object {
         })
     }
 
-    /// Changes its fields, and so its checksum.
+    /// Applies `change` to the object's fields, and updates its checksum.
     pub(super) fn edit(&mut self, change: impl FnOnce(&mut Value)) {
         self.manifest.edit(change);
         self.checksum = checksum(&self.manifest);

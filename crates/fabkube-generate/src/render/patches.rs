@@ -15,7 +15,8 @@ impl<'a> Patches<'a> {
         Self(patches.iter().map(|patch| (patch, false.into())).collect())
     }
 
-    /// Returns the Pod Security level of the object's pods, if the patches have weakened it.
+    /// Applies all matching patches to an object. Returns the Pod Security level that its pods
+    /// need, if the patches have weakened it.
     pub(super) fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
         let mut level = None;
         for (patch, has_matched) in &self.0 {
@@ -27,7 +28,7 @@ impl<'a> Patches<'a> {
         level
     }
 
-    /// Call it when all objects are rendered.
+    /// Warns of each patch that has matched no object. Call it when all objects are rendered.
     pub(super) fn warn_of_unmatched(&self, problems: &mut Problems) {
         for (patch, has_matched) in &self.0 {
             if !has_matched.load(Ordering::Relaxed) {

@@ -8,16 +8,17 @@ use fabkube_model::network::Network;
 use fabkube_model::{advice, command};
 use rayon::prelude::*;
 
-/// `kubectl apply` stores a copy of an object in an annotation, as JSON. All annotations together
-/// can have this size.
+/// Kubernetes' limit for all annotations of an object, in bytes. `kubectl apply` stores a JSON copy
+/// of the object in an annotation.
 const LARGEST_COPY: usize = 256 * 1024;
-/// Kubernetes refuses larger objects (etcd's request limit is 1.5 MiB, the data of a ConfigMap or
-/// Secret 1 MiB).
+/// The size in bytes above which Kubernetes refuses an object: etcd's request limit is 1.5 MiB, and
+/// the data of a ConfigMap or Secret can have 1 MiB.
 const LARGEST_SIZE: usize = 1024 * 1024;
 
 /// How to output Secrets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SecretsMode {
+    /// All objects, including Secrets with their real values.
     Include,
     /// All objects except Secrets.
     Omit,
@@ -31,7 +32,7 @@ pub enum SecretsMode {
 }
 
 impl SecretsMode {
-    /// What this output needs of the private keys.
+    /// Whether this form of output requires the private keys, or also works without them.
     pub fn private_keys(self) -> PrivateKeys {
         match self {
             SecretsMode::Include | SecretsMode::Only => PrivateKeys::Required,
@@ -42,8 +43,8 @@ impl SecretsMode {
     }
 }
 
-/// The manifests of some objects, in their order. Fails if a real Secret lacks a private key, or
-/// if an object is too large for Kubernetes.
+/// Turns objects into manifests in the same order, with Secrets as `secrets` selects. Fails if a
+/// real Secret lacks a private key, or if an object is too large for Kubernetes.
 pub(crate) fn print(
     mut objects: Vec<Object>,
     secrets: SecretsMode,
@@ -93,7 +94,8 @@ fn for_cluster(object: Object, secrets: SecretsMode) -> Result<Manifest, Problem
     Ok(manifest)
 }
 
-/// `size` is that of its YAML.
+/// Whether `kubectl apply` can store its JSON copy of an object in an annotation. `size` is that of
+/// the object's YAML, in bytes.
 fn fits_into_annotation(object: &Object, size: usize) -> bool {
     // Escapes make JSON at most twice as large, so most objects need not be parsed.
     if size <= LARGEST_COPY / 2 {

@@ -10,14 +10,16 @@ use fabkube_model::memo::Memo;
 use fabkube_model::yaml::{Mapping, Value};
 use sha2::{Digest, Sha256};
 
-/// Redacts the objects of one network, most of whose Secrets have the same CAs.
+/// Redacts the objects of one network. It caches the descriptions of public files, because most
+/// Secrets contain the same CA certificates.
 #[derive(Default)]
 pub(super) struct Redactor(Memo<String, String>);
 
 impl Redactor {
-    /// Hides the private values of a Secret. Of what fabkube has supplied, it shows certificates
-    /// in words and binary files by their digests, and leaves out what other manifests show. All
-    /// other output of templates stays.
+    /// Returns an object's manifest for reviewers, without the private values of a Secret. Among
+    /// the values that fabkube has supplied, certificates are shown in words and binary files as
+    /// digests, and whatever repeats other manifests is left out. All other output of templates
+    /// stays.
     pub(super) fn redact(&self, object: Object) -> Manifest {
         let mut manifest = object.manifest;
         object.secret_data.redact(&mut manifest, |encoded| {
@@ -33,8 +35,8 @@ impl Redactor {
     }
 }
 
-/// Jobs and operators get what the other manifests say, in a form for programs. A diff of these
-/// files would only repeat a change.
+/// Replaces the `supplied` files of a ConfigMap by a note or a description. These files give Jobs
+/// and operators what the other manifests say, so their diff would only repeat a change.
 fn shorten_files(config_map: &mut Value, supplied: &[String]) {
     let Value::Mapping(fields) = config_map else {
         return;
@@ -58,7 +60,8 @@ fn shorten_files(config_map: &mut Value, supplied: &[String]) {
     fields.insert("binaryData".into(), binary.into());
 }
 
-/// A public file, which is given in base64.
+/// Describes a public file, given in base64, for reviewers: PEM in words, other text as text, and
+/// binary data by its digest.
 fn describe(encoded: &str) -> String {
     let bytes = BASE64_STANDARD.decode(encoded).unwrap_or_default();
     if let Some(words) = crypto::describe(&bytes) {

@@ -4,13 +4,15 @@
 use fabkube_model::yaml::{self, Value};
 use serde::Serialize;
 
-/// Takes the place of a list or a file.
+/// The text that replaces a list or a file in a redacted manifest.
 pub(super) const REPEATED: &str = "(repeats the other manifests)";
 const DIGEST: &str = "(digest)";
 /// The annotation of pods with the digest of their ConfigMaps and Secrets.
 const CHECKSUM: &str = "checksum/config";
 
-/// Only exactly what fabkube has computed counts, so that a change by a template or a patch shows.
+/// The digests and lists that redacted manifests leave out, because they only repeat other
+/// manifests. Only the exact values that fabkube has computed count, so that a change by a template
+/// or a patch still shows.
 #[derive(Clone, Default)]
 pub(super) struct Repeats {
     digests: Vec<String>,
@@ -32,7 +34,8 @@ impl Repeats {
         }
     }
 
-    /// Those that can occur in an object with this text. Lists are only in Jobs and Roles.
+    /// The subset that can occur in an object with this kind and text. Lists occur only in Jobs and
+    /// Roles.
     pub(super) fn of_object(&self, kind: &str, text: &str) -> Self {
         let digests = self.digests.iter().filter(|digest| text.contains(*digest));
         Self {
@@ -45,8 +48,9 @@ impl Repeats {
         }
     }
 
-    /// Adds the checksum of an object's pods. Templates compute it, and the user's partials can
-    /// take part, so it counts only in its own place, and only if it looks like a digest.
+    /// Marks the `checksum/config` annotation of an object's pods to be left out. Templates compute
+    /// it, possibly with the user's partials, so it counts only in that annotation, and only if it
+    /// looks like a digest.
     pub(super) fn add_checksum_of(&mut self, object: &Value) {
         let checksum = &object["spec"]["template"]["metadata"]["annotations"][CHECKSUM];
         self.has_checksum = checksum.as_str().is_some_and(|text| {
@@ -58,7 +62,7 @@ impl Repeats {
         self.digests.is_empty() && self.lists.is_empty() && !self.has_checksum
     }
 
-    /// Replaces them in an object.
+    /// Replaces the recorded digests and lists in an object by short notes.
     pub(super) fn leave_out(&self, object: &mut Value) {
         if self.has_checksum {
             object["spec"]["template"]["metadata"]["annotations"][CHECKSUM] = DIGEST.into();

@@ -31,16 +31,17 @@ pub enum ScopeKind {
     Peer,
     ZooKeeper,
     Kafka,
-    /// For the channels and chaincodes in words.
+    /// The scope of the ConfigMaps that describe channels and chaincodes in words.
     Descriptions,
-    /// For each pod that acts on the network: the operator, a Job, a flow, or scheduled backups.
+    /// The scope of a pod that acts on the network: the operator, a Job, a flow or a scheduled
+    /// backup.
     Agent,
-    /// For each Job of the manifests, which is also an agent.
+    /// The scope of a Job in the manifests. Each Job also has an `Agent` scope.
     Job,
 }
 
 impl ScopeKind {
-    /// In rendering order.
+    /// All kinds of scope, in rendering order.
     pub const ALL: &'static [ScopeKind] = &[
         ScopeKind::Network,
         ScopeKind::Namespace,
@@ -58,7 +59,8 @@ impl ScopeKind {
         ScopeKind::Job,
     ];
 
-    /// The folder of its templates. For parts of the network, also the name of the variable.
+    /// The name of the folder with this kind's templates. For parts of the network, it is also the
+    /// name of the scope's main variable.
     pub fn folder(self) -> &'static str {
         match self {
             ScopeKind::Network => "network",
@@ -78,7 +80,8 @@ impl ScopeKind {
         }
     }
 
-    /// The scope of a template, by its path.
+    /// The kind of scope for a template, from the first folder in its path. `None` if it is in no
+    /// folder, or in an unknown one.
     pub fn of_template(name: &str) -> Option<Self> {
         let (folder, _) = name.split_once('/')?;
         Self::ALL
@@ -92,15 +95,18 @@ impl ScopeKind {
 #[derive(Clone)]
 pub struct Scope {
     pub kind: ScopeKind,
-    /// Its name: `org1-peer0`. Unique within its kind and namespace.
+    /// The scope's name, such as `org1-peer0`. It is unique within its kind and namespace.
     pub name: String,
+    /// The namespace of rendered objects whose template sets none.
     pub namespace: String,
+    /// The variables of the scope's templates, by name.
     pub variables: BTreeMap<&'static str, Variable>,
+    /// The public values and secret placeholders in the variables.
     pub(super) supplied: Supplied,
 }
 
 impl Scope {
-    /// A field of its variable `network`.
+    /// The field `name` of the scope's variable `network`; undefined if there is no such field.
     pub(super) fn setting(&self, name: &str) -> Variable {
         let network = self.variables.get("network");
         network

@@ -12,17 +12,18 @@ use zeroize::Zeroizing;
 const DATA: &str = "data";
 const STRING_DATA: &str = "stringData";
 
-/// The entries of `data`, and then those of `stringData`. It cannot be printed.
+/// The entries of a Secret's `data` and then of its `stringData`, each known to be public or
+/// private. The type has no `Debug` or `Display`, so that it cannot be printed by accident.
 #[derive(Clone, Default)]
 pub(super) struct SecretData {
     entries: Vec<Entry>,
-    /// Of its values in bytes, without private keys.
+    /// The total size of the values in bytes, with placeholders instead of private keys.
     pub size: usize,
 }
 
 #[derive(Clone)]
 struct Entry {
-    /// [`DATA`] or [`STRING_DATA`].
+    /// The field of the Secret that has this entry: [`DATA`] or [`STRING_DATA`].
     field: &'static str,
     key: String,
     value: SecretValue,
@@ -34,9 +35,9 @@ enum SecretValue {
     Public(String),
     /// A key, a password, or whatever else a template has written.
     Private {
-        /// What a review shows. It is the same with and without private keys.
+        /// The text for redacted manifests. It is the same with and without private keys.
         redacted: String,
-        /// As its field needs it; `None` if a private key is not here.
+        /// The real value, encoded as its field requires; `None` if a private key is unavailable.
         real: Option<Zeroizing<String>>,
     },
 }
@@ -76,7 +77,8 @@ impl SecretData {
         Ok(Self { entries, size })
     }
 
-    /// Adds the real values to the rest of their Secret. Fails if a private key is not here.
+    /// Appends the entries with their real values to `secret`. Fails if a private key is
+    /// unavailable.
     pub(super) fn reveal(&self, secret: &mut Manifest) -> Result<(), Problem> {
         for field in [DATA, STRING_DATA] {
             let mut map = Mapping::new();
@@ -95,8 +97,9 @@ impl SecretData {
         Ok(())
     }
 
-    /// Adds only public values, as `show` turns their base64. All entries go into `data`, where
-    /// Kubernetes refuses a redacted value.
+    /// Appends the entries to `secret`, with digests instead of private values. `show` turns the
+    /// base64 of a public value into its text. All entries go into `data`, where Kubernetes refuses
+    /// a redacted value.
     pub(super) fn redact(&self, secret: &mut Manifest, show: impl Fn(&str) -> String) {
         let mut map = Mapping::new();
         for Entry { key, value, .. } in &self.entries {

@@ -10,30 +10,34 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use zeroize::Zeroizing;
 
-/// A placeholder ends with [`Secret::digest`].
+/// The length of a placeholder: its prefix, and the 64 hex digits of [`Secret::digest`].
 const PLACEHOLDER_LENGTH: usize = REDACTED.len() + 64;
 
-/// The values that the templates of one scope have got.
+/// The public values and secret placeholders that fabkube has given to the templates of one scope.
 #[derive(Clone, Default)]
 pub(super) struct Supplied {
-    /// In base64.
+    /// The contents of public files, in base64.
     public_files: BTreeSet<String>,
-    /// Values that count only under their own key, because a password can equal a short one.
+    /// Public values by their key in a Secret or ConfigMap. They count only under that key, because
+    /// a password can equal a short public value.
     public_entries: BTreeMap<String, Vec<String>>,
-    /// By placeholder; `None` if the private key is not here.
+    /// The value of each key or password, by its placeholder; `None` if a private key is
+    /// unavailable.
     secrets: BTreeMap<String, Option<Zeroizing<String>>>,
+    /// The supplied digests and lists that redacted manifests leave out.
     pub repeats: Repeats,
 }
 
 impl Supplied {
-    /// Returns the file in base64.
+    /// Records a file as public, and returns its content in base64.
     pub(super) fn add_file(&mut self, bytes: &[u8]) -> String {
         let encoded = BASE64_STANDARD.encode(bytes);
         self.public_files.insert(encoded.clone());
         encoded
     }
 
-    /// `value` is as in the data of a Secret or a ConfigMap.
+    /// Records `value` as public under `key`. Pass it as it appears in the data of a Secret or a
+    /// ConfigMap.
     pub(super) fn add_entry(&mut self, key: &str, value: &str) {
         self.public_entries
             .entry(key.to_owned())
@@ -41,7 +45,8 @@ impl Supplied {
             .push(value.to_owned());
     }
 
-    /// Returns the secret's placeholder. It is not base64, so Kubernetes refuses it.
+    /// Records a key or a password, and returns its placeholder. That is not base64, so Kubernetes
+    /// refuses it.
     pub(super) fn add_secret(&mut self, secret: &Secret) -> String {
         let placeholder = format!("{REDACTED}{}", secret.digest());
         let value = secret.expose().map(|value| value.to_owned().into());
@@ -54,20 +59,22 @@ impl Supplied {
         self.public_files.contains(value) || self.has_entry(key, value)
     }
 
-    /// Whether it comes from [`Self::add_entry`].
+    /// Whether [`Self::add_entry`] has recorded exactly this value under this key.
     pub(super) fn has_entry(&self, key: &str, value: &str) -> bool {
         self.public_entries
             .get(key)
             .is_some_and(|all| all.iter().any(|known| known == value))
     }
 
-    /// Whether a text contains the placeholder of one of its secrets.
+    /// Whether a text contains the placeholder of a recorded secret. If any secret is recorded, any
+    /// placeholder in base64 counts too.
     pub(super) fn has_secret_in(&self, text: &str) -> bool {
         placeholders(text).any(|placeholder| self.secrets.contains_key(placeholder))
             || !self.secrets.is_empty() && has_encoded_placeholder(text)
     }
 
-    /// A file with the values of its placeholders; `None` if one of them has none.
+    /// Replaces the placeholders in `text`, the content of the file named `file`, by their values.
+    /// `None` if a value is unknown or unavailable.
     pub(super) fn fill(&self, file: &str, text: &str) -> Option<String> {
         // In YAML, a value may need quotes that its placeholder does not.
         if Path::new(file).extension().is_some_and(|end| end == "yaml")

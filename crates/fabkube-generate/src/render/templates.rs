@@ -24,7 +24,9 @@ pub(crate) const MARK: &str = "---\n# Source: ";
 /// Where a template comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TemplateOrigin {
+    /// An embedded template, with its name.
     BuiltIn(String),
+    /// A user's template, with the path of its file.
     User(PathBuf),
 }
 
@@ -40,32 +42,34 @@ impl fmt::Display for TemplateOrigin {
 /// A template file.
 #[derive(Clone, Debug)]
 pub struct Template {
-    /// Its path below the folder of templates, with `/` as separator: `peer/statefulset.yaml.j2`.
+    /// The path below the folder of templates, with `/` as separator: `peer/statefulset.yaml.j2`.
     pub name: String,
     pub text: String,
     pub origin: TemplateOrigin,
-    /// Whether it was read through a link. Problems do not show the lines of such a file.
+    /// Whether the file was read through a link. Problems do not show the lines of such a file.
     pub is_linked: bool,
 }
 
 impl Template {
-    /// A partial has a leading `_` in its name. It renders no object of its own.
+    /// Whether the file name begins with `_`. Such a partial renders no object of its own.
     pub fn is_partial(&self) -> bool {
         is_partial(&self.name)
     }
 
-    /// A script is a partial with plain shell or jq code, such as `peer/_start.sh`.
+    /// Whether this is a partial with plain shell or jq code, such as `peer/_start.sh`.
     pub fn is_script(&self) -> bool {
         is_script(&self.name)
     }
 
-    /// A plain manifest has no Jinja, so it can contain the templates of other tools, as alerts do.
+    /// Whether this is a plain `.yaml`, `.yml` or `.json` manifest. It is not rendered with Jinja,
+    /// so it can contain the template syntax of other tools, as alerts do.
     pub fn is_plain(&self) -> bool {
         is_plain(&self.name)
     }
 
-    /// The scope in which it is rendered, from its folder. As in a chart, other manifests are
-    /// rendered once. A template in an unknown folder has none, because that is probably a typo.
+    /// The kind of scope for which the template is rendered, from its folder. As in a Helm chart,
+    /// top-level templates and other plain manifests are rendered once for the network. `None` for
+    /// a template in an unknown folder, because that is probably a typo.
     pub fn scope(&self) -> Option<ScopeKind> {
         let is_single = self.is_plain() || !self.name.contains('/');
         ScopeKind::of_template(&self.name).or(is_single.then_some(ScopeKind::Network))
@@ -96,16 +100,16 @@ fn is_script(name: &str) -> bool {
     is_partial(name) && extension.is_some_and(|end| end == "sh" || end == "jq")
 }
 
-/// Whose files a folder of templates has.
+/// Whether a user's folder of templates may also contain files for other tools.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Folder {
-    /// The user has named it, so all are for fabkube.
+    /// The user has named the folder, so all its files are for fabkube.
     Named,
-    /// Some may be for other tools, such as Ansible.
+    /// The project's `templates/`, which may have files for other tools, such as Ansible.
     Shared,
 }
 
-/// All templates.
+/// All templates of a run: the built-in ones, replaced or extended by the user's.
 #[derive(Clone, Debug)]
 pub struct Templates {
     files: BTreeMap<String, Template>,
@@ -134,8 +138,8 @@ impl Templates {
         Self { files }
     }
 
-    /// The embedded templates with those of a user's folder. A file with the same path replaces a
-    /// template; other files are added.
+    /// Loads the embedded templates and those in a user's folder. A file with the same path
+    /// replaces a template; other files are added. A missing folder is reported.
     pub fn load(dir: &NamedPath, problems: &mut Problems) -> Result<Self, Stop> {
         let opened = fs::Dir::named(dir)?;
         if !opened.is_dir(Path::new(""))? {
@@ -154,7 +158,8 @@ impl Templates {
         Self::read(&opened, Folder::Named, problems)
     }
 
-    /// The same for the project's `templates/`, which may be missing, or belong to another tool.
+    /// Loads the embedded templates and those in the project's `templates/`, like [`Self::load`].
+    /// That folder may be missing, or belong to another tool.
     pub fn of_project(project: &Project, problems: &mut Problems) -> Result<Self, Stop> {
         warn_of_misnamed_folders(project, problems);
         let opened = fs::Dir::named(&project.templates())?;
@@ -260,23 +265,24 @@ impl Templates {
         }
     }
 
-    /// Every template, by name.
+    /// All templates, sorted by name.
     pub fn iter(&self) -> impl Iterator<Item = &Template> {
         self.files.values()
     }
 
-    /// The user's templates, by name.
+    /// The templates that come from the user's folder, sorted by name.
     pub fn users(&self) -> impl Iterator<Item = &Template> {
         self.iter()
             .filter(|template| matches!(template.origin, TemplateOrigin::User(_)))
     }
 
-    /// One template.
+    /// The template with this name, such as `peer/statefulset.yaml.j2`.
     pub fn get(&self, name: &str) -> Option<&Template> {
         self.files.get(name)
     }
 
-    /// The templates that are rendered in a scope, by name.
+    /// The templates that are rendered for each scope of this kind, sorted by name, without
+    /// partials.
     pub fn of(&self, scope: ScopeKind) -> impl Iterator<Item = &Template> {
         self.iter()
             .filter(move |template| template.scope() == Some(scope) && !template.is_partial())

@@ -6,10 +6,11 @@ use std::num::NonZeroU64;
 use std::str::FromStr;
 use std::time::UNIX_EPOCH;
 
-/// The most that Fabric accepts in one message.
+/// The largest `{payload:N}` in bytes: the most that Fabric accepts in one message.
 const LARGEST_PAYLOAD: u64 = 100 << 20;
 
-/// One argument of a chaincode's function.
+/// An argument of the benchmarked chaincode function. Its placeholders `{counter}`, `{random:N}`
+/// and `{payload:N}` get new values in each call.
 #[derive(Clone, Debug)]
 pub struct ArgumentPattern(Vec<Part>);
 
@@ -67,7 +68,7 @@ impl FromStr for ArgumentPattern {
 }
 
 impl ArgumentPattern {
-    /// Its bytes in the call with this number. The first call has 0.
+    /// The argument's bytes for the call with this number, counted from 0.
     pub fn for_call(&self, number: u64) -> Vec<u8> {
         let texts = self.0.iter().map(|part| match *part {
             Part::Text(ref text) => text.clone(),

@@ -8,16 +8,19 @@ use fabkube_model::{advice, command};
 use fabric_client::operations::NodeMetrics;
 use serde::Serialize;
 
-/// The shares of all calls from which refusals and conflicts are the limit.
+/// The ratio of refusals to calls from which a concurrency limit is named as the bottleneck.
 const MANY_REFUSALS: f64 = 0.01;
+/// The share of all calls from which key conflicts are named as the bottleneck.
 const MANY_CONFLICTS: f64 = 0.1;
 
-/// What is known besides the outcomes of calls.
+/// The channel configuration and the peers' metrics, which help to find a benchmark's bottleneck.
 #[derive(Clone, Debug, Default)]
 pub struct Evidence {
     pub channel: String,
+    /// A summary of the channel's configuration, including its batch size and batch timeout.
     pub config: Outline,
-    /// Of the peers that have answered both times, and have not restarted in between.
+    /// The metrics of the peers that answered before and after the benchmark, and did not restart
+    /// in between.
     pub peers: Vec<PeerMetrics>,
 }
 
@@ -28,30 +31,38 @@ pub struct PeerMetrics {
     after: NodeMetrics,
 }
 
-/// What limits the network, with the evidence and the remedy.
+/// The bottleneck that a benchmark has found, with its description and remedy.
 #[derive(Clone, Debug, Serialize)]
 pub struct Limit {
     pub cause: LimitCause,
+    /// The bottleneck in words, with the figure that shows it.
     pub message: String,
     pub help: Advice,
 }
 
-/// The kinds of limits.
+/// The kind of bottleneck that a benchmark has found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LimitCause {
+    /// Transactions wait for the timeout of blocks that do not fill up.
     BatchTimeout,
+    /// Peers refuse requests above one of their concurrency limits.
     ConcurrencyLimit,
+    /// Many transactions are invalid because of MVCC or phantom read conflicts.
     KeyConflicts,
+    /// Calls spend most of their time reading and writing the state database.
     StateDatabase,
+    /// Calls spend most of their time in the chaincode's own code.
     Chaincode,
+    /// Calls spend most of their time between `fabkube bench` and the gateway.
     Connection,
     /// The work of peers and orderers that no setting avoids, such as checking signatures.
     Nodes,
 }
 
 impl PeerMetrics {
-    /// `None` if the peer has restarted, which resets its counters.
+    /// Pairs a peer's metrics from before and after the benchmark. `None` if the peer has restarted
+    /// in between, which resets its counters.
     pub fn new(before: NodeMetrics, after: NodeMetrics) -> Option<Self> {
         let start = |metrics: &NodeMetrics| metrics.total("process_start_time_seconds", &[]);
         ((start(&before) - start(&after)).abs() < 1.0).then_some(Self { before, after })
@@ -99,7 +110,8 @@ impl Requests {
 }
 
 impl Limit {
-    /// `None` if no call has ended, or if the peers' metrics would be needed and are missing.
+    /// Finds the bottleneck of a benchmark. `None` if no call has ended, or if the peers' metrics
+    /// would be needed and are missing.
     pub(super) fn find(tally: &Tally, evidence: &Evidence) -> Option<Self> {
         let calls = (tally.valid + tally.failed()) as f64;
         if let Some(limit) = tally.exceeded

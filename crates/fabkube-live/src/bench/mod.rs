@@ -14,12 +14,12 @@ pub(crate) use tally::{Tally, Times};
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-/// What a benchmark sends.
+/// The load that a benchmark generates: which calls, how fast, and for how long.
 #[derive(Clone, Copy, Debug)]
 pub struct Load {
     pub kind: CallKind,
     pub pace: Pace,
-    /// For how long new calls start.
+    /// How long the benchmark keeps starting new calls.
     pub duration: Duration,
     /// How long a call waits for an answer, or for any commit.
     pub timeout: Duration,
@@ -28,15 +28,17 @@ pub struct Load {
 /// What each call does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CallKind {
+    /// Each call is endorsed, ordered and committed.
     Transaction,
+    /// Each call is only evaluated by a peer.
     Query,
 }
 
-/// When calls start.
+/// When the calls of a benchmark start: with a fixed number of clients, or at a fixed rate.
 #[derive(Clone, Copy, Debug)]
 pub enum Pace {
-    /// Each of so many clients starts a call when its last one has ended.
+    /// This many clients run at once. Each starts a call when its previous one has ended.
     Clients(NonZeroU32),
-    /// So many calls start each second, also while others wait.
+    /// This many calls start each second, even while earlier ones are still waiting.
     Rate(NonZeroU32),
 }

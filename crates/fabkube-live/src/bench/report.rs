@@ -6,37 +6,43 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The most bars of the histogram.
+/// The maximum number of bars in the latency histogram.
 const BARS: u64 = 8;
 
 /// What a benchmark has measured. Latencies are in milliseconds, and `None` without a sample.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BenchReport {
-    /// Valid transactions, or answered queries.
+    /// The number of valid transactions, or of answered queries.
     pub valid: u64,
-    /// From the first call to the last valid one.
+    /// The seconds from the start of the benchmark to the end of its last valid call.
     pub seconds: f64,
     /// Valid calls per second.
     pub rate: f64,
+    /// The number of calls that failed, or ended as invalid transactions.
     pub failed: u64,
-    /// By cause.
+    /// The failed calls by cause, such as `timeout` or `MVCC_READ_CONFLICT`.
     pub failures: BTreeMap<String, Failures>,
-    /// Requests that exceeded a concurrency limit, including those that were repeated.
+    /// The number of requests that a concurrency limit refused, including those that were repeated.
     pub refused_requests: u64,
+    /// The latency until a transaction was endorsed. `None` for queries.
     pub endorsement: Option<Latency>,
-    /// Until the orderers have accepted a transaction.
+    /// The latency from endorsement until the orderers accepted a transaction. `None` for queries.
     pub ordering: Option<Latency>,
-    /// From then until the peer has committed its block.
+    /// The latency from acceptance by the orderers until the peer committed the block. `None` for
+    /// queries.
     pub commit: Option<Latency>,
+    /// The latency of whole calls. `None` if no call was completed.
     pub total: Option<Latency>,
-    /// Of the total.
+    /// The distribution of the total latency in buckets of equal width, the fastest first.
     pub histogram: Vec<LatencyBucket>,
+    /// The number and sizes of the blocks with the benchmark's transactions; `None` without any.
     pub blocks: Option<BlockStatistics>,
+    /// The bottleneck of the network; `None` if none could be identified.
     pub limit: Option<Limit>,
 }
 
-/// The distribution of one phase, in milliseconds.
+/// The mean, percentiles and maximum of a latency, in milliseconds.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Latency {
     pub mean: f64,
@@ -46,10 +52,12 @@ pub struct Latency {
     pub max: f64,
 }
 
-/// The calls that took longer than those of the previous bar, and at most `up_to` milliseconds.
+/// A bar of the latency histogram: the calls that took longer than those of the previous bar, and
+/// at most `up_to` milliseconds.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LatencyBucket {
+    /// The upper bound of the bucket, in milliseconds.
     pub up_to: f64,
     pub calls: u64,
 }
@@ -59,7 +67,9 @@ pub struct LatencyBucket {
 #[serde(rename_all = "camelCase")]
 pub struct BlockStatistics {
     pub count: usize,
+    /// The mean number of the benchmark's transactions in a block.
     pub mean_size: f64,
+    /// The largest number of the benchmark's transactions in a block.
     pub max_size: u64,
 }
 

@@ -12,28 +12,39 @@ use std::time::Duration;
 /// its times are equal.
 #[derive(Clone, Copy, Debug)]
 pub struct Times {
+    /// The time from when the call was due until it was endorsed.
     pub endorsed: Duration,
+    /// The time from when the call was due until the orderers accepted it.
     pub submitted: Duration,
+    /// The time from when the call was due until its commit, or the answer to a query.
     pub ended: Duration,
 }
 
-/// The outcomes so far. Histograms are in microseconds, and also cover invalid transactions.
+/// The outcomes of a benchmark's calls so far. Histograms are in microseconds, and also cover
+/// invalid transactions.
 #[derive(Clone, Debug)]
 pub struct Tally {
-    /// Valid transactions, or answered queries.
+    /// The number of valid transactions, or of answered queries.
     pub valid: u64,
-    /// The time from the start to the last of them.
+    /// The time from the start of the benchmark to the end of its last valid call.
     pub elapsed: Duration,
+    /// The microseconds until each transaction was endorsed.
     pub(super) endorsement: Histogram<u64>,
+    /// The microseconds from each endorsement until the orderers accepted the transaction.
     pub(super) ordering: Histogram<u64>,
+    /// The microseconds from acceptance by the orderers until each transaction was committed.
     pub(super) commit: Histogram<u64>,
+    /// The microseconds that each completed call took as a whole.
     pub(super) total: Histogram<u64>,
-    /// The number of these transactions in each block.
+    /// The number of the benchmark's transactions in each block, by block number.
     pub(super) blocks: BTreeMap<u64, u64>,
+    /// The failed calls by cause, such as `timeout` or `MVCC_READ_CONFLICT`.
     pub(super) failures: BTreeMap<String, Failures>,
+    /// The number of transactions that were invalid because of an MVCC or phantom read conflict.
     pub(super) conflicts: u64,
-    /// Requests that exceeded a concurrency limit, including those that were repeated.
+    /// The number of requests that a concurrency limit refused, including those that were repeated.
     pub(super) refusals: u64,
+    /// The concurrency limit that last refused a request, if any did.
     pub(super) exceeded: Option<ConcurrencyLimit>,
 }
 
@@ -41,7 +52,7 @@ pub struct Tally {
 #[derive(Clone, Debug, Default, serde::Serialize)]
 pub struct Failures {
     pub calls: u64,
-    /// The first error; empty if the cause says everything.
+    /// The message of the first such error; empty if the cause says everything.
     pub example: String,
 }
 
@@ -96,7 +107,7 @@ impl Tally {
 
     /// Counts a call that no orderer has accepted.
     pub fn fail(&mut self, error: &Error) {
-        self.note(error);
+        self.count_refusal(error);
         let cause = match error {
             _ if error.exceeded_limit().is_some() => "refused by a concurrency limit",
             Error::Chaincode(_) => "error of the chaincode",
@@ -117,8 +128,9 @@ impl Tally {
         self.count_failure("commit not seen", || format!("transaction {id}: {reason}"));
     }
 
-    /// Notes the error of a request, which may be repeated.
-    pub fn note(&mut self, error: &Error) {
+    /// Counts a refusal if a concurrency limit caused this error. The call does not count as
+    /// failed, because its request may be repeated.
+    pub fn count_refusal(&mut self, error: &Error) {
         if let Some(limit) = error.exceeded_limit() {
             self.refusals += 1;
             self.exceeded = Some(limit);
@@ -143,7 +155,7 @@ impl Tally {
 }
 
 fn record(histogram: &mut Histogram<u64>, time: Duration) {
-    // It grows as needed, and so fails only for thousands of years.
+    // The histogram grows as needed, so recording fails only for times of thousands of years.
     let _ = histogram.record(microseconds(time));
 }
 

@@ -20,13 +20,15 @@ const REFUSALS: [&str; 5] = [
     "no PriorityClass",
 ];
 
-/// The refusal that depends on the labels of the namespace.
+/// Part of the message with which Pod Security admission refuses a pod. This refusal depends on the
+/// labels of the namespace.
 pub(super) const POD_SECURITY: &str = "violates PodSecurity";
 
-/// This only counts for a new workload. The pod of an existing one replaces another.
+/// Part of the message for an exceeded ResourceQuota. It only counts for a new workload, because
+/// the pod of an existing one replaces another.
 const EXCEEDED: &str = "exceeded quota";
 
-/// Whether a workload is in the cluster.
+/// Whether a workload is new, or already exists in the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Existence {
     New,
@@ -34,7 +36,8 @@ pub(super) enum Existence {
 }
 
 impl Cluster {
-    /// Why a dry run cannot create a pod from the manifest of a workload.
+    /// The reason why admission would refuse a workload's pods, from a dry run. `None` if the pod
+    /// is admitted, or the refusal may concern only the dry run. Fails only for transient errors.
     pub(super) async fn refusal_of_pod(
         &self,
         workload: &ObjectKey,
@@ -62,7 +65,8 @@ impl Cluster {
     }
 }
 
-/// A pod that needs no other object: its ServiceAccount and its claims may not exist yet.
+/// The pod for a dry run, from the `spec` of a workload. It needs no other object, because its
+/// ServiceAccount and its claims may not exist yet.
 fn pod(name: &str, workload: &Value) -> Value {
     let template = &workload["template"];
     let mut spec = template["spec"].as_object().cloned().unwrap_or_default();

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-/// The type of an Event.
+/// The `type` of a Kubernetes Event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub enum EventKind {
     Normal,
@@ -18,7 +18,8 @@ pub enum EventKind {
 }
 
 impl Cluster {
-    /// The text of a bundle. `None` until all its ConfigMaps have the content with this checksum.
+    /// Reads the JSON text of an agent's bundle from its ConfigMaps. `None` until together they
+    /// have the content with this checksum.
     pub async fn bundle(&self, bundle: &Key, checksum: &str) -> Result<Option<String>, Error> {
         let maps = collection("v1", "ConfigMap", &bundle.namespace);
         let mut text = String::new();
@@ -36,7 +37,8 @@ impl Cluster {
         Ok(None)
     }
 
-    /// The checksum of a bundle, if it exists.
+    /// The checksum of an agent's bundle, from the annotation of its first ConfigMap; `None` if the
+    /// bundle does not exist.
     pub async fn bundle_checksum(&self, bundle: &Key) -> Result<Option<String>, Error> {
         let maps = collection("v1", "ConfigMap", &bundle.namespace);
         let request =
@@ -47,7 +49,7 @@ impl Cluster {
         }
     }
 
-    /// Adds an Event to a Deployment.
+    /// Creates a Kubernetes Event about a Deployment. The message is cut to 1,000 characters.
     pub async fn event(
         &self,
         deployment: &Key,

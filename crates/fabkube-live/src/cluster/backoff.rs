@@ -4,14 +4,14 @@ use crate::reconcile::retry;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// The attempts at one thing.
+/// Paces repeated attempts at an operation, up to a time limit.
 pub struct Backoff {
     begun: Instant,
     limit: Duration,
 }
 
 impl Backoff {
-    /// The first attempt begins now, and none after `limit`.
+    /// Starts the clock. Once `limit` has passed, [`Self::pause`] allows no further attempt.
     pub fn new(limit: Duration) -> Self {
         Self {
             begun: Instant::now(),
@@ -19,6 +19,7 @@ impl Backoff {
         }
     }
 
+    /// The time since the first attempt began.
     pub fn elapsed(&self) -> Duration {
         self.begun.elapsed()
     }

@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 const MARK: &str = "fabkube/ledgers";
 
 impl Cluster {
-    /// Notes on a claim whose ledgers it has.
+    /// Annotates a volume claim with the mark that says which network its ledgers belong to, and
+    /// labels it with the network's name.
     pub async fn mark_claim(&self, network: &str, claim: &Key, mark: &Mark) -> Result<(), Error> {
         let mark = serde_json::to_string(mark).map_err(unexpected)?;
         let metadata = json!({"labels": {CLAIM_OWNER: network}, "annotations": {MARK: mark}});
@@ -26,7 +27,8 @@ impl Cluster {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
-    /// The volume claims of a namespace. Those that are smaller than in `volumes` get a dry run.
+    /// All volume claims in a namespace. For those that are smaller than in `volumes`, a dry run
+    /// finds out whether the cluster would refuse to enlarge them.
     pub async fn claims(
         &self,
         namespace: &str,

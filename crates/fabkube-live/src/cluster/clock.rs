@@ -9,14 +9,17 @@ use kube::client::Body;
 use time::format_description::well_known::Rfc2822;
 use time::{Duration, OffsetDateTime};
 
-/// New certificates begin at least 4.5 minutes in the past.
+/// The largest accepted difference between the clocks. New certificates are valid from at least 4.5
+/// minutes in the past.
 const TOLERANCE: Duration = Duration::minutes(4);
 
-/// The command's own requests report a cluster that does not answer.
+/// How long to wait for the API server's time. It is short, because the command's own requests
+/// report a cluster that does not answer.
 const DEADLINE: std::time::Duration = std::time::Duration::from_secs(2);
 
 impl Cluster {
-    /// Asks the API server for its time. If that fails, the clocks count as equal.
+    /// Measures how far this machine's clock differs from the API server's, for [`Self::now`]. If
+    /// that fails, the clocks count as equal.
     pub async fn compare_clocks(&mut self) {
         let date = async {
             let request = http::Request::get("/version").body(Body::empty()).ok()?;
@@ -28,13 +31,15 @@ impl Cluster {
         }
     }
 
-    /// The time in the cluster, up to a second early.
+    /// The current time by the API server's clock, up to a second early. Before
+    /// [`Self::compare_clocks`], the time by this machine's clock.
     pub fn now(&self) -> OffsetDateTime {
         clock::now() - self.clock_lead
     }
 
-    /// The error, if the clocks differ too much.
-    pub fn wrong_clock(&self) -> Option<Problem> {
+    /// The problem to report if [`Self::compare_clocks`] has found that this machine's clock
+    /// differs from the cluster's by more than four minutes.
+    pub fn clock_skew_problem(&self) -> Option<Problem> {
         if self.clock_lead.abs() <= TOLERANCE {
             return None;
         }

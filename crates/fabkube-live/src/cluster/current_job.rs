@@ -9,7 +9,8 @@ use fabkube_model::network::names;
 use kube::api::ListParams;
 
 impl Cluster {
-    /// `None` if the namespace has no such Job.
+    /// The name and state of the Job in the manifests that were applied last; `None` if the
+    /// namespace has no such Job.
     pub async fn last_job(
         &self,
         network: &str,
@@ -74,6 +75,7 @@ impl Cluster {
     }
 }
 
+/// How the main container of a pod has ended; `None` if it has not.
 fn end_of_work(pod: &objects::Pod) -> Option<&objects::StateDetails> {
     let main = pod
         .status
@@ -82,14 +84,16 @@ fn end_of_work(pod: &objects::Pod) -> Option<&objects::StateDetails> {
     main.state.terminated.as_ref()
 }
 
-/// A container that keeps a pod from ending. Kubernetes stops those among the init containers.
+/// The name of a container that still runs after the main one has ended, and so keeps the pod from
+/// ending. Sidecars among the init containers do not count, because Kubernetes stops them.
 fn lingering_sidecar(pod: &objects::Pod) -> Option<&str> {
     end_of_work(pod)?;
     let mut all = pod.status.container_statuses.iter();
     Some(&all.find(|one| one.state.running.is_some())?.name)
 }
 
-/// The end of the termination message, in the last attempt.
+/// The last line of the termination message of the main container that has ended last in these
+/// pods.
 fn last_line(pods: &[objects::Pod]) -> Option<&str> {
     let ends = pods.iter().filter_map(end_of_work);
     let last = ends.max_by_key(|end| &end.finished_at)?;

@@ -6,10 +6,11 @@ use fabkube_model::network::names::MANIFEST_CHECKSUM;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// Longer values are left out of descriptions.
+/// The length in bytes of the longest string that the description of a field shows.
 const LONGEST_VALUE: usize = 70;
 
-/// What Kubernetes and Argo CD maintain, and what lists omit.
+/// The paths that are never compared: fields that Kubernetes or Argo CD maintain, or that the items
+/// of a list omit.
 const IGNORED: [&str; 8] = [
     "apiVersion",
     "kind",
@@ -21,22 +22,23 @@ const IGNORED: [&str; 8] = [
     "metadata.annotations.argocd.argoproj.io/tracking-id",
 ];
 
-/// One field. A missing value is null.
+/// A field that differs between two versions of an object. A missing value is null.
 pub(super) struct Field<'a> {
-    /// `spec.containers[peer].image`.
+    /// The path of the field, such as `spec.containers[peer].image`.
     pub path: String,
     pub old: &'a Value,
     pub new: &'a Value,
 }
 
 impl Field<'_> {
-    /// Whether it is the other field, or a part of it.
+    /// Whether this field has the same path as `other`, or is nested in it.
     pub(super) fn is_within(&self, other: &Field<'_>) -> bool {
         let rest = self.path.strip_prefix(&other.path);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     }
 
-    /// Its path, with its values if they are short and cannot be secret.
+    /// The field's path, with its old and new value if they are short and cannot be secret. `kind`
+    /// is the kind of its object.
     fn describe(&self, kind: &str) -> String {
         let path = &self.path;
         // Users put passwords into variables and arguments.
@@ -53,7 +55,7 @@ impl Field<'_> {
     }
 }
 
-/// A value as text, unless it is too long or has parts.
+/// A value as text; `None` for an array, an object or a long string.
 fn text(value: &Value) -> Option<String> {
     match value {
         Value::Array(_) | Value::Object(_) => None,
@@ -89,7 +91,7 @@ fn compare<'a>(path: &mut String, old: &'a Value, new: &'a Value, found: &mut Ve
             }
         }
         (Value::Array(before), Value::Array(after)) => match (names(before), names(after)) {
-            // Mounts can have the same name.
+            // Names identify elements only if they are unique, which those of mounts need not be.
             (Some(one), Some(other)) if (one.len(), other.len()) == (before.len(), after.len()) => {
                 for &name in one.union(&other) {
                     below(["[", name, "]"], named(before, name), named(after, name));
@@ -161,8 +163,8 @@ fn find_leftovers<'a>(
     }
 }
 
-/// Whether an element of a list has these keys. A manifest can leave out defaults, such as the
-/// protocol of a port.
+/// Whether a list element matches `id`, the key fields by which `managedFields` identifies it.
+/// Missing fields match, because a manifest can leave out defaults, such as the protocol of a port.
 fn has_id(item: &Value, id: &Value) -> bool {
     let mut keys = id.as_object().into_iter().flatten();
     keys.all(|(key, value)| item.get(key).is_none_or(|own| own == value))
@@ -172,8 +174,8 @@ fn is_ignored(path: &str) -> bool {
     IGNORED.contains(&path) || path.ends_with(LAST_APPLIED)
 }
 
-/// One line for each field. The checksum of a manifest changes with any other field, so it only
-/// appears alone.
+/// Describes the changed fields of an object of this kind, in one sorted line each. The checksum of
+/// a manifest changes with any other field, so it is listed only if nothing else differs.
 pub(super) fn describe(fields: &[Field<'_>], kind: &str) -> Vec<String> {
     let is_checksum = |field: &Field<'_>| field.path.ends_with(MANIFEST_CHECKSUM);
     let is_alone = fields.iter().all(is_checksum);

@@ -3,8 +3,9 @@
 use super::{Cluster, Error, Script};
 use fabkube_generate::desired::DesiredNode;
 
-/// Prints the domain in the resolver's file `$2`, if it resolves and the domain `$1` does not. A
-/// cluster can serve several domains, and a single query can fail. BusyBox has no getent.
+/// A script that prints the cluster domain from the resolv.conf at `$2`, if that domain resolves
+/// and the domain `$1` does not. It asks twice for `$1`, because a cluster can serve several
+/// domains, and a single query can fail. BusyBox has no getent.
 const OTHER_DOMAIN: &str = r#"
     command -v getent >/dev/null || getent() { nslookup "$2" | grep '^Name:'; }
     resolves() { getent hosts "kubernetes.default.svc.$1." >/dev/null; }
@@ -14,8 +15,9 @@ const OTHER_DOMAIN: &str = r#"
     fi"#;
 
 impl Cluster {
-    /// Fails only if a running node proves that `domain` is wrong. Users may lack the right to run
-    /// commands in pods, and images may lack the programs.
+    /// Checks from a node's pod that `domain` is the cluster's DNS domain. Fails only if the node
+    /// proves it wrong: users may lack the right to run commands in pods, and images may lack the
+    /// programs.
     pub(crate) async fn check_domain(&self, node: &DesiredNode, domain: &str) -> Result<(), Error> {
         let script = Script {
             pod: &node.pod(),

@@ -11,14 +11,15 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::time::{sleep, timeout};
 
-/// The size of the buffers between two pods.
+/// The size in bytes of the buffers for a script's input and output.
 const BUFFER: usize = 1 << 20;
 
-/// A shell script in a container. Its arguments are `$1` and following.
+/// A shell script to run with `sh -e` in a container. Its arguments are `$1` and following.
 #[derive(Clone, Copy)]
 pub struct Script<'a> {
     pub pod: &'a Key,
     pub container: &'static str,
+    /// The source code of the script.
     pub text: &'static str,
     pub arguments: &'a [&'a str],
 }
@@ -37,7 +38,8 @@ pub struct Stream<'a, T> {
 }
 
 impl<T: AsyncRead + Unpin> Stream<'_, T> {
-    /// The next `size` bytes; fewer only at the end.
+    /// Reads the next `size` bytes of the script's output; fewer only at its end. Fails if the
+    /// connection breaks or stalls.
     pub async fn read(&mut self, size: usize) -> Result<Vec<u8>, Error> {
         let mut bytes = Vec::with_capacity(size);
         let mut limited = (&mut self.pipe).take(size as u64);
@@ -55,7 +57,8 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
 }
 
 impl<T: AsyncWrite + Unpin> Stream<'_, T> {
-    /// Returns whether the script still reads. If not, [`Self::finish`] says why.
+    /// Writes bytes to the script's input. Returns `false` if the script no longer reads;
+    /// [`Self::finish`] then says why.
     pub async fn write(&mut self, bytes: &[u8]) -> bool {
         tokio::select! {
             biased;
@@ -84,8 +87,9 @@ impl<'a, T> Stream<'a, T> {
         })
     }
 
-    /// Waits until the script has succeeded. Its input stays open, because before Kubernetes 1.30,
-    /// the end of the input ends the connection.
+    /// Waits until the script ends. Fails if it has failed, with the start of its stderr, or if the
+    /// connection is lost. Its input stays open, because before Kubernetes 1.30, the end of the
+    /// input ends the connection.
     pub async fn finish(mut self) -> Result<(), Error> {
         let pod = self.script.pod;
         match timeout(STALL_LIMIT, self.ended).await {
@@ -107,7 +111,7 @@ impl<'a, T> Stream<'a, T> {
 }
 
 impl Cluster {
-    /// Starts a script, for its output.
+    /// Starts a script, and returns a stream that reads its stdout.
     pub async fn output_of<'a>(
         &self,
         script: Script<'a>,
@@ -118,7 +122,8 @@ impl Cluster {
         Stream::new(script, process, pipe)
     }
 
-    /// Starts a script, for its input. It must know how much to read.
+    /// Starts a script, and returns a stream that writes to its stdin. The script must know how
+    /// much to read, because [`Stream::finish`] does not close its input.
     pub async fn input_of<'a>(
         &self,
         script: Script<'a>,
@@ -131,8 +136,8 @@ impl Cluster {
         Stream::new(script, process, pipe)
     }
 
-    /// Starts a script, and waits for its first byte. Its input ends when the stream is dropped, or
-    /// when this process dies.
+    /// Starts a script that runs until its input ends, and waits for its first byte of output. The
+    /// input ends when the returned stream is dropped, or when this process dies.
     pub async fn hold<'a>(
         &self,
         script: Script<'a>,
@@ -149,7 +154,8 @@ impl Cluster {
         Ok(stream)
     }
 
-    /// Returns the output of a short script.
+    /// Runs a short script, and returns up to 1 MiB of its stdout. Fails if the script fails, or
+    /// takes more than 30 seconds.
     pub async fn exec(&self, script: Script<'_>) -> Result<String, Error> {
         let run = async {
             let mut stream = self.output_of(script).await?;
@@ -162,9 +168,9 @@ impl Cluster {
             .map_err(|_| self.unreachable(format!("no answer from `{}`", script.pod)))?
     }
 
-    /// Passes the output of one script to another. It has no deadline, because its data has no
-    /// limit. `from` must end with `read`, and so stay until `to` has everything: Kubernetes can
-    /// lose the last output of a process that has ended.
+    /// Streams the stdout of `from` to the stdin of `to`. Fails if either script fails or stalls;
+    /// the total time has no limit. `from` must end with the shell's `read`, so that it runs until
+    /// `to` has everything: Kubernetes can lose the last output of a process that has ended.
     pub async fn pipe(&self, from: Script<'_>, to: Script<'_>) -> Result<(), Error> {
         let options = AttachParams::default()
             .stdin(true)

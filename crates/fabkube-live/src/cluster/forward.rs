@@ -9,10 +9,12 @@ use kube::Api;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Shorter than the deadline of a call, which would blame the node for a stalled API server.
+/// The time limit for opening a port-forward. It is shorter than the deadline of a call, which
+/// would blame the node for a stalled API server.
 const DIAL_DEADLINE: Duration = Duration::from_secs(8);
 
-/// Opens a port-forward for each connection, so it also reaches a pod that was replaced.
+/// A dialer that opens a port-forward for each connection, so it also reaches a pod that was
+/// replaced.
 struct Forward {
     cluster: Cluster,
     pods: Api<Pod>,
@@ -21,7 +23,8 @@ struct Forward {
 }
 
 impl Cluster {
-    /// A dialer for a port of a pod.
+    /// Returns a dialer that connects to a port of a pod through the API server. Does not connect
+    /// yet.
     pub fn forward(&self, namespace: &str, pod: String, port: u16) -> Arc<dyn Dialer> {
         Arc::new(Forward {
             cluster: self.clone(),

@@ -12,13 +12,14 @@ use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 
-/// Begins the key of each entry.
+/// The prefix of each entry's key in the ConfigMap. The time of the run follows it.
 const PREFIX: &str = "run-";
 
 const MOST_ENTRIES: usize = 30;
 
 impl Cluster {
-    /// The oldest first. Entries that cannot be read are left out: no decision depends on them.
+    /// The last runs on a network, from its history in a namespace, oldest first. Entries that
+    /// cannot be parsed are left out: no decision depends on them.
     pub async fn history(
         &self,
         network: &str,
@@ -32,7 +33,8 @@ impl Cluster {
             .collect())
     }
 
-    /// Adds an entry, or replaces the one with the same time. Drops the oldest ones.
+    /// Adds an entry to a network's history, or replaces the one with the same time. Keeps the last
+    /// 30 entries, and drops earlier runs that succeeded without changes.
     pub async fn write_history(
         &self,
         network: &str,
@@ -71,7 +73,8 @@ impl Cluster {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
-    /// By key; `None` if the ConfigMap does not exist.
+    /// The JSON text of each history entry, by its key in the ConfigMap; `None` if the ConfigMap
+    /// does not exist.
     async fn history_texts(
         &self,
         network: &str,

@@ -19,36 +19,46 @@ use std::collections::{BTreeMap, BTreeSet};
 const TEMPLATES: &str = "volumeClaimTemplates";
 
 /// The namespaces in which to look for a network's objects.
-pub struct Searched<'a> {
+pub struct SearchedNamespaces<'a> {
+    /// All namespaces to search, including the required ones.
     pub all: BTreeSet<&'a str>,
-    /// Those in which it has nodes. If its objects cannot be listed there, that is an error.
-    pub of_nodes: BTreeSet<&'a str>,
+    /// The namespaces that this run manages. Missing rights to list an essential kind, such as
+    /// Secrets, are an error only in these.
+    pub required: BTreeSet<&'a str>,
 }
 
 /// The result of a search for a network's objects.
 #[derive(Default)]
 pub struct FoundObjects<T> {
+    /// The network's objects, each with its content or its label `component`, depending on the
+    /// search.
     pub objects: BTreeMap<ObjectKey, T>,
-    /// Those that a user has copied with their labels. They are never deleted.
+    /// The objects that have the network's labels only because a user has copied them. They are not
+    /// in `objects`, and are never deleted.
     pub copies: BTreeSet<ObjectKey>,
-    /// An object which shows that a Helm release of the network is installed.
-    pub in_release: Option<ObjectKey>,
-    /// The optional kinds that the user may not list, and so has probably never created.
+    /// A ConfigMap that shows that a Helm release of the network is installed; `None` if none was
+    /// found.
+    pub helm_release_object: Option<ObjectKey>,
+    /// The kinds that were skipped in some namespace because the user may not list them there, and
+    /// so has probably never created them.
     pub hidden_kinds: BTreeSet<&'static str>,
 }
 
-/// Whose an existing object is.
+/// The network that an existing object belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Owner<'a> {
+    /// The network in the files.
     This,
     /// A namespace of another network: networks can share one.
     Shared,
+    /// Another network, with this name.
     Network(&'a str),
+    /// Neither labels nor field managers show that the object is from fabkube.
     Unknown,
 }
 
-/// Helm replaces the label `managed-by`, and uses `instance` for its own releases. Argo CD can
-/// replace `instance`.
+/// Finds out which network a live object belongs to. No single label is enough: Helm replaces
+/// `managed-by` and uses `instance` for its own releases, and Argo CD can replace `instance`.
 fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let instance = label(live, NETWORK);
     let whole = label(live, PART_OF);
@@ -58,7 +68,7 @@ fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     let is_other =
         is_of_fabkube && !networks.contains(&network) && label(manifest, NETWORK) == network;
     if manifest["kind"] == "Namespace" {
-        // The files name it, and its administrator often creates it.
+        // A namespace needs no labels to be ours, because an administrator often creates it.
         return if is_other { Owner::Shared } else { Owner::This };
     }
     // Objects of the user's own templates may have no labels.
@@ -72,22 +82,24 @@ fn owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
     }
 }
 
+/// Whether an object redirects to a node of another company.
 fn is_redirection(object: &Value) -> bool {
     label(object, "app.kubernetes.io/component") == names::EXTERNAL_NODE
 }
 
 impl Cluster {
-    /// The objects that have a manifest, and all others with the network's labels in these
-    /// namespaces. Differences are confirmed by a dry run.
+    /// Compares the cluster with the manifests. Returns the state of each object that has a
+    /// manifest, and of the extra objects with the network's labels in these namespaces.
+    /// Differences are confirmed by a dry run.
     pub async fn objects(
         &self,
         network: &str,
-        namespaces: &Searched<'_>,
+        namespaces: &SearchedNamespaces<'_>,
         manifests: &Manifests,
     ) -> Result<BTreeMap<ObjectKey, ObjectState>, Error> {
         let mut found = self.labelled(network, namespaces).await?.objects;
         let mut objects = BTreeMap::new();
-        // Nothing can be tried in a namespace that does not exist yet.
+        // Namespaces come first, because dry runs fail in one that does not exist yet.
         let (outer, inner): (Vec<_>, Vec<_>) = manifests
             .all
             .keys()
@@ -150,12 +162,12 @@ impl Cluster {
         }
     }
 
-    /// The objects with a network's labels, including those of flows, but without its notes. Each
-    /// has its label `component`.
+    /// The objects with a network's labels, including those of flows, but without its notes and
+    /// objects that have an owner. Each is mapped to the value of its label `component`.
     pub async fn all_objects(
         &self,
         network: &str,
-        namespaces: &Searched<'_>,
+        namespaces: &SearchedNamespaces<'_>,
     ) -> Result<FoundObjects<String>, Error> {
         let found = self.labelled(network, namespaces).await?;
         let own = found.objects.into_iter().filter_map(|(key, object)| {
@@ -166,7 +178,7 @@ impl Cluster {
         Ok(FoundObjects {
             objects: own.collect(),
             copies: found.copies,
-            in_release: found.in_release,
+            helm_release_object: found.helm_release_object,
             hidden_kinds: found.hidden_kinds,
         })
     }
@@ -175,7 +187,7 @@ impl Cluster {
     async fn labelled(
         &self,
         network: &str,
-        namespaces: &Searched<'_>,
+        namespaces: &SearchedNamespaces<'_>,
     ) -> Result<FoundObjects<Value>, Error> {
         let selection = format!("{MANAGED_BY} in ({MANAGER},{HELM}),{PART_OF}");
         let selection = &ListParams::default().labels(&selection);
@@ -190,7 +202,7 @@ impl Cluster {
 
         let mut found = FoundObjects::default();
         for (namespace, kind, items) in concurrently(lists).await {
-            let has_nodes = namespaces.of_nodes.contains(namespace);
+            let has_nodes = namespaces.required.contains(namespace);
             let items = match items {
                 // The cluster lacks this kind.
                 Err(Error::NotFound(_)) => continue,
@@ -203,7 +215,8 @@ impl Cluster {
             for item in items {
                 // Nodes outlive their release, but the ConfigMaps of Jobs do not.
                 if kind == "ConfigMap" && tools::is_in_release(&item, network) {
-                    found.in_release = Some(ObjectKey::new(kind, namespace, name_of(&item)));
+                    found.helm_release_object =
+                        Some(ObjectKey::new(kind, namespace, name_of(&item)));
                 }
                 if !tools::is_deletable(&item, network) {
                     continue;
@@ -219,7 +232,7 @@ impl Cluster {
         Ok(found)
     }
 
-    /// The files in all Secrets of a namespace that have the network's labels.
+    /// The decoded values in all of a network's Secrets in a namespace, without their names.
     pub async fn secret_files(
         &self,
         network: &str,
@@ -236,7 +249,8 @@ impl Cluster {
             .collect())
     }
 
-    /// `None` if it does not exist.
+    /// Reads an object from the cluster; `None` if it does not exist. `manifests` only supplies its
+    /// API version.
     pub(super) async fn get(
         &self,
         manifests: &Manifests,
@@ -246,6 +260,8 @@ impl Cluster {
         self.find(&collection, &object.key.name).await
     }
 
+    /// Compares one object with its manifest. `listed` is the live object if a list has returned
+    /// it; otherwise, it is fetched.
     async fn compare(
         &self,
         network: &str,
@@ -297,7 +313,7 @@ impl Cluster {
         let applier = tools::applier(&live);
         let state = self.difference(manifests, object, manifest, &live).await?;
         Ok(match state {
-            // Applying it would undo an overlay, and Helm refuses to change fields of others.
+            // fabkube's apply would undo an overlay, and Helm refuses to change fields of others.
             ObjectState::Changed(changed) => ObjectState::Changed(Changed {
                 is_unowned: owner == Owner::Unknown || applier.is_some(),
                 applier,
@@ -308,7 +324,8 @@ impl Cluster {
         })
     }
 
-    /// What it would change to apply a manifest to an existing object.
+    /// Finds out with a dry run which fields of the `live` object would change if the manifest were
+    /// applied.
     async fn difference(
         &self,
         manifests: &Manifests,
@@ -387,8 +404,9 @@ impl Cluster {
     }
 }
 
-/// If a manifest has other claim templates than its StatefulSet: their names in the cluster, and
-/// the manifest with these templates.
+/// Prepares a manifest for a dry run, in which claim templates cannot change. If they differ from
+/// those of the live StatefulSet, returns the names of the live ones, and the manifest with the
+/// live ones. Otherwise, returns `None` and the unchanged manifest.
 fn without_new_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>, Value) {
     let mut trial = manifest.clone();
     let [old, new] = [live, manifest].map(|set| set["spec"][TEMPLATES].as_array());

@@ -12,19 +12,20 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Some tools create a Job before the ConfigMap that names it.
+/// How long a Job waits for the ConfigMap to name it as the current Job. Some tools create the Job
+/// before they update that ConfigMap.
 const TIME_TO_BE_NAMED: Duration = Duration::from_secs(15);
 
-/// Which Jobs no longer tell the truth.
+/// Which Jobs to delete, because their result no longer describes the network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outdated {
-    /// The network changes.
+pub enum OutdatedJobs {
+    /// All Jobs that have succeeded or failed. Used when the network is changed.
     Finished,
-    /// The network equals the files.
+    /// Only the Jobs that have failed. Used when the network already equals the files.
     Failed,
 }
 
-impl Outdated {
+impl OutdatedJobs {
     fn includes(self, job: &Value) -> bool {
         items(&job["status"]["conditions"]).any(|condition| match condition["type"].as_str() {
             Some("Failed" | "FailureTarget") => true,
@@ -35,12 +36,13 @@ impl Outdated {
 }
 
 impl Cluster {
-    /// Deletes some of a network's Jobs in these namespaces.
+    /// Deletes the network's Jobs in these namespaces that `outdated` selects. Jobs that the user
+    /// may not list or delete are skipped.
     pub async fn delete_outdated_jobs(
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,
-        outdated: Outdated,
+        outdated: OutdatedJobs,
     ) -> Result<(), Error> {
         for namespace in namespaces {
             let jobs: Vec<Value> = match self.list_jobs(network, namespace).await {
@@ -62,8 +64,9 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns whether a Job is that of the manifests that were applied last. If so, deletes all
-    /// others in its namespace, and an operator that kubectl has left behind. Otherwise, deletes it.
+    /// Returns whether the Job `own` belongs to the manifests that were applied last. If so,
+    /// deletes the network's other Jobs in its namespace, and an operator that kubectl has left
+    /// behind. Otherwise, deletes `own`.
     pub async fn replace_jobs(&self, network: &str, own: &Key) -> Result<bool, Error> {
         let namespace = &own.namespace;
         let backoff = Backoff::new(TIME_TO_BE_NAMED);
@@ -88,7 +91,8 @@ impl Cluster {
         Ok(true)
     }
 
-    /// The name of the Job in the manifests that were applied last.
+    /// The name of the Job in the manifests that were applied last; `None` if no ConfigMap in the
+    /// namespace names one.
     pub(super) async fn current_job(
         &self,
         network: &str,

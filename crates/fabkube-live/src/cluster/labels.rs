@@ -2,36 +2,40 @@
 
 use serde_json::Value;
 
-/// The field manager.
+/// fabkube's name as a field manager, and as the value of the label [`MANAGED_BY`].
 pub(super) const MANAGER: &str = "fabkube";
 
 pub(super) const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 
+/// The label with the name of an object's network.
 pub(super) const NETWORK: &str = "app.kubernetes.io/instance";
 
-/// This has the same value as [`NETWORK`], until a tool replaces one of them.
+/// A second label with the name of an object's network. It has the same value as [`NETWORK`],
+/// unless a tool has replaced one of them.
 pub(super) const PART_OF: &str = "app.kubernetes.io/part-of";
 
-/// The label of claims that fabkube has marked, or whose StatefulSet it has deleted: the name of the
-/// network. Claim templates cannot change, so they have no such label from the start.
+/// The label with the name of a volume claim's network. fabkube adds it when it marks the claim or
+/// deletes its StatefulSet. Claim templates cannot change, so claims do not have it from the start.
 pub(super) const CLAIM_OWNER: &str = "fabkube/network";
 
-/// The component of records and other notes. They are never rendered or pruned.
+/// The value of the label `component` on notes: the ConfigMaps in which fabkube keeps records,
+/// history and markers. They are never rendered or pruned.
 pub(super) const NOTE: &str = fabkube_model::network::names::RECORD;
 
-/// Selects the pods and flows of a network. On objects from git, Argo CD can replace [`NETWORK`].
+/// The label selector for the pods and flows of a network. It can miss objects from git, on which
+/// Argo CD can replace [`NETWORK`].
 pub(super) fn selector(network: &str) -> String {
     format!("{MANAGED_BY}={MANAGER},{NETWORK}={network}")
 }
 
-/// Empty if the object does not have it.
+/// The value of an object's label; empty if the object does not have that label.
 pub(super) fn label<'a>(object: &'a Value, name: &str) -> &'a str {
     object["metadata"]["labels"][name]
         .as_str()
         .unwrap_or_default()
 }
 
-/// The elements of a list; none if it is missing.
+/// The elements of a JSON array; none if the value is not an array.
 pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
@@ -41,7 +45,7 @@ pub(super) fn managers(object: &Value) -> impl Iterator<Item = &Value> {
     items(&object["metadata"]["managedFields"])
 }
 
-/// Empty if the object has none.
+/// An object's `metadata.name`; empty if it has none.
 pub(super) fn name_of(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
 }

@@ -16,39 +16,41 @@ use time::format_description::well_known::Rfc3339;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tracing::debug;
 
-/// Others take a Lease that has not changed for this long. Like client-go, they measure this
-/// themselves, because the clocks of laptops differ.
+/// How long a Lease must stay unchanged before other runs take it. Like client-go, they measure
+/// this themselves, because the clocks of laptops differ.
 const TIME_TO_EXPIRE: Duration = Duration::from_secs(15);
 
-/// The holder stops after this long without a renewal, well before others take over.
+/// How long the holder continues without a successful renewal. It stops well before others take
+/// over.
 const TIME_TO_RENEW: Duration = Duration::from_secs(10);
 
 const RENEWAL_PERIOD: Duration = Duration::from_secs(2);
 
-/// For one attempt to renew or to release. After a stalled renewal, there is time for another.
+/// The time limit for one attempt to renew or release the Leases. After a stalled renewal, there is
+/// time for another.
 const ATTEMPT_DEADLINE: Duration = Duration::from_secs(4);
 
-/// The Lease of a namespace, as the cluster has it.
+/// The Lease of a namespace, as it was read from the cluster; null if it does not exist.
 struct Lease(Value);
 
 impl Lease {
-    /// Empty if there is none.
+    /// The identity of the run that holds the Lease; empty if there is none.
     fn holder(&self) -> &str {
         self.0["spec"]["holderIdentity"]
             .as_str()
             .unwrap_or_default()
     }
 
-    /// `None` if the Lease does not exist.
+    /// The Lease's `resourceVersion`; `None` if the Lease does not exist.
     fn version(&self) -> Option<&str> {
         self.0["metadata"]["resourceVersion"].as_str()
     }
 }
 
 impl Cluster {
-    /// Runs `work` while this process holds the Leases of these namespaces, which must exist. Stops
-    /// it if one is lost. `limit` is for the wait, in which `on_wait` gets the name of another
-    /// holder.
+    /// Runs `work` while this process holds the Leases of these namespaces, which must exist. If
+    /// another run holds one, `on_wait` gets its name. Fails with [`Error::Lease`] if the Leases
+    /// are not acquired within `limit`, or if one is lost, which cancels `work`.
     pub async fn exclusively<T>(
         &self,
         namespaces: &BTreeSet<&str>,
@@ -59,7 +61,7 @@ impl Cluster {
         let held = RefCell::new(Vec::new());
         let all = async {
             let backoff = Backoff::new(limit);
-            // All runs take them in the same order, so none waits for another that waits.
+            // All runs take the Leases in the same order, so they cannot deadlock.
             for namespace in namespaces {
                 self.acquire(namespace, &backoff, &on_wait).await?;
                 held.borrow_mut().push(*namespace);
@@ -76,15 +78,14 @@ impl Cluster {
         result
     }
 
-    /// Gives up those Leases of these namespaces that this process holds. After a failure, they
-    /// expire.
+    /// Releases the Leases that this process holds in these namespaces. If that fails, they expire.
     pub async fn release(&self, namespaces: &BTreeSet<&str>) {
         let all = namespaces.iter().map(|name| self.release_one(name));
         let _ = timeout(ATTEMPT_DEADLINE, join_all(all)).await;
     }
 
     async fn release_one(&self, namespace: &str) {
-        // A renewal that was under way can change it once more.
+        // A renewal that was under way can change the Lease once more.
         while let Ok(lease) = self.own_lease(namespace).await {
             let options = DeleteParams::default().preconditions(Preconditions {
                 resource_version: lease.version().map(str::to_owned),
@@ -98,8 +99,8 @@ impl Cluster {
         }
     }
 
-    /// The run that changes a namespace now. This goes by the clocks of two machines, so it is
-    /// only good for messages.
+    /// The name of the run that holds a namespace's Lease; `None` if there is no Lease, or it has
+    /// expired. This compares the clocks of two machines, so use it only for messages.
     pub async fn lease_holder(&self, namespace: &str) -> Result<Option<String>, Error> {
         let lease = self.lease(namespace).await?;
         let renewed = lease.0["spec"]["renewTime"].as_str().unwrap_or_default();
@@ -144,7 +145,8 @@ impl Cluster {
         }
     }
 
-    /// Returns only if a Lease is lost.
+    /// Keeps renewing the Leases of the `held` namespaces. Returns only if one is lost, with the
+    /// reason.
     async fn renew(&self, held: &RefCell<Vec<&str>>) -> Error {
         let mut renewed = Instant::now();
         loop {
@@ -177,6 +179,7 @@ impl Cluster {
         }
     }
 
+    /// Reads a namespace's Lease. Fails with [`Error::Lease`] unless this process holds it.
     async fn own_lease(&self, namespace: &str) -> Result<Lease, Error> {
         let lease = self.lease(namespace).await?;
         if lease.holder() != self.holder {
@@ -192,7 +195,8 @@ impl Cluster {
         Ok(Lease(found.unwrap_or_default()))
     }
 
-    /// Fails with [`Error::Conflict`] unless the Lease is still as it was `found`.
+    /// Takes or renews a namespace's Lease for this process. Fails with [`Error::Conflict`] if the
+    /// Lease has changed since `found` was read.
     async fn write_lease(&self, namespace: &str, found: &Lease) -> Result<(), Error> {
         let now = OffsetDateTime::now_utc();
         let (hour, minute, second) = now.to_hms();

@@ -14,21 +14,21 @@ use std::time::Duration;
 /// How often `follow` looks for new pods.
 const POLL_PERIOD: Duration = Duration::from_secs(1);
 
-/// The pods with these labels in a namespace.
+/// Selects the pods in a namespace that have all of these labels.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pods<'a> {
     pub namespace: &'a str,
     pub selector: Labels,
 }
 
-/// The logs of the main containers of some pods.
+/// A request to print the logs of the main containers of some pods.
 pub struct Logs<'a> {
     pub pods: &'a BTreeSet<Pods<'a>>,
     /// Whether to wait for new lines, also those of restarted and new pods.
     pub follow: bool,
     /// How many of each pod's earlier lines to print; `None` for all.
     pub tail: Option<u32>,
-    /// Gets the name of a pod, and a line without its end.
+    /// Prints one line. It gets the pod's name, and the line without its line break.
     pub print: &'a dyn Fn(&str, &str) -> io::Result<()>,
 }
 
@@ -40,14 +40,15 @@ struct Process {
     uid: String,
     container: String,
     restarts: u32,
-    /// When the run before it has failed, in RFC 3339, if that run's log is not this one's.
+    /// When the container's previous run has crashed, in RFC 3339. `None` if it has not, or if the
+    /// container has not been restarted yet, so that the current log is still that of the crash.
     crash: Option<String>,
 }
 
 impl Process {
-    /// `None` if the container has no log yet.
+    /// The latest run of a pod's main container; `None` if the container has no log yet.
     fn of(namespace: &str, pod: &objects::Pod) -> Option<Self> {
-        // As for kubectl: service meshes set this when they put their container first.
+        // kubectl reads this too. Service meshes set it when they put their container first.
         let annotations = &pod.metadata.annotations;
         let named = annotations.get("kubectl.kubernetes.io/default-container");
         let container = named.unwrap_or(&pod.spec.main()?.name);
@@ -77,7 +78,7 @@ impl Process {
     }
 }
 
-/// A run of a container.
+/// Which run of a container to read the log of.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Run {
     Current,
@@ -118,19 +119,19 @@ impl Cluster {
                     },
                 }
             };
-            // The log of a run that crashes now has been followed.
+            // The log of a run that has crashed since the start was already printed.
             let found = found.into_iter().map(Process::without_crash);
             let new = found.filter(|process| known.insert(process.clone()));
             streams.extend(new.map(|process| self.print_log(process, None, logs)));
         }
     }
 
-    /// Those that have started.
+    /// The latest run of the main container in each selected pod that has a log.
     async fn processes(&self, wanted: &BTreeSet<Pods<'_>>) -> Result<BTreeSet<Process>, Error> {
         let mut all = BTreeSet::new();
         let namespaces: BTreeSet<_> = wanted.iter().map(|pods| pods.namespace).collect();
         for namespace in namespaces {
-            // Not only fabkube's own pods, because peers can start chaincodes.
+            // This selects more than fabkube's own pods, because peers can start chaincodes.
             let selection = ListParams::default().labels("app.kubernetes.io/component");
             let path = collection("v1", "Pod", namespace).url_path;
             for pod in self.list::<objects::Pod>(path, &selection).await? {
@@ -145,7 +146,8 @@ impl Cluster {
         Ok(all)
     }
 
-    /// The inner error is that of printing.
+    /// Prints the log of one run, after that of the crashed run before it, if any. The outer error
+    /// is from the cluster, and the inner one from printing.
     async fn print_log(
         &self,
         process: Process,
@@ -194,34 +196,40 @@ impl Cluster {
     }
 }
 
-/// A peer follows each failed connection to an orderer with a warning that only announces its next
-/// attempt (`blocksprovider.go`).
+/// Whether a log line is a warning or an error that names a cause. A peer follows each failed
+/// connection to an orderer with a warning that only announces its next attempt
+/// (`blocksprovider.go`).
 fn names_cause(line: &str) -> bool {
     let is_warning = line.contains(" WARN ") || line.contains(" ERRO ");
     is_warning && !line.contains("Attempt to re-connect in")
 }
 
-/// For lines that explain a problem, which are optional. Their machine may be the one that is down.
+/// The time limit for reading log lines that explain a problem. It is short, because they are
+/// optional, and their pod's machine may be the one that is down.
 const LOG_DEADLINE: Duration = Duration::from_secs(3);
 
-/// Enough for a panic with its stack traces.
+/// How many lines to read from the end of a log to explain a problem: enough for a panic with its
+/// stack traces.
 const LAST_LINES: Option<i64> = Some(100);
 
 /// How Go, Node and Java begin the line with the cause of a crash, which a stack trace follows.
 const BEFORE_TRACES: [&str; 3] = ["panic: ", "Error: ", "Exception in thread "];
 
-/// Enough for a fatal error, which has the traces of all goroutines.
+/// How many lines to read from the end of a log to find a stack trace: enough for a fatal error,
+/// which has the traces of all goroutines.
 const TRACE_LINES: i64 = 1000;
 
 impl Cluster {
-    /// The last warning or error of a peer or an orderer that names a cause.
+    /// The last warning or error that names a cause, among the last 100 log lines of a peer or an
+    /// orderer. `None` if there is none, or the log cannot be read.
     pub async fn last_warning(&self, pod: &Key, container: &str) -> Option<String> {
         let lines = self.log(pod, container, LAST_LINES).await;
         lines.into_iter().rfind(|line| names_cause(line))
     }
 
-    /// The first line of a Go panic, or else the last lines.
-    pub(super) async fn last_words(&self, pod: &Key, container: &str) -> Vec<String> {
+    /// The log lines that explain a container's crash: the first line of a Go panic or of a Node or
+    /// Java exception, or else the last three lines.
+    pub(super) async fn crash_lines(&self, pod: &Key, container: &str) -> Vec<String> {
         let mut lines = self.log(pod, container, LAST_LINES).await;
         let is_cause = |line: &&String| BEFORE_TRACES.iter().any(|start| line.starts_with(start));
         match lines.iter().find(is_cause) {
@@ -261,16 +269,18 @@ impl Cluster {
             .await
     }
 
-    /// The end of a container's log.
+    /// The last 1,000 lines of a container's log; empty if it cannot be read.
     pub async fn recent_lines(&self, pod: &Key, container: &str) -> Vec<String> {
         self.log(pod, container, Some(TRACE_LINES)).await
     }
 
-    /// What a container has written at its start.
+    /// The lines in the first MiB of a container's log; empty if it cannot be read.
     pub async fn first_lines(&self, pod: &Key, container: &str) -> Vec<String> {
         self.log(pod, container, None).await
     }
 
+    /// Up to 1 MiB of a container's log: the last `tail_lines` lines, or with `None` from its
+    /// start. Empty if the log cannot be read.
     pub(super) async fn log(
         &self,
         pod: &Key,
@@ -286,6 +296,7 @@ impl Cluster {
         self.lines(&pod.namespace, &pod.name, &selection).await
     }
 
+    /// Reads a pod's log, without blank lines and color codes. Empty after any failure.
     async fn lines(&self, namespace: &str, pod: &str, selection: &LogParams) -> Vec<String> {
         let Ok(request) = collection("v1", "Pod", namespace).logs(pod, selection) else {
             return Vec::new();

@@ -9,14 +9,15 @@ use kube::core::{ApiResource, GroupVersionKind, Request};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// kubectl keeps the last manifest here. fabkube does the same, so that each of them knows which
-/// fields to remove after the other.
+/// The annotation in which kubectl keeps the last applied manifest. fabkube does the same, so that
+/// each of them knows which fields to remove after the other.
 pub(super) const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
-/// All annotations together may have 256 KiB.
+/// The size limit in bytes for a manifest in [`LAST_APPLIED`]. All annotations together may have
+/// 256 KiB.
 const LARGEST_COPY: usize = 200 * 1024;
 
-/// The kinds that every user needs. Others may never have been permitted.
+/// The kinds that every user must be allowed to list. Users may lack the rights for other kinds.
 pub(super) const ESSENTIAL: [&str; 5] = [
     "ConfigMap",
     "Deployment",
@@ -25,7 +26,8 @@ pub(super) const ESSENTIAL: [&str; 5] = [
     "StatefulSet",
 ];
 
-/// Only `destroy` deletes this kind. `apply` never renders it, and its Secret would go with it.
+/// The kind `ExternalSecret`, which only `destroy` deletes. `apply` never renders one, and pruning
+/// it would delete its Secret too.
 pub(super) const EXTERNAL_SECRET: &str = "ExternalSecret";
 
 /// The kinds that are deleted when the files no longer have them, with their API versions.
@@ -50,7 +52,8 @@ pub(super) const PRUNED: [(&str, &str); 18] = [
     ("TLSRoute", "gateway.networking.k8s.io/v1"),
 ];
 
-/// Manifests by their object. They contain private keys, and cannot be printed.
+/// The manifests to apply, as JSON, by kind, namespace and name. They contain private keys, and
+/// cannot be printed.
 #[derive(Clone, Default)]
 pub struct Manifests {
     pub(super) all: BTreeMap<ObjectKey, Value>,
@@ -63,7 +66,8 @@ impl From<BTreeMap<ObjectKey, Value>> for Manifests {
 }
 
 impl Manifests {
-    /// Those of `objects` that `is_wanted` accepts. It gets the namespace and the label `org`.
+    /// Collects the manifests that `is_wanted` accepts. It gets an object's namespace (or its name,
+    /// if it is cluster-wide) and its label `org`.
     pub fn new(objects: &[Manifest], is_wanted: impl Fn(&str, Option<&str>) -> bool) -> Self {
         let all = objects.iter().filter_map(|object| {
             let manifest = serde_json::to_value(object.value()).ok()?;
@@ -79,7 +83,8 @@ impl Manifests {
         Self { all: all.collect() }
     }
 
-    /// The checksum of the agents' bundle among some objects; empty if there is none.
+    /// The checksum of the agents' bundle, from its ConfigMap among `objects`; empty if there is no
+    /// bundle.
     pub fn bundle_checksum(objects: &[Manifest]) -> String {
         let mut parts = objects
             .iter()
@@ -89,13 +94,13 @@ impl Manifests {
         checksum.unwrap_or_default().to_owned()
     }
 
-    /// Sorted by kind, namespace and name.
+    /// The objects that have a manifest, sorted by kind, namespace and name.
     pub fn keys(&self) -> Vec<ObjectKey> {
         self.all.keys().cloned().collect()
     }
 
-    /// Gives an orderer keys that it had before. Its pod template changes too, so that a plan
-    /// replaces them like any old keys.
+    /// Puts an orderer's retired keys into the manifests of its Secrets, for the restore of an
+    /// older backup. Its pod template changes too, so that a plan replaces them like any old keys.
     pub fn use_former_keys(
         &mut self,
         orderer: &DesiredNode,
@@ -124,7 +129,8 @@ impl Manifests {
         }
     }
 
-    /// The collection that contains an object.
+    /// A request builder for the API collection that contains an object. The API version is that of
+    /// its manifest, or else that in [`PRUNED`], or else `v1`.
     pub(super) fn collection(&self, object: &ObjectKey) -> Request {
         let own = self
             .all
@@ -148,7 +154,8 @@ fn unmount_crls(volumes: &mut Value) {
     }
 }
 
-/// The objects of a kind in a namespace, which is empty for cluster-wide kinds.
+/// A request builder for the objects of a kind in a namespace. `namespace` is empty for
+/// cluster-wide kinds.
 pub(super) fn collection(api_version: &str, kind: &str, namespace: &str) -> Request {
     let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
     let plural = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind)).plural;
@@ -159,7 +166,8 @@ pub(super) fn collection(api_version: &str, kind: &str, namespace: &str) -> Requ
     })
 }
 
-/// A manifest with the copy of itself. Secrets get none, because tools show annotations.
+/// A manifest with a copy of itself in the annotation [`LAST_APPLIED`], unless it is too large.
+/// Secrets get no copy, because tools show annotations.
 pub(super) fn annotated(manifest: &Value) -> Value {
     let copy = manifest.to_string();
     let mut manifest = manifest.clone();

@@ -1,5 +1,5 @@
-//! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline,
-//! and is repeated after a failure that can pass.
+//! Access to Kubernetes, with the same configuration as kubectl. Every request has a deadline, and
+//! most are retried after a transient failure.
 
 mod admission;
 mod agents;
@@ -30,8 +30,8 @@ mod write;
 pub use agents::EventKind;
 pub use backoff::Backoff;
 pub use exec::{Script, Stream};
-pub use inventory::{FoundObjects, Searched};
-pub use jobs::Outdated;
+pub use inventory::{FoundObjects, SearchedNamespaces};
+pub use jobs::OutdatedJobs;
 pub use logs::{Logs, Pods};
 pub use manifests::Manifests;
 pub use records::RestoreMarker;
@@ -62,47 +62,57 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::debug;
 
-/// The limit for each request to Kubernetes, and for each question to a node.
+/// The time limit for each request to Kubernetes, and for each query to a Fabric node.
 pub const REQUEST_DEADLINE: Duration = Duration::from_secs(10);
 
-/// How many pods or nodes are asked at once.
+/// The maximum number of concurrent requests to the cluster, its pods or Fabric nodes.
 pub const CONCURRENCY: usize = 16;
 
-/// The name of the context in a pod without a kubeconfig.
+/// The context name that fabkube shows when it runs in a pod without a kubeconfig.
 pub const IN_CLUSTER: &str = "in-cluster";
 
-/// Why a request failed.
+/// Why a request to the cluster, or an operation that consists of several, has failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
+    /// The kubeconfig or the proxy setting is missing or invalid. Holds the reason.
     #[error("no cluster is configured: {0}")]
     NoConfig(String),
+    /// Authentication has failed, in the exec plug-in or at the API server (401).
     #[error("cannot log in to the cluster: {0}")]
     Login(String),
     #[error("cannot use the certificates in the kubeconfig: {0}")]
     Certificate(String),
+    /// The API server, or a pod behind it, gave no answer.
     #[error("cannot reach the cluster at {server}: {reason}")]
     Unreachable { server: String, reason: String },
     /// The API server is busy or has failed (429 or 5xx).
     #[error("the cluster cannot answer now: {0}")]
     Unavailable(String),
+    /// The connection to a script in this pod broke or stalled.
     #[error("the connection to `{0}` was lost")]
     Disconnected(Key),
+    /// The API server denied the request (403), because of RBAC or admission. Holds its message.
     #[error("{0}")]
     Forbidden(String),
+    /// The object or its kind does not exist (404). Holds the message.
     #[error("{0}")]
     NotFound(String),
-    /// The object has changed meanwhile.
+    /// The object was changed concurrently (409), or did not reach the expected state in time.
     #[error("{0}")]
     Conflict(String),
-    /// The request is invalid.
+    /// The request is invalid (400 or 422), or a script in a pod has failed. Holds the message.
     #[error("{0}")]
     Rejected(String),
+    /// This process could not acquire a namespace's Lease in time, or has lost it.
     #[error("{0}")]
     Lease(String),
+    /// A restore of the backup with this name has begun, and has not ended.
     #[error("the restore of `{0}` is unfinished, so nodes may have incomplete data")]
     Restoring(String),
+    /// The record or restore marker in this ConfigMap cannot be read.
     #[error("the record in the ConfigMap `{}` is damaged, or from a newer fabkube", .0.qualified())]
     Record(Key),
+    /// The cluster's DNS domain, which this holds, differs from `clusterDomain` in values.yaml.
     #[error("the cluster's DNS domain is `{0}`, so the nodes cannot reach each other")]
     OtherDomain(String),
     #[error("unexpected answer from the cluster: {0}")]
@@ -110,7 +120,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Whether the same request may succeed later.
+    /// Whether the error is transient, so that the same request may succeed later.
     pub fn is_passing(&self) -> bool {
         matches!(
             self,
@@ -121,7 +131,7 @@ impl Error {
         )
     }
 
-    /// The remedy.
+    /// What the user should do about this error, for the `help:` line.
     pub fn help(&self) -> Advice {
         match self {
             Self::NoConfig(_) => {
@@ -184,30 +194,36 @@ impl Error {
     }
 }
 
-/// A request, unless its name is invalid.
+/// An HTTP request that kube has built, or the error if the object's name is invalid.
 type PreparedRequest = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
 
 /// A Kubernetes cluster. Clones share their connections.
 #[derive(Clone)]
 pub struct Cluster {
-    /// The name of the context, or [`IN_CLUSTER`].
+    /// The name of the kubeconfig context in use, or [`IN_CLUSTER`].
     pub context: String,
-    /// The same, if it was selected by its name, and not as the current one.
+    /// The name of the context if it was given explicitly; `None` if the kubeconfig's current
+    /// context or the pod's service account is used.
     pub selected: Option<String>,
     /// Who runs this process: the name of a user, or of a pod.
     pub user: String,
+    /// The API server's address for messages, with that of its proxy and without credentials.
     server: String,
     client: Client,
-    /// The name of this process in Leases.
+    /// The `holderIdentity` of this process in Leases: the user and a random suffix.
     holder: String,
-    /// Until the API server has answered once, its address may simply be wrong.
+    /// Whether the API server has ever answered. Until then, its address may simply be wrong, so a
+    /// failed request is retried only once.
     has_answered: Arc<AtomicBool>,
-    /// How far this machine's clock is ahead. Zero before [`Self::compare_clocks`].
+    /// How far this machine's clock is ahead of the API server's; negative if it is behind. Zero
+    /// before [`Self::compare_clocks`].
     clock_lead: time::Duration,
 }
 
 impl Cluster {
-    /// Reads the kubeconfig, or uses the pod's own account if there is none. Does not connect yet.
+    /// Configures access to a kubeconfig context, by default the current one. Without either, uses
+    /// the pod's service account. Does not connect yet, but fails if the configuration is invalid
+    /// or its exec plug-in fails.
     pub async fn new(context: Option<&str>) -> Result<Self, Error> {
         let file = kubeconfig().map_err(no_config)?;
         let selected = context.map(str::to_owned);
@@ -231,7 +247,7 @@ impl Cluster {
             }
         };
         config.default_retry = false;
-        // Without a password that the URL may contain.
+        // The URL may contain a password, which messages must not show.
         let mut server = without_user(&config.cluster_url);
         if let Some(proxy) = &config.proxy_url {
             server += &format!(" through the proxy {}", without_user(proxy));
@@ -242,7 +258,8 @@ impl Cluster {
         })
     }
 
-    /// `server` is the address in messages.
+    /// Wraps an existing client. `context` and `server` are the cluster's name and address in
+    /// messages.
     pub fn with_client(context: String, server: String, client: Client) -> Self {
         let variables = [
             "GITHUB_ACTOR",
@@ -265,7 +282,8 @@ impl Cluster {
         }
     }
 
-    /// The values in a Secret, by key.
+    /// The decoded values in a Secret, by their keys in `data`. Fails with [`Error::NotFound`] if
+    /// the Secret does not exist.
     pub async fn secret(&self, key: &Key) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let request = Request::new(format!("/api/v1/namespaces/{}/secrets", key.namespace));
         let secret: objects::Data = self
@@ -298,13 +316,14 @@ impl Cluster {
         Ok(list.items)
     }
 
-    /// Sends a request that has the same effect if it arrives twice.
+    /// Sends an idempotent request, retries it after transient failures, and parses the answer.
     async fn send<T: DeserializeOwned>(&self, request: PreparedRequest) -> Result<T, Error> {
         parse(&self.repeat(request, Error::is_passing).await?)
     }
 
-    /// The same for a request with a precondition. [`Error::Conflict`] then says that this does not
-    /// hold, possibly because of an earlier attempt whose answer was lost.
+    /// Like [`Self::send`], for a request with a precondition. [`Error::Conflict`] is not retried:
+    /// it means that the precondition does not hold, possibly because of an earlier attempt whose
+    /// answer was lost.
     async fn send_conditional<T: DeserializeOwned>(
         &self,
         request: PreparedRequest,
@@ -313,6 +332,8 @@ impl Cluster {
         parse(&self.repeat(request, is_passing).await?)
     }
 
+    /// Sends a request, retries it for up to [`RETRY_LIMIT`] while `is_passing` accepts its error,
+    /// and returns the body of the answer.
     async fn repeat(
         &self,
         request: PreparedRequest,
@@ -334,8 +355,8 @@ impl Cluster {
         }
     }
 
-    /// Waits for one answer, and logs it as `what`. The log has no bodies, because they can contain
-    /// keys.
+    /// Waits up to [`REQUEST_DEADLINE`] for the answer to a request, and logs it as `what`. The log
+    /// has no bodies, because they can contain keys.
     async fn in_time<T>(
         &self,
         what: &str,
@@ -398,7 +419,8 @@ impl Cluster {
     }
 }
 
-/// The results in the order of the tasks. A slow task does not delay the start of others.
+/// Runs up to [`CONCURRENCY`] tasks at once, and returns their results in the order of the tasks. A
+/// slow task does not delay the start of others.
 pub async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::Output> {
     let numbered = tasks
         .enumerate()
@@ -410,13 +432,15 @@ pub async fn concurrently<F: Future>(tasks: impl Iterator<Item = F>) -> Vec<F::O
     results.into_values().collect()
 }
 
+/// The scheme, host and port of a URL, without its user name and password.
 fn without_user(url: &http::Uri) -> String {
     let authority = url.authority().map_or("", |authority| authority.as_str());
     let host = authority.rsplit('@').next().unwrap_or_default();
     format!("{}://{host}", url.scheme_str().unwrap_or("https"))
 }
 
-/// Runs the exec plug-in, if there is one. In a terminal, it may wait for the user.
+/// Creates the client, which runs the kubeconfig's exec plug-in if there is one. In a terminal, the
+/// plug-in gets more time, because it may wait for the user.
 async fn log_in(config: Config) -> Result<Client, Error> {
     let is_interactive = std::io::stdin().is_terminal();
     let limit = REQUEST_DEADLINE * if is_interactive { 30 } else { 2 };
@@ -443,7 +467,8 @@ async fn log_in(config: Config) -> Result<Client, Error> {
     }
 }
 
-/// kube's own texts contain the arguments, the variables and the output of exec plug-ins.
+/// Converts an authentication error to an [`Error::Login`] that reveals no secrets. kube's own
+/// messages contain the arguments, the variables and the output of exec plug-ins.
 fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
     Error::Login(match error.downcast_ref() {
         Some(AuthError::AuthExecRun { out, .. }) => {
@@ -459,7 +484,8 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
     })
 }
 
-/// Like kubectl, but unlike [`Kubeconfig::read`], this skips files that do not exist.
+/// Reads and merges the user's kubeconfig files. Like kubectl, but unlike [`Kubeconfig::read`], it
+/// skips files that do not exist.
 fn kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
     fabkube_model::input::kubeconfig::files()
         .iter()

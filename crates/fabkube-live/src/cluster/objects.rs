@@ -24,12 +24,13 @@ pub(super) struct Metadata {
 }
 
 impl Metadata {
-    /// Empty if the object does not have it.
+    /// The value of a label; empty if the object does not have that label.
     pub(super) fn label(&self, name: &str) -> &str {
         self.labels.get(name).map_or("", String::as_str)
     }
 }
 
+/// An entry of `metadata.ownerReferences`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Owner {
@@ -37,11 +38,12 @@ pub(super) struct Owner {
     pub name: String,
 }
 
-/// A Secret or a ConfigMap.
+/// A Secret or a ConfigMap, or any other object of which only the metadata is needed.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Data {
     pub metadata: Metadata,
+    /// The values by key. Those of a Secret are in base64.
     pub data: BTreeMap<String, String>,
 }
 
@@ -53,7 +55,7 @@ pub(super) struct Job {
 }
 
 impl Job {
-    /// The condition of this type, if it holds.
+    /// The Job's condition of the type `name`, if its status is `True`.
     pub(super) fn condition(&self, name: &str) -> Option<&Condition> {
         let mut all = self.status.conditions.iter();
         all.find(|condition| condition.r#type == name && condition.status == "True")
@@ -70,7 +72,9 @@ pub(super) struct Workload {
 }
 
 impl Workload {
-    /// See [`crate::reconcile::observed::Workload::settings`].
+    /// Digests of the workload's manifest checksum, its pod annotations, and the variables and
+    /// image tag of its first container. They show whether a manifest was applied, even if other
+    /// tools have added to it.
     pub(super) fn settings(&self) -> BTreeSet<String> {
         let template = &self.spec.template;
         let main = template.spec.containers.first();
@@ -114,6 +118,7 @@ pub(super) struct WorkloadStatus {
     pub observed_generation: u64,
     pub replicas: u32,
     pub updated_replicas: u32,
+    /// The newest revision of a StatefulSet; `None` for a Deployment or a Job.
     pub update_revision: Option<String>,
     pub conditions: Vec<Condition>,
 }
@@ -127,6 +132,7 @@ pub(super) struct Condition {
     pub message: String,
 }
 
+/// A pod, or the pod template of a workload.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Pod {
@@ -142,7 +148,8 @@ impl Pod {
             .all(|(key, value)| self.metadata.labels.get(key) == Some(value))
     }
 
-    /// Of a container's image. Admission webhooks can change the registry, and add a digest.
+    /// The tag of a container's image; `None` if the container or the tag is missing. Only tags can
+    /// be compared, because admission webhooks can change the registry, and add a digest.
     pub(super) fn tag(&self, container: &str) -> Option<&str> {
         let containers = &self.spec.containers;
         let image = &containers.iter().find(|one| one.name == container)?.image;
@@ -150,21 +157,23 @@ impl Pod {
         Some(name.rsplit('/').next()?.split_once(':')?.1)
     }
 
-    /// Stays true while it is being deleted, until its container has stopped.
+    /// Whether the pod has the condition `Ready`. It keeps it while it is being deleted, until its
+    /// container has stopped.
     pub(super) fn is_ready(&self) -> bool {
         self.status.condition("Ready", "True").is_some()
     }
 
-    /// When a machine stops reporting, Kubernetes marks its pods as not ready, and leaves the rest
-    /// of their status unchanged (kubernetes `pkg/controller/util/node`, MarkPodsNotReady). Asking
-    /// for the machine itself would need rights for the whole cluster.
+    /// Whether the pod's Kubernetes node has stopped reporting. Kubernetes then marks the pod as
+    /// not ready, and leaves the rest of its status unchanged (kubernetes
+    /// `pkg/controller/util/node`, MarkPodsNotReady). Asking for the machine itself would need
+    /// rights for the whole cluster.
     pub(super) fn has_lost_its_machine(&self) -> bool {
         let unready = self.status.condition("Ready", "False");
         unready.is_some_and(|condition| condition.reason.is_empty())
             && self.status.condition("ContainersReady", "True").is_some()
     }
 
-    /// The names of the claims that it mounts.
+    /// The names of the volume claims that the pod mounts.
     pub(super) fn claims(&self) -> impl Iterator<Item = &str> {
         self.spec
             .volumes
@@ -182,7 +191,8 @@ pub(super) struct PodSpec {
 }
 
 impl PodSpec {
-    /// The container that does the work. In a template of the user, that is the first.
+    /// The container that does the work, recognized by its name. If none has such a name, as in a
+    /// user's template, the first container.
     pub(super) fn main(&self) -> Option<&Container> {
         let mut all = self.containers.iter();
         all.find(|one| names::is_main_container(&one.name))
@@ -198,6 +208,7 @@ pub(super) struct Container {
     pub env: Vec<Variable>,
 }
 
+/// An environment variable of a container. Its value is empty if it comes from `valueFrom`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Variable {
@@ -266,13 +277,14 @@ pub(super) struct PodStatus {
 }
 
 impl PodStatus {
-    /// Init containers come first.
+    /// The statuses of all containers, with init containers first.
     pub(super) fn containers(&self) -> impl Iterator<Item = &ContainerStatus> {
         self.init_container_statuses
             .iter()
             .chain(&self.container_statuses)
     }
 
+    /// The pod's condition of the type `name`, if it has this status.
     pub(super) fn condition(&self, name: &str, status: &str) -> Option<&Condition> {
         self.conditions
             .iter()
@@ -298,6 +310,7 @@ pub(super) struct ContainerState {
     pub terminated: Option<StateDetails>,
 }
 
+/// The details of a container's state: running, waiting or terminated.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct StateDetails {

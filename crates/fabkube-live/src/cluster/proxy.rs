@@ -1,5 +1,5 @@
-//! Chooses the proxy for the API server as kubectl does (Go's `x/net/http/httpproxy`). kube compares
-//! `NO_PROXY` with the proxy's address instead of the server's.
+//! Chooses the proxy for the API server as kubectl does (Go's `x/net/http/httpproxy`). kube
+//! compares `NO_PROXY` with the proxy's address instead of the server's.
 
 use super::Error;
 use http::Uri;
@@ -17,7 +17,7 @@ pub(super) fn in_kubeconfig(file: &Kubeconfig, context: &str) -> Option<String> 
 }
 
 /// The proxy for a server: the `configured` one, or else that of the environment, which `variable`
-/// reads. Fails if its address is invalid.
+/// reads. `None` for a direct connection. Fails if the proxy's address is invalid.
 pub(super) fn choose(
     server: &Uri,
     configured: Option<String>,
@@ -46,6 +46,8 @@ pub(super) fn choose(
         .map_err(|_| Error::NoConfig("the address of its proxy is invalid".to_owned()))
 }
 
+/// Whether a server is reached without a proxy, because it is a loopback address or `no_proxy`
+/// lists it.
 fn is_exempt(server: &Uri, no_proxy: &str) -> bool {
     let host = server.host().unwrap_or_default();
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>();

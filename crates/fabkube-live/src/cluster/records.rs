@@ -14,51 +14,59 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Raise it when an older fabkube would misread a note, or lose a part of it.
+/// The version of the notes' format. Raise it when an older fabkube would misread a note, or lose a
+/// part of it.
 const FORMAT: &str = "1";
 
 const RECORD: &str = "record.json";
 const SIGNATURES: &str = "signatures.json";
 const DIGESTS: &str = "digests";
-/// Beside a record or digests: the [`Desired::first_blocks`] of their writer, separated by spaces.
+/// The ConfigMap key, beside a record or digests, with the hashes of the genesis blocks of the
+/// project that wrote them, separated by spaces.
 const FIRST_BLOCKS: &str = "first-blocks";
 const STOPPED: &str = "stopped.json";
 const RESTORE: &str = "restore";
 
-/// A restore that has begun.
+/// The note in the cluster that a restore has begun, and has not ended yet.
 #[derive(serde::Serialize, serde::Deserialize)]
 pub struct RestoreMarker {
+    /// The name of the backup that is being restored.
     pub backup: String,
-    /// The StatefulSets whose volumes it replaces.
+    /// The StatefulSets whose volumes the restore replaces.
     pub sets: BTreeSet<Key>,
 }
 
-/// What fabkube has noted in one namespace, each with the name of its network.
+/// What fabkube has noted in the ConfigMaps of one namespace, for all networks.
 #[derive(Default)]
 pub struct Notes {
-    /// The networks that have any note here.
+    /// The names of the networks that have any note in the namespace.
     pub networks: BTreeSet<String>,
+    /// The records of channels, each with the name of its network.
     pub records: Vec<(String, Record)>,
+    /// The signatures that agents have published: one list per channel, with the name of its
+    /// network.
     pub signatures: Vec<(String, Vec<PublishedSignature>)>,
-    /// By their ConfigMap.
+    /// The digests of each channel's applied settings, by the ConfigMap that holds them.
     pub digests: BTreeMap<Key, Digests>,
-    /// See [`crate::reconcile::observed::Inventory::stopped`].
+    /// The StatefulSets that a backup has stopped, each with its revision after the stop. An entry
+    /// has no meaning for any other revision.
     pub stopped: BTreeMap<Key, Revision>,
-    /// See [`FIRST_BLOCKS`], by the name of the ConfigMap.
+    /// The value of [`FIRST_BLOCKS`] in each ConfigMap that has one, by the ConfigMap's name.
     first_blocks: BTreeMap<String, String>,
 }
 
 impl Notes {
-    /// Leaves out the records and digests of other networks whose volumes are all gone. Those of the
-    /// files' network stay, because they show that ledgers were lost.
+    /// Leaves out the records and digests of other networks whose volumes are all gone, according
+    /// to the marks of `claims`. Those of the `desired` network stay, because they show that
+    /// ledgers were lost.
     pub fn without_abandoned(mut self, desired: &Desired, claims: &BTreeMap<Key, Claim>) -> Self {
-        if desired.first_blocks.is_empty() {
+        if desired.genesis_fingerprints.is_empty() {
             return self;
         }
         let marks = claims.values().filter_map(|claim| claim.mark.as_ref());
         let known: BTreeSet<_> = marks
             .flat_map(|mark| &mark.blocks)
-            .chain(&desired.first_blocks)
+            .chain(&desired.genesis_fingerprints)
             .map(String::as_str)
             .collect();
         let counts = |name: &str| {
@@ -72,12 +80,18 @@ impl Notes {
     }
 }
 
+/// The hashes of a network's genesis blocks, as the value for [`FIRST_BLOCKS`].
 fn first_blocks(desired: &Desired) -> String {
-    let all: Vec<_> = desired.first_blocks.iter().map(String::as_str).collect();
+    let all: Vec<_> = desired
+        .genesis_fingerprints
+        .iter()
+        .map(String::as_str)
+        .collect();
     all.join(" ")
 }
 
-/// The content of a ConfigMap's file; `None` if it is damaged, or from a newer fabkube.
+/// Parses the JSON under the key `file` of a ConfigMap; `None` if it is missing, damaged, or from a
+/// newer fabkube.
 fn parse<T: DeserializeOwned>(found: &objects::Data, file: &str) -> Option<T> {
     match found.data.get("format") {
         Some(format) if format != FORMAT => None,
@@ -86,8 +100,8 @@ fn parse<T: DeserializeOwned>(found: &objects::Data, file: &str) -> Option<T> {
 }
 
 impl Cluster {
-    /// The records and signatures in a namespace. Fails with [`Error::Record`] if a record cannot
-    /// be read: without it, old files could undo revocations.
+    /// Reads the notes of all networks in a namespace. Fails with [`Error::Record`] if a record
+    /// cannot be read: without it, old files could undo revocations.
     pub async fn notes(&self, namespace: &str) -> Result<Notes, Error> {
         let selector = format!("{MANAGED_BY}={MANAGER},app.kubernetes.io/component={NOTE}");
         let path = collection("v1", "ConfigMap", namespace).url_path;
@@ -103,14 +117,14 @@ impl Cluster {
                     .insert(found.metadata.name.clone(), blocks.clone());
             }
             if found.data.contains_key(SIGNATURES) {
-                // If they cannot be read, their agent signs again.
+                // If the signatures cannot be read, their agent signs again.
                 let signatures = parse(&found, SIGNATURES).unwrap_or_default();
                 notes.signatures.push((network, signatures));
             } else if let Some(text) = found.data.get(DIGESTS) {
                 let key = Key::new(namespace, &found.metadata.name);
                 notes.digests.insert(key, Digests::parse(text));
             } else if found.data.contains_key(STOPPED) {
-                // Without it, the nodes only stay stopped until `apply` starts them.
+                // A damaged marker only leaves the nodes stopped until `apply` starts them.
                 let stopped: BTreeMap<String, Revision> =
                     parse(&found, STOPPED).unwrap_or_default();
                 for (name, revision) in stopped {
@@ -127,7 +141,7 @@ impl Cluster {
         Ok(notes)
     }
 
-    /// Creates or replaces a record.
+    /// Creates or replaces the ConfigMap with a channel's record in a namespace.
     pub async fn write_record(
         &self,
         desired: &Desired,
@@ -164,6 +178,7 @@ impl Cluster {
         self.write_data(&desired.name, key, data).await
     }
 
+    /// Creates or replaces the ConfigMap `key`, with `content` as JSON under the data key `file`.
     pub(super) async fn write_note(
         &self,
         network: &str,
@@ -200,7 +215,7 @@ impl Cluster {
         namespace: &str,
         channel: &str,
     ) -> Result<(), Error> {
-        // Only the record tells the next run that there is such a channel.
+        // The record is deleted last, because only it tells the next run about the channel.
         for name in [
             names::signatures(network, channel),
             names::record(network, channel),
@@ -210,7 +225,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Notes the StatefulSets of a namespace that a backup is about to stop, by name.
+    /// Notes that a backup is about to stop StatefulSets in a namespace. `sets` maps their names to
+    /// the revisions that they will have once they are stopped.
     pub async fn mark_stopped(
         &self,
         network: &str,
@@ -265,7 +281,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// The note in one of these namespaces.
+    /// The marker of a restore that has begun and not ended; `None` if none of these namespaces has
+    /// one. Fails with [`Error::Record`] if the marker cannot be read.
     pub async fn unfinished_restore(
         &self,
         network: &str,
@@ -281,7 +298,8 @@ impl Cluster {
         Ok(None)
     }
 
-    /// Fails with [`Error::Restoring`] if there is such a note.
+    /// Fails with [`Error::Restoring`] if one of these namespaces has the marker of an unfinished
+    /// restore.
     pub async fn check_no_restore(
         &self,
         network: &str,
@@ -291,6 +309,7 @@ impl Cluster {
         found.map_or(Ok(()), |restore| Err(Error::Restoring(restore.backup)))
     }
 
+    /// Deletes a ConfigMap, if it exists.
     pub(super) async fn delete_map(&self, namespace: &str, name: &str) -> Result<(), Error> {
         let maps = collection("v1", "ConfigMap", namespace);
         self.remove(&maps, name, DeleteParams::default()).await

@@ -6,10 +6,12 @@ use fabkube_model::network::names;
 use serde_json::Value;
 use std::borrow::Cow;
 
-/// The label `managed-by` on the objects of a chart, but not in their pod templates.
+/// The value of the label `managed-by` that Helm sets on the objects of a chart, but not in their
+/// pod templates.
 pub(super) const HELM: &str = "Helm";
 
-/// The tool that has applied an object, if that shows.
+/// The tool that has applied an object according to its labels: `Helm` or `Kustomize`. `None` for
+/// any other tool.
 pub(super) fn applier(live: &Value) -> Option<&'static str> {
     match label(live, MANAGED_BY) {
         HELM => Some(HELM),
@@ -17,8 +19,9 @@ pub(super) fn applier(live: &Value) -> Option<&'static str> {
     }
 }
 
-/// The names that an object's network can have. An overlay can replace [`PART_OF`]. If Argo CD tracks
-/// by label, [`NETWORK`] is the name of its application, which can be that of another network.
+/// The two label values that can be the name of an object's network, the more reliable one first.
+/// An overlay can replace [`PART_OF`]. If Argo CD tracks by label, [`NETWORK`] is the name of its
+/// application, which can be that of another network, so both values are [`PART_OF`].
 pub(super) fn networks(live: &Value) -> [&str; 2] {
     let is_tracked_by_label = managers(live).any(|entry| entry["manager"] == "argocd-controller")
         && live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
@@ -30,8 +33,8 @@ pub(super) fn networks(live: &Value) -> [&str; 2] {
     [first, PART_OF].map(|name| label(live, name))
 }
 
-/// Whether an object is a network's, and fabkube's to delete. Helm deletes its own, except those
-/// that the manifests tell it to keep.
+/// Whether an object belongs to this network, and fabkube may delete it. Helm deletes its own
+/// objects, except those that the manifests tell it to keep.
 pub(super) fn is_deletable(live: &Value, network: &str) -> bool {
     let owners = networks(live);
     match label(live, MANAGED_BY) {
@@ -47,15 +50,16 @@ pub(super) fn is_in_release(live: &Value, network: &str) -> bool {
         && !is_kept(live)
 }
 
-/// Other charts use Helm's annotation too, so it is not enough.
+/// Whether an object has the annotations that make both Helm and Flux keep it. Helm's is not
+/// enough, because other charts use it too.
 fn is_kept(live: &Value) -> bool {
     [names::HELM_KEEP, names::FLUX_KEEP]
         .into_iter()
         .all(|(key, text)| live["metadata"]["annotations"][key] == text)
 }
 
-/// Whether a user has made an object with our labels from another one. Any tool may apply the
-/// manifests, so only the traces of a copy can tell.
+/// Whether an object has fabkube's labels only because a user has copied it from another one. Any
+/// tool may apply the manifests, so only the traces of copying show this.
 pub(super) fn is_copy(live: &Value) -> bool {
     let last = last_applied(live);
     let differs = |field: &str| {
@@ -87,23 +91,26 @@ fn is_by_hand(entry: &Value) -> bool {
     manager.starts_with("kubectl-") && !is_kubectl(entry)
 }
 
-/// What kubectl, Argo CD or fabkube has last applied; null if it is unknown.
+/// The manifest that kubectl, Argo CD or fabkube has last applied to an object, from its
+/// annotation; null if it is unknown.
 pub(super) fn last_applied(live: &Value) -> Value {
     let json = live["metadata"]["annotations"][LAST_APPLIED].as_str();
     json.and_then(|json| serde_json::from_str(json).ok())
         .unwrap_or_default()
 }
 
-/// What Helm or an overlay has made of a manifest.
+/// The form in which Helm, Argo CD or an overlay has applied a manifest.
 #[derive(Debug, PartialEq)]
 pub(super) enum Applied {
+    /// The manifest with the tool's changes.
     Known(Value),
-    /// An overlay of the same files, whose result a server-side apply has not recorded.
+    /// An overlay of the same manifest was applied, but its result is unknown, because a
+    /// server-side apply does not record it.
     Unrecorded,
 }
 
-/// `None` unless a tool has replaced a label of the object, or applied an overlay of this very
-/// manifest.
+/// The manifest as another tool has applied it to the `live` object. `None` unless a tool has
+/// replaced a label of the object, or applied an overlay of exactly this manifest.
 pub(super) fn applied(manifest: &Value, live: &Value) -> Option<Applied> {
     let replaced = match applier(live) {
         Some(HELM) => MANAGED_BY,
@@ -118,6 +125,8 @@ pub(super) fn applied(manifest: &Value, live: &Value) -> Option<Applied> {
     Some(Applied::Known(manifest))
 }
 
+/// The result of the overlay that was applied to `live`; `None` unless the checksums show that it
+/// is based on this manifest.
 fn overlay(manifest: &Value, live: &Value) -> Option<Applied> {
     // Secrets have no checksum.
     let wanted = Some(checksum(manifest)?);
@@ -136,7 +145,8 @@ fn checksum(object: &Value) -> Option<&str> {
     object["metadata"]["annotations"][names::MANIFEST_CHECKSUM].as_str()
 }
 
-/// The manifest of a Deployment, with the number of pods that an autoscaler has chosen.
+/// The manifest with the live number of replicas, if an autoscaler scales this Deployment and
+/// neither number is 0. Otherwise, the unchanged manifest.
 pub(super) fn autoscaled<'a>(manifest: &'a Value, live: &Value) -> Cow<'a, Value> {
     let has_autoscaler = managers(live).any(|entry| {
         let manager = entry["manager"].as_str().unwrap_or_default();

@@ -12,24 +12,27 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-/// One port on localhost.
+/// A listening port on localhost, with the pods to which its connections are forwarded.
 pub struct Tunnel<'a> {
     pub listener: TcpListener,
-    /// For connections that ask for no host of `named`.
-    pub usual: &'a [Upstream],
-    /// SDKs with `asLocalhost` dial all nodes at the same port, and name the node only for TLS.
+    /// The pods for connections whose TLS server name matches none of `named`. The first ready one
+    /// is used.
+    pub default_upstreams: &'a [Upstream],
+    /// The pods that a connection can select by its TLS server name (SNI). SDKs with `asLocalhost`
+    /// dial all nodes at the same port, and name the node only for TLS.
     pub named: &'a [&'a Upstream],
 }
 
 impl Cluster {
-    /// Runs until it is dropped. `report` gets the reason for each connection that cannot be made.
+    /// Forwards the connections of a tunnel to their pods, until the future is dropped. `report`
+    /// gets the reason for each connection that cannot be made.
     pub async fn serve(&self, tunnel: Tunnel<'_>, report: &dyn Fn(String)) -> Infallible {
         let mut connections = FuturesUnordered::new();
         loop {
             tokio::select! {
                 accepted = tunnel.listener.accept() => match accepted {
                     Ok((client, _)) => connections.push(self.carry(client, &tunnel)),
-                    // The process has run out of files.
+                    // The process has probably run out of file descriptors.
                     Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
                 },
                 Some(ended) = connections.next() => ended.unwrap_or_else(report),
@@ -37,6 +40,8 @@ impl Cluster {
         }
     }
 
+    /// Forwards one connection to its pod, until it ends. Fails with the reason if the pod cannot
+    /// be reached.
     async fn carry(&self, mut client: TcpStream, tunnel: &Tunnel<'_>) -> Result<(), String> {
         let _ = client.set_nodelay(true);
         let mut first = Vec::new();
@@ -52,7 +57,7 @@ impl Cluster {
         });
         let candidates = match named {
             Some(named) => std::slice::from_ref(*named),
-            None => tunnel.usual,
+            None => tunnel.default_upstreams,
         };
         let Some(upstream) = self.first_ready(candidates).await else {
             return Ok(());
@@ -70,7 +75,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// If none is ready, the first: a peer without a chaincode is not ready, but answers.
+    /// The first candidate whose pod is ready, or else the first of all: a peer without a chaincode
+    /// is not ready, but answers. `None` if there are no candidates.
     async fn first_ready<'a>(&self, candidates: &'a [Upstream]) -> Option<&'a Upstream> {
         if let [only] = candidates {
             return Some(only);
@@ -87,7 +93,8 @@ impl Cluster {
     }
 }
 
-/// The host in a TLS ClientHello. Adds the bytes that it reads to `read`.
+/// Reads a TLS ClientHello, and returns its server name; `None` if it has none, or the client does
+/// not speak TLS. Appends the bytes that it reads to `read`.
 async fn server_name(client: &mut TcpStream, read: &mut Vec<u8>) -> Option<String> {
     let mut acceptor = rustls::server::Acceptor::default();
     loop {

@@ -15,13 +15,15 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The name of a helper's container, and its component. It mounts its volume at `/volume`.
+/// The container name and the label `component` of a helper pod, which mounts a node's volume at
+/// `/volume`.
 pub const HELPER: &str = "volume";
 
-/// Ends after `$0` seconds without another process, so that a killed run does not hold a volume.
+/// The script of a helper pod. It ends after `$0` seconds without another process, so that a killed
+/// run does not hold a volume.
 const IDLE: &str = r"trap exit TERM; n=0; while [ $n -lt $0 ]; do sleep 1; set -- /proc/[0-9]*; n=$(($# > 1 ? 0 : n + 1)); done";
 
-/// A StatefulSet as the cluster has it.
+/// A StatefulSet as it was read from the cluster.
 pub struct StatefulSet {
     pub key: Key,
     found: Value,
@@ -32,12 +34,12 @@ fn stateful_sets(namespace: &str) -> Request {
 }
 
 impl StatefulSet {
-    /// How many pods it should have.
+    /// The number of pods in the StatefulSet's `spec.replicas`.
     pub fn replicas(&self) -> u64 {
         self.found["spec"]["replicas"].as_u64().unwrap_or(1)
     }
 
-    /// Its generation grows with each change.
+    /// The StatefulSet's UID and generation, which together identify one version of its spec.
     pub fn revision(&self) -> Revision {
         let metadata = &self.found["metadata"];
         Revision {
@@ -46,24 +48,28 @@ impl StatefulSet {
         }
     }
 
-    /// The names of its claim templates, without that of Docker, which only caches images.
+    /// The names of the StatefulSet's claim templates with data: `data` and `couchdb`, if it has
+    /// them. Docker's volume is left out, because it only caches images.
     pub fn volumes(&self) -> impl Iterator<Item = &str> {
         items(&self.found["spec"]["volumeClaimTemplates"])
             .map(name_of)
             .filter(|name| ["data", "couchdb"].contains(name))
     }
 
-    /// The claim of one of its pods.
+    /// The key of the volume claim that the pod with this ordinal has for the claim template
+    /// `volume`.
     pub fn claim(&self, volume: &str, ordinal: usize) -> Key {
         let name = format!("{volume}-{}-{ordinal}", self.key);
         Key::new(&self.key.namespace, &name)
     }
 
-    /// All its claims, if it has this many pods.
+    /// The keys of the claims that the StatefulSet's first `pods` pods have for [`Self::volumes`].
     pub fn claims(&self, pods: usize) -> impl Iterator<Item = Key> {
         (0..pods).flat_map(move |pod| self.volumes().map(move |volume| self.claim(volume, pod)))
     }
 
+    /// The manifest of a helper pod that mounts `claim`, with the image and the settings of the
+    /// container that mounts `volume`.
     fn helper(&self, name: &str, volume: &str, claim: &str, idle: Duration) -> Value {
         let metadata = &self.found["metadata"];
         let template = &self.found["spec"]["template"]["spec"];
@@ -110,7 +116,7 @@ impl StatefulSet {
 }
 
 impl Cluster {
-    /// Fails with [`Error::NotFound`] if it is not deployed.
+    /// Reads a StatefulSet. Fails with [`Error::NotFound`] if it is not deployed.
     pub async fn stateful_set(&self, key: &Key) -> Result<StatefulSet, Error> {
         let request = stateful_sets(&key.namespace).get(&key.name, &GetParams::default());
         Ok(StatefulSet {
@@ -127,7 +133,7 @@ impl Cluster {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
-    /// Waits until a pod is gone.
+    /// Waits until a pod no longer exists. Fails after `limit`.
     pub async fn wait_until_gone(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
         self.wait_for_pod(pod, limit, |found| found.is_none()).await
     }
@@ -155,8 +161,9 @@ impl Cluster {
         }
     }
 
-    /// Starts a helper that mounts a claim like the container with this `volume`, and returns its
-    /// pod. It may take `limit` to start, and ends when nothing has run in it for `idle`.
+    /// Starts a helper pod that mounts `claim` at `/volume`, and returns the pod's key. It runs
+    /// like the container of `set` that mounts `volume`, and ends when nothing has run in it for
+    /// `idle`. Fails if the claim does not exist, or the pod does not start within `limit`.
     pub async fn mount(
         &self,
         set: &StatefulSet,
@@ -194,7 +201,7 @@ impl Cluster {
         Ok(pod)
     }
 
-    /// Deletes a helper, and waits until it is gone.
+    /// Deletes a helper pod, and waits until it is gone. Fails after `limit`.
     pub async fn unmount(&self, pod: &Key, limit: Duration) -> Result<(), Error> {
         let pods = collection("v1", "Pod", &pod.namespace);
         self.remove(&pods, &pod.name, DeleteParams::default())
@@ -202,8 +209,8 @@ impl Cluster {
         self.wait_until_gone(pod, limit).await
     }
 
-    /// Deletes the helpers that mount one of these claims. Even one that has ended keeps its claim
-    /// from being deleted.
+    /// Deletes the helper pods that mount one of these claims, and waits up to `limit` for each.
+    /// Even a pod that has ended keeps its claim from being deleted.
     pub async fn unmount_all(
         &self,
         network: &str,

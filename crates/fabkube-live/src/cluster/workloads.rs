@@ -11,11 +11,14 @@ use futures_util::{StreamExt, stream};
 use kube::api::ListParams;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Helm replaces `managed-by` on the objects of a chart, but not in their pod templates.
+/// The label selector for workloads and pods that may be fabkube's, except those of flows. It
+/// includes Helm's, because Helm replaces `managed-by` on the objects of a chart, though not in
+/// their pod templates.
 const SELECTOR: &str =
     "app.kubernetes.io/managed-by in (fabkube,Helm),app.kubernetes.io/component!=flow";
 
-/// Reasons of waiting containers (kubernetes `pkg/kubelet/images/types.go`).
+/// The reasons for which a container waits if its image cannot be pulled (kubernetes
+/// `pkg/kubelet/images/types.go`).
 const IMAGE_ERRORS: [&str; 4] = [
     "ErrImagePull",
     "ImagePullBackOff",
@@ -24,7 +27,8 @@ const IMAGE_ERRORS: [&str; 4] = [
 ];
 
 impl Cluster {
-    /// The StatefulSets and Deployments that fabkube has rendered, with their pods.
+    /// The StatefulSets and Deployments in a namespace that fabkube has rendered, for any network,
+    /// with their pods.
     pub async fn workloads(
         &self,
         namespace: &str,
@@ -46,8 +50,9 @@ impl Cluster {
         Ok(all.buffer_unordered(CONCURRENCY).collect().await)
     }
 
-    /// The pods with a network's labels, except those that end by themselves: of Jobs, Workflows and
-    /// backups. Each has the name of its StatefulSet or Deployment.
+    /// A network's pending and running pods in a namespace, each mapped to the name of its
+    /// StatefulSet or Deployment, or to `None` if it has no owner. Leaves out pods that are being
+    /// deleted, and those that end on their own: of Jobs, Workflows and backups.
     pub async fn pods(
         &self,
         network: &str,
@@ -77,7 +82,7 @@ impl Cluster {
         Ok(pods)
     }
 
-    /// The names of all Secrets or ConfigMaps in a namespace.
+    /// The names of all objects of a core kind, such as `Secret` or `ConfigMap`, in a namespace.
     pub async fn object_names(
         &self,
         kind: &str,
@@ -89,6 +94,7 @@ impl Cluster {
         Ok(items.map(|item| name_of(item).to_owned()).collect())
     }
 
+    /// Describes a workload and its pods, which it selects from `all` pods of the namespace.
     async fn workload(
         &self,
         namespace: &str,
@@ -131,8 +137,8 @@ impl Cluster {
         workload
     }
 
-    /// Why Kubernetes cannot create pods. Deployments have a condition for this, and StatefulSets
-    /// an event.
+    /// The reason why Kubernetes cannot create a workload's pods, if it reports one. Deployments
+    /// have a condition for this, and StatefulSets an event.
     async fn creation_failure(&self, namespace: &str, found: &objects::Workload) -> Option<String> {
         for condition in &found.status.conditions {
             if condition.r#type == "ReplicaFailure" {
@@ -142,11 +148,12 @@ impl Cluster {
         self.warning_event(namespace, &found.metadata.name).await
     }
 
-    /// Adds what the pod's own status does not say. A failure here only costs details.
+    /// Adds details from logs, events and volume claims to a pod that is not ready. Requests that
+    /// fail are ignored.
     async fn explain(&self, namespace: &str, found: &objects::Pod, pod: &mut ObservedPod) {
         if let PodState::Crashing { container, .. } = &pod.state {
             let key = Key::new(namespace, &pod.name);
-            pod.details.extend(self.last_words(&key, container).await);
+            pod.details.extend(self.crash_lines(&key, container).await);
         }
         // Before Kubernetes 1.32, only an event has the registry's answer between two attempts.
         if matches!(pod.state, PodState::NoImage { .. }) {
@@ -165,7 +172,8 @@ impl Cluster {
         }
     }
 
-    /// Tells claims that cannot get a volume from those that wait for one.
+    /// Sets a pod's state to [`PodState::UnboundClaims`] if one of its claims cannot get a volume.
+    /// A claim that only waits for one adds at most a detail.
     async fn explain_claims(&self, namespace: &str, found: &objects::Pod, pod: &mut ObservedPod) {
         // The scheduler keeps this reason until it tries again.
         if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
@@ -200,13 +208,16 @@ impl Cluster {
         }
     }
 
-    /// The message of the last warning about an object.
+    /// The message of the last warning event about the object with this name; `None` if there is
+    /// none, or events cannot be read.
     pub(super) async fn warning_event(&self, namespace: &str, name: &str) -> Option<String> {
         let event = self.events(namespace, name, ",type=Warning").await.pop()?;
         Some(event.message)
     }
 
-    /// Why a controller cannot create pods. Events outlive an earlier object with the same name.
+    /// The message of the last `FailedCreate` event of the controller `of`, which says why it
+    /// cannot create pods. It selects by UID, because events outlive an earlier object with the
+    /// same name.
     pub(super) async fn creation_event(
         &self,
         namespace: &str,
@@ -217,7 +228,8 @@ impl Cluster {
         Some(event.message)
     }
 
-    /// The events of an object, oldest first. `filter` continues the field selector.
+    /// The events of an object, oldest first; empty if they cannot be read. `filter` is appended to
+    /// the field selector, and so is empty or begins with a comma.
     async fn events(&self, namespace: &str, name: &str, filter: &str) -> Vec<Event> {
         let selection =
             ListParams::default().fields(&format!("involvedObject.name={name}{filter}"));
@@ -237,7 +249,8 @@ fn claim_event(events: &[Event]) -> Option<&Event> {
     failure.or(events.last())
 }
 
-/// Whether waiting will not give a claim its volume. Slow CSI drivers report failures too.
+/// Whether an event shows that waiting will not give a claim its volume. Timeouts do not count,
+/// because slow CSI drivers report them as failures too.
 fn is_refusal(event: &Event) -> bool {
     const SLOW: &[&str] = &["deadline", "timeout", "timed out", "aborted", "unavailable"];
     let message = event.message.to_lowercase();
@@ -258,7 +271,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedW
     } = found;
     let main = spec.template.spec.main();
     let package = main.and_then(|main| main.env.iter().find(|env| env.name == "CHAINCODE_ID"));
-    // Argo CD can replace this label, except in the pod template.
+    // Argo CD can replace the network's label, except in the pod template.
     let network = spec.template.metadata.labels.get(NETWORK);
     // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
     let is_replacing = status.update_revision.is_none()
@@ -283,7 +296,8 @@ fn read_workload(found: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedW
     }
 }
 
-/// `main` is the name of its main container, and `revision` the newest one of its StatefulSet.
+/// Derives the state of a pod from its status. `main` is the name of its main container, and
+/// `revision` the newest revision of its StatefulSet, or `None` for other pods.
 pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>) -> ObservedPod {
     let status = &pod.status;
     let unscheduled = status.condition("PodScheduled", "False");
@@ -340,6 +354,7 @@ pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>
     }
 }
 
+/// The state of a pod whose container has this status; `None` if the container is not failing.
 fn failure(status: &ContainerStatus) -> Option<PodState> {
     let waiting = status.state.waiting.as_ref();
     let ended = match waiting.map(|waiting| waiting.reason.as_str()) {
@@ -350,7 +365,7 @@ fn failure(status: &ContainerStatus) -> Option<PodState> {
         }
         Some("CreateContainerConfigError") => return Some(PodState::Misconfigured),
         Some("CrashLoopBackOff" | "RunContainerError") => status.last_state.terminated.as_ref()?,
-        // Init containers end with 0.
+        // An exit code of 0 is not a failure, because init containers end that way.
         _ => status
             .state
             .terminated

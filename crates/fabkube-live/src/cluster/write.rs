@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Whether a request has an effect.
+/// Whether a request changes the cluster, or is only validated in a server-side dry run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum WriteMode {
     Write,
@@ -22,7 +22,8 @@ pub enum WriteMode {
 }
 
 impl Cluster {
-    /// Creates or updates an object with a server-side apply.
+    /// Creates or updates an object with a server-side apply, and takes over the fields that
+    /// `kubectl apply` owns. Does nothing if `manifests` lacks the object.
     pub async fn apply(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
         let Some(manifest) = manifests.all.get(object) else {
             return Ok(());
@@ -49,8 +50,8 @@ impl Cluster {
         .map(drop)
     }
 
-    /// Creates the objects that do not exist. StatefulSets come last, so that one of them is still
-    /// missing after any interruption.
+    /// Creates the objects of `manifests` that do not exist, except namespaces. StatefulSets come
+    /// last, so that one of them is still missing after any interruption.
     pub async fn create_missing(&self, manifests: &Manifests) -> Result<(), Error> {
         let mut objects = manifests.keys();
         objects.retain(|object| object.kind != "Namespace");
@@ -63,7 +64,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Whether a namespace is known not to exist. Many users may not read namespaces.
+    /// Whether a namespace is known not to exist. `false` if the user may not read namespaces, as
+    /// is common.
     pub async fn lacks_namespace(&self, name: &str) -> Result<bool, Error> {
         match self
             .find::<IgnoredAny>(&collection("v1", "Namespace", ""), name)
@@ -74,8 +76,8 @@ impl Cluster {
         }
     }
 
-    /// Applies StatefulSets without pods, with their own Secrets and all that their pods mount.
-    /// Skips those that the manifests lack.
+    /// Applies these StatefulSets with 0 replicas, together with their own Secrets and all Secrets
+    /// and ConfigMaps that their pods mount. Skips those that the manifests lack.
     pub async fn apply_stopped(&self, manifests: &Manifests, sets: &[&Key]) -> Result<(), Error> {
         let own = stopped(manifests, sets);
         for object in own.keys() {
@@ -84,7 +86,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Returns the object after a server-side apply.
+    /// Sends `manifest` in a forced server-side apply, and returns the resulting object.
+    /// `manifests` only supplies the API version.
     pub(super) async fn patch(
         &self,
         manifests: &Manifests,
@@ -100,7 +103,8 @@ impl Cluster {
         self.send(request).await
     }
 
-    /// Deletes a StatefulSet without its pod, and creates it again.
+    /// Deletes a StatefulSet while its pods keep running, and creates it again from its manifest.
+    /// This changes fields that are immutable.
     pub async fn recreate(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
         let collection = manifests.collection(object);
         self.remove(&collection, &object.key.name, DeleteParams::orphan())
@@ -117,11 +121,12 @@ impl Cluster {
         self.apply(manifests, object).await
     }
 
-    /// Deletes an object of a built-in template, or a volume claim.
+    /// Deletes an object of a kind that the built-in templates use, or a volume claim, if it
+    /// exists. The claims of a StatefulSet stay, and get a label with the name of their network.
     pub async fn delete(&self, object: &ObjectKey) -> Result<(), Error> {
         if object.kind == "StatefulSet" {
             match self.label_claims(object).await {
-                // `destroy` then leaves them, and says so.
+                // `destroy` leaves claims without the label, and says so.
                 Err(Error::Forbidden(_)) => {}
                 labelled => labelled?,
             }
@@ -199,8 +204,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a network has no pods in a namespace, except those of the `kept` objects.
-    /// Deletes those that have no owner to do so.
+    /// Waits until a network has no pods in a namespace, except those of the `kept` workloads, and
+    /// fails after `limit`. Deletes pods that have no owner, because nothing else would.
     pub async fn wait_for_no_pods(
         &self,
         network: &str,
@@ -243,6 +248,7 @@ impl Cluster {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
+    /// Deletes an object from a collection. Succeeds if it does not exist.
     pub(super) async fn remove(
         &self,
         collection: &Request,
@@ -263,8 +269,9 @@ fn is_pod_of(workload: &ObjectKey, pod: &str) -> bool {
     workload.is_workload() && pod.rsplitn(suffixes + 1, '-').last() == Some(&workload.key.name)
 }
 
-/// An object's `managedFields`, with those of kubectl given to fabkube; `None` if kubectl has none.
-/// Otherwise, fields that the files no longer have would stay (client-go `util/csaupgrade`).
+/// An object's `managedFields`, with the fields of kubectl transferred to fabkube; `None` if
+/// kubectl owns none. Without this transfer, fields that the files no longer have would stay
+/// (client-go `util/csaupgrade`).
 fn adopted(live: &Value) -> Option<Vec<Value>> {
     fn unite(all: &mut Value, more: &Value) {
         for (key, below) in more.as_object().into_iter().flatten() {
@@ -295,7 +302,8 @@ fn adopted(live: &Value) -> Option<Vec<Value>> {
     Some(others)
 }
 
-/// StatefulSets without pods, with their own Secrets and all that their pods mount.
+/// The manifests of these StatefulSets with 0 replicas, of their own Secrets, and of all Secrets
+/// and ConfigMaps that their pods mount.
 fn stopped(manifests: &Manifests, sets: &[&Key]) -> Manifests {
     let mut mounts = BTreeSet::new();
     let mut own = BTreeMap::new();

@@ -1,7 +1,8 @@
-//! `plan` and `apply`: first the proposals of others, then a plan for each stage of the keys.
+//! `plan` and `apply`: first the proposals of other companies, then a plan for each stage of a CA
+//! replacement, or a single plan if there is none.
 
 use super::prepare::{save_block, unsaved_blocks};
-use super::proposals::{self, Waiting};
+use super::proposals::{self, WaitingProposal};
 use super::state::State;
 use super::target::DeployTarget;
 use super::{Error, Message, Question, UserInterface, quietly, until};
@@ -35,8 +36,9 @@ pub async fn plan(
     }
 }
 
-/// Signs the proposals of other companies, and makes the network equal to the files. Nothing is
-/// written before the user has agreed. If `stop` ends first, it releases the Lease.
+/// Signs the `given` proposals of other companies, and makes the network equal to the files.
+/// Nothing is written before the user has agreed. If `stop` completes first, releases the Leases,
+/// and fails with [`Error::Interrupted`].
 pub async fn apply(
     target: DeployTarget,
     given: Vec<Signable>,
@@ -53,11 +55,12 @@ pub async fn apply(
     apply.state.end(&apply.target, ended).await
 }
 
+/// One run of the command `apply`.
 struct Apply<'a, U> {
     target: DeployTarget,
     state: State,
     /// The proposals that lack the signatures of others.
-    waiting: Vec<Waiting>,
+    waiting: Vec<WaitingProposal>,
     user: &'a U,
 }
 
@@ -129,7 +132,7 @@ impl<U: UserInterface> Apply<'_, U> {
         Ok(())
     }
 
-    /// Makes the network equal to the files in their present stage.
+    /// Makes the network equal to the files, for the current stage of any CA replacement.
     async fn apply_stage(&mut self) -> Result<(), Error> {
         let user = self.user;
         let (mut plan, unbuilt) = self.target.plan().await?;
@@ -163,6 +166,7 @@ impl<U: UserInterface> Apply<'_, U> {
         Ok(())
     }
 
+    /// Shows a plan, and returns the user's consent. Fails if the plan has refusals.
     async fn confirm(&self, plan: &Plan) -> Result<Consent, Error> {
         if !plan.refusals.is_empty() {
             self.user.note(&self.target.live.heading());
@@ -184,7 +188,7 @@ impl<U: UserInterface> Apply<'_, U> {
                 .tell(Message::Generated(&options.project, &saved.additions));
         }
         if let Some(replacing) = &options.replacing {
-            quietly(|problems| pipeline::save_stages(&options.project, replacing, problems))?;
+            quietly(|problems| pipeline::save_ca_rotations(&options.project, replacing, problems))?;
         }
         Ok(())
     }

@@ -18,27 +18,31 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// What a command does with the store, which decides the keys that it needs.
+/// What a command does with the backup store. This decides which keys it needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum BackupAccess {
     Create,
     Restore,
+    /// Listing or verifying backups.
     Read,
     Delete,
 }
 
-/// A project with its open store of backups.
+/// A project with its open backup store, for one `backup` command.
 pub struct BackupSession {
+    /// The desired network, the facts for its plans, and the limits of this run.
     pub input: Rc<PlanInput>,
     pub store: BackupStore,
     pub(super) options: DeployOptions,
     pub(super) network: Network,
-    /// Not every command needs a cluster.
+    /// Access to the running network, or why there is none. Not every command needs a cluster.
     live: Result<Live, cluster::Error>,
 }
 
 impl BackupSession {
-    /// Reads the key for backups, and opens the store. The caller closes it.
+    /// Reads the key for backups, and opens the store, which the caller must close. To create or
+    /// restore a backup, the private keys of the managed orgs' administrators must be present. An
+    /// error in `cluster` only matters once a cluster is needed.
     pub async fn open(
         prepared: Prepared,
         access: BackupAccess,
@@ -86,7 +90,8 @@ impl BackupSession {
         })
     }
 
-    /// The running network, after the user has seen which one it is.
+    /// Tells the user which network and cluster the command works on, and returns access to that
+    /// network. Fails if no cluster is available.
     pub(super) fn announce(&self, user: &impl UserInterface) -> Result<&Live, Error> {
         let live = self.live()?;
         user.note(&live.heading());
@@ -101,9 +106,9 @@ impl BackupSession {
     pub async fn create(&mut self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         self.announce(user)?;
         if self.store.key.is_none() {
-            self.store.key = Some(self.first_key(user).await?);
+            self.store.key = Some(self.generate_first_key(user).await?);
         }
-        check_agreed(self.live()?, &self.store).await?;
+        check_backup_key(self.live()?, &self.store).await?;
         create(self.live()?, &self.input, &self.store, name, user).await?;
         if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
@@ -114,9 +119,9 @@ impl BackupSession {
         Ok(())
     }
 
-    /// Generates the project's key for backups. In CI, it could be lost after each run: then the
-    /// store has encrypted backups, and the project has no key.
-    async fn first_key(&self, user: &impl UserInterface) -> Result<BackupKey, Error> {
+    /// Generates the project's key for backups. Fails if the store already has a complete backup:
+    /// the key was then probably lost, as can happen after each run in CI.
+    async fn generate_first_key(&self, user: &impl UserInterface) -> Result<BackupKey, Error> {
         let all = self.store.list().await?;
         if let Some((name, _)) = all.iter().find(|(_, file)| file.is_ok()) {
             let message = format!("the project has no key for backups, but `{name}` is encrypted");
@@ -154,7 +159,9 @@ impl BackupSession {
         Ok(())
     }
 
-    /// Deletes a backup with consent, unless it is still being written or restored.
+    /// Deletes a backup after the user has agreed. Fails if it does not exist, or its restore is
+    /// unfinished. For an incomplete backup, first waits for the Leases, because it may still be
+    /// being written.
     pub async fn delete(&self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
         let all = self.store.list().await?;
         let Some((_, index)) = all.iter().find(|(other, _)| other == name) else {
@@ -185,8 +192,9 @@ impl BackupSession {
     }
 }
 
-/// Only the administrators' keys tie the key for backups to the network. A pull request could
-/// remove their sealed copies, and add an org of its own.
+/// Fails if the private key of a managed org's administrator is missing. Only these keys tie the
+/// key for backups to the network: a pull request could remove their sealed copies, and add an org
+/// of its own.
 fn check_administrators(scope: RunScope<'_>, wallets: &[Wallet]) -> Result<(), Error> {
     for (org, wallet) in scope.desired.orgs.iter().zip(wallets) {
         if scope.manages(&org.name) && !wallet.users.contains_key(&org.admin) {
@@ -203,15 +211,16 @@ fn check_administrators(scope: RunScope<'_>, wallets: &[Wallet]) -> Result<(), E
     Ok(())
 }
 
-/// Fails if the records have another key than the store. Old files still have valid proofs, and
-/// kubectl replaces the CronJob's Secret without asking.
-async fn check_agreed(live: &Live, store: &BackupStore) -> Result<(), Error> {
+/// Fails if the records in the cluster name another key for backups than the store has. Old files
+/// still have valid proofs, and kubectl replaces the CronJob's Secret without asking.
+async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error> {
     let mut records = Vec::new();
     for namespace in live.scope().managed_namespaces() {
         records.extend(live.cluster.notes(namespace).await?.records);
     }
-    records
-        .retain(|(network, record)| *network == live.desired.name || record.is_of(&live.desired));
+    records.retain(|(network, record)| {
+        *network == live.desired.name || record.belongs_to(&live.desired)
+    });
     records.sort_by_key(|(_, record)| record.revision);
     let mut newest = BTreeMap::new();
     for (_, record) in records {
@@ -237,8 +246,8 @@ async fn check_agreed(live: &Live, store: &BackupStore) -> Result<(), Error> {
         .into())
 }
 
-/// The work of the CronJob: saves a backup with the keys in `secret`, and deletes all of its own
-/// but the newest `keep`.
+/// Does the work of the backup CronJob: saves a backup with the keys in `secret`, and deletes the
+/// scheduled backups for that key except the newest `keep`.
 pub async fn scheduled_backup(
     loaded: &Loaded,
     secret: &Key,
@@ -254,7 +263,7 @@ pub async fn scheduled_backup(
         .ok_or_else(|| backup::Error::Store(format!("the Secret `{secret}` has no key")))?;
     let mut store = BackupStore::open(location, &live.desired, &Ok(live.cluster.clone())).await?;
     store.key = Some(key);
-    check_agreed(live, &store).await?;
+    check_backup_key(live, &store).await?;
 
     // Networks can share a store, and even a name.
     let prefix = format!("scheduled-{:.6}-", digest(&recipient));
@@ -271,6 +280,8 @@ pub async fn scheduled_backup(
     prune(live, &store, &prefix, keep, user).await
 }
 
+/// Deletes the backups whose names begin with `prefix`, except the newest `keep` complete ones,
+/// while it holds the Leases. Backups with an index that it cannot authenticate stay.
 async fn prune(
     live: &Live,
     store: &BackupStore,

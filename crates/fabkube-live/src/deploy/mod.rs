@@ -1,7 +1,8 @@
 //! The order of the work in `plan`, `apply`, `repair` and `backup`.
 //!
 //! A command reads the files once, with [`fabkube_generate::pipeline::network`] and [`prepare()`].
-//! The functions here get the result, and reach the person who runs them only through [`UserInterface`].
+//! The functions here get the result, and reach the person who runs them only through
+//! [`UserInterface`].
 
 mod apply;
 mod backups;
@@ -16,7 +17,7 @@ mod target;
 pub use apply::{apply, plan};
 pub use backups::{BackupAccess, BackupSession, scheduled_backup};
 pub use prepare::{AppliedBy, DeployOptions, Prepared, prepare, prepare_despite_faults, rendered};
-pub use proposals::Waiting;
+pub use proposals::WaitingProposal;
 pub use repair::repair;
 pub use target::DeployTarget;
 
@@ -35,30 +36,32 @@ use fabkube_model::network::ChaincodeServer;
 use fabkube_model::project::Project;
 use std::time::Duration;
 
-/// The person who runs a command. A method that fails has already said why.
+/// How a command talks to the person who runs it: messages, questions and progress. A method that
+/// fails has already reported why.
 #[expect(async_fn_in_trait, reason = "a command runs on one thread")]
 pub trait UserInterface {
+    /// Shows a message to the user.
     fn tell(&self, message: Message<'_>);
 
     /// Shows a plan, and returns which of its steps may run.
     async fn confirm_plan(&self, target: &DeployTarget, plan: &Plan) -> Result<Consent, Stop>;
 
-    /// Fails unless the user agrees.
+    /// Asks the user a question, and fails unless they agree.
     async fn confirm(&self, question: Question<'_>) -> Result<(), Stop>;
 
     /// Builds the images of chaincode servers with the user's tools, for the cluster of a context.
     async fn build(&self, servers: Vec<ChaincodeServer>, context: String) -> Result<(), Stop>;
 
-    /// Ends when the user wants the command to stop.
+    /// Completes when the user wants the command to stop, such as with Ctrl-C.
     async fn interrupted(&self);
 
     /// How long the user waits for one run of the loop, or for a pod.
     fn timeout(&self) -> Duration;
 
-    /// Shows the events of one run of the loop, until it is dropped.
+    /// Returns a callback that shows the events of one run of the loop, until it is dropped.
     fn loop_progress(&self) -> impl Fn(RunEvent<'_>);
 
-    /// The same for copying volumes.
+    /// Returns a display for the progress of copying volumes, which lasts until it is dropped.
     fn copy_progress(&self) -> impl backup::CopyProgress;
 
     /// Shows a line of progress or advice.
@@ -67,38 +70,44 @@ pub trait UserInterface {
     }
 }
 
-/// What a user is shown.
+/// Something that a command shows to the user, and that needs no answer.
 #[derive(Clone, Copy)]
 pub enum Message<'a> {
+    /// A line of progress or advice.
     Note(&'a str),
     /// A note that suggests a command.
     Advice(&'a Advice),
     Warnings(&'a Problems),
     /// Keys and blocks have been written.
     Generated(&'a Project, &'a Additions),
+    /// A plan for this network, shown without asking for consent.
     Plan(&'a DeployTarget, &'a Plan),
     /// What a proposal would do to its channel.
     Review(&'a Signable, &'a Review),
-    /// A backup is complete.
+    /// The backup with this index has been saved completely.
     Saved(&'a BackupIndex),
-    /// A backup has been verified.
+    /// The backup with this index has been verified.
     Intact(&'a BackupIndex),
-    /// The run with this name holds the Lease.
+    /// The command waits, because the run with this name holds the Lease.
     Locked(&'a str),
 }
 
-/// What needs consent, apart from a plan.
+/// A request for the user's consent to something other than a plan.
 pub enum Question<'a> {
-    /// Signing the proposal that was just shown.
+    /// Whether to sign the proposal whose review was just shown.
     Proposal(&'a Review),
+    /// Whether to carry out a repair.
     Repair {
         target: &'a DeployTarget,
+        /// All damage that the plan has found.
         damage: &'a [Damage],
+        /// The steps that cure the damage.
         cures: &'a [Step],
-        /// The changes in the files, which the loop makes too.
+        /// The plan's other changes, which the loop makes after the cures.
         others: &'a [&'a Step],
     },
-    /// Deleting data. The text begins with a verb.
+    /// Whether to delete or overwrite data. The text says which, and begins with a verb: "delete
+    /// the backup ...".
     Loss(&'a str),
 }
 
@@ -113,14 +122,17 @@ pub enum Error {
     Backup(#[from] backup::Error),
     #[error(transparent)]
     Stop(#[from] Stop),
+    /// The command cannot continue because of these problems, which are not reported yet.
     #[error("the files or the options have errors")]
     Refused(Vec<Problem>),
-    /// With the time that the loop had.
+    /// The loop has ended before the network equals the files. Holds its ending and its timeout.
     #[error("the network does not equal the files")]
     Ended(Box<Ending>, Duration),
-    /// With the rest of the plan, and the proposals for them.
+    /// Other companies must act first. Holds the rest of the plan, and the proposals that lack
+    /// signatures.
     #[error("waiting for other companies")]
-    Others(Box<Plan>, Vec<Waiting>),
+    Others(Box<Plan>, Vec<WaitingProposal>),
+    /// The user has stopped the command.
     #[error("interrupted")]
     Interrupted {
         /// The number of changes that were made.

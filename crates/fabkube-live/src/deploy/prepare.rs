@@ -25,7 +25,7 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug)]
 pub enum AppliedBy {
     Fabkube,
-    /// kubectl, Argo CD or Flux. The keys of nodes may then be elsewhere.
+    /// Another tool, such as kubectl, Argo CD or Flux. The keys of nodes may then be elsewhere.
     Others,
 }
 
@@ -42,20 +42,22 @@ impl AppliedBy {
 #[derive(Clone)]
 pub struct DeployOptions {
     pub project: Project,
-    /// Otherwise, `apply` saves missing keys and blocks after it has consent.
+    /// Whether missing keys and blocks are errors. If not, they are generated in memory, and
+    /// `apply` saves them after it has consent.
     pub is_frozen: bool,
     pub templates: Rc<Templates>,
     pub applied_by: AppliedBy,
-    /// `--found`.
+    /// Whether this project may create channels that it shares with other companies (`--found`).
     pub creates_shared_channels: bool,
-    /// How far the cluster has come with new CAs, if that differs from the lock file.
+    /// The stage that each org's CA replacement has reached in the cluster; `None` to use the
+    /// stages in the lock file.
     pub replacing: Option<Replacements>,
-    /// The only org that may change, by any of its names.
+    /// The only org that may change, by any of its names (`--org`); `None` for all orgs.
     pub org: Option<String>,
 }
 
 impl DeployOptions {
-    /// For all orgs, with the built-in templates.
+    /// The default options: fabkube applies the manifests of all orgs, from the built-in templates.
     pub fn new(project: Project) -> Self {
         Self {
             project,
@@ -83,24 +85,29 @@ impl DeployOptions {
     }
 }
 
-/// A network, ready to be compared with the cluster.
+/// A project that has been built in memory, ready to be compared with the cluster.
 pub struct Prepared {
     pub options: DeployOptions,
+    /// The resolved network, and its stores with the keys and blocks that are not saved yet.
     pub generated: Generated,
-    /// In the order of the network's orgs.
+    /// The certificates and users' keys of each org, in the order of the network's orgs.
     pub wallets: Vec<Wallet>,
+    /// The desired network, the facts for its plans, and the limits of this run.
     pub input: PlanInput,
+    /// The manifests, payloads and administrators' keys that carrying out a plan needs.
     pub deployment: Deployment,
 }
 
-/// Builds a network as `render` does, and adds what the actions of a plan send. Writes nothing.
+/// Loads and builds a project as `render` does, and adds the input for plans and the data that
+/// their actions send. Writes nothing. Fails if the project has errors.
 pub fn prepare(options: DeployOptions, problems: &mut Problems) -> Result<Prepared, Stop> {
     let network = pipeline::network(&options.project, problems)?;
     let build = pipeline::build(options.for_build(), network, &options.templates, problems)?;
     assemble(build, options, problems)
 }
 
-/// Like [`prepare`], without reporting what would not work after a deployment.
+/// Like [`prepare`], for a network that is already resolved, and without reporting what would not
+/// work after a deployment. Backups and repairs must also work for such a network.
 pub fn prepare_despite_faults(
     network: Network,
     options: DeployOptions,
@@ -111,7 +118,9 @@ pub fn prepare_despite_faults(
     assemble(build, options, problems)
 }
 
-/// The files as [`crate::reconcile::status::Status::require_files`] needs them. Needs no private keys of nodes.
+/// Builds what `status` needs to check that the network has the current files: the desired network,
+/// the checksums of workloads, the digests of channels and the names of Jobs. Needs no private keys
+/// of nodes.
 pub fn rendered(options: DeployOptions, problems: &mut Problems) -> Result<RenderedFiles, Stop> {
     let options = DeployOptions {
         is_frozen: true,
@@ -148,6 +157,7 @@ pub fn rendered(options: DeployOptions, problems: &mut Problems) -> Result<Rende
     })
 }
 
+/// Derives the wallets, the [`PlanInput`] and the [`Deployment`] from a build.
 fn assemble(
     build: Build,
     options: DeployOptions,
@@ -236,8 +246,8 @@ fn assemble(
     })
 }
 
-/// Why this project must not create a channel. Only the cluster shows whether it is new, so the
-/// plan refuses that.
+/// The reason why this project must not create a channel, by channel name, for each channel that
+/// has one. Only the cluster shows whether a channel is new, so the plan reports it.
 fn unworkable(
     build: &Build,
     desired: &Desired,
@@ -245,7 +255,7 @@ fn unworkable(
 ) -> BTreeMap<String, Problem> {
     let mut all = BTreeMap::new();
     for channel in &desired.channels {
-        let may_create = channel.others.is_empty() || options.creates_shared_channels;
+        let may_create = channel.external_msp_ids.is_empty() || options.creates_shared_channels;
         if may_create && let Some(refusal) = &build.faults[&channel.name].refusal {
             all.insert(channel.name.clone(), refusal.clone());
         }
@@ -253,7 +263,8 @@ fn unworkable(
     all
 }
 
-/// The org that `--org` selects.
+/// The org that `--org` selects; `None` without that option. Fails if the org is unknown, or if
+/// fabkube would apply the manifests of a network with an operator.
 fn only_org<'a>(
     network: &'a Network,
     options: &DeployOptions,
@@ -306,7 +317,8 @@ fn further_admins(
         .collect()
 }
 
-/// See [`Deployment::authorities`].
+/// The key fingerprints of all CAs that the project has had, including retired ones and those of
+/// removed orgs.
 fn authorities(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
     let locked = lock.orgs.values().flat_map(|org| [&org.ca, &org.tlsca]);
     let current = desired
@@ -316,8 +328,8 @@ fn authorities(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
     locked.chain(current).cloned().collect()
 }
 
-/// The channels that orderers have created through the system channel, and whose genesis block the
-/// project lacks. It needs these blocks when the system channel is removed.
+/// The names of the channels that are created through the system channel, and whose genesis block
+/// the project lacks. The project needs these blocks when the system channel is removed.
 pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec<String>, Stop> {
     let store = Store::open(&project.artifacts_store())?;
     let mut names = Vec::new();
@@ -333,7 +345,7 @@ pub(super) fn unsaved_blocks(project: &Project, network: &Network) -> Result<Vec
     Ok(names)
 }
 
-/// Saves one of these blocks.
+/// Saves a channel's genesis block as `CHANNEL.block` in the project's `channel-artifacts/`.
 pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Result<(), Stop> {
     let store = Store::open(&project.artifacts_store())?;
     store.add(
@@ -341,10 +353,11 @@ pub(super) fn save_block(project: &Project, channel: &str, block: &[u8]) -> Resu
         block,
         FileMode::Public,
     )?;
-    Ok(store.keep()?)
+    Ok(store.sync_to_disk()?)
 }
 
-/// See [`fabkube_generate::crypto::former_keys`].
+/// The orderers' retired keys that are still in the project's `crypto-config/`. A restore of an
+/// older backup can need them.
 pub(super) fn former_keys(project: &Project, network: &Network) -> Result<Vec<RetiredKeys>, Stop> {
     let store = fabkube_generate::crypto::open_keys(&project.crypto_store())?;
     fabkube_generate::crypto::former_keys(network, &store)

@@ -13,24 +13,27 @@ use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// A proposal that lacks signatures.
+/// A proposed channel update that was saved to a file, because it still lacks signatures.
 #[derive(Clone, Debug)]
-pub struct Waiting {
+pub struct WaitingProposal {
     changes: Vec<ConfigChange>,
-    /// MSP IDs.
+    /// The MSP IDs of the orgs whose signatures are missing.
     pub missing: BTreeSet<String>,
-    /// Those of them for which this run signs, so that a colleague has the missing key.
-    pub own: BTreeSet<String>,
+    /// The MSP IDs in `missing` for which this run signs too, so that a colleague has the missing
+    /// key.
+    pub own_missing: BTreeSet<String>,
+    /// The path of the proposal's file, with the signatures so far.
     pub file: PathBuf,
 }
 
-/// Shows what a proposal would do; `None` if the channel already has it. Fails if it is fatal.
+/// Shows what a proposal would do, and returns that review; `None` if the channel already has its
+/// changes. Fails if the proposal is outdated, or would break the channel.
 pub(super) async fn review(
     proposals: &Proposals<'_>,
     proposal: &Signable,
     user: &impl UserInterface,
 ) -> Result<Option<Review>, Error> {
-    let review = open(proposals.review(proposal).await?, proposal, user)?;
+    let review = review_if_open(proposals.review(proposal).await?, proposal, user)?;
     if let Some(review) = &review {
         user.tell(Message::Review(proposal, review));
         check_harmless(proposal, review)?;
@@ -50,7 +53,9 @@ fn check_harmless(proposal: &Signable, review: &Review) -> Result<(), Error> {
         .into())
 }
 
-fn open(
+/// The review of a proposal that is still open. If the channel already has its changes, tells the
+/// user and returns `None`. Fails if the proposal is outdated.
+fn review_if_open(
     standing: Standing,
     proposal: &Signable,
     user: &impl UserInterface,
@@ -79,14 +84,16 @@ fn open(
     }
 }
 
-/// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it.
+/// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it to a file
+/// and returns what it waits for. `None` if it was submitted, or the channel already has its
+/// changes.
 pub(super) async fn sign(
     target: &DeployTarget,
     proposals: &Proposals<'_>,
     mut proposal: Signable,
     journal: &Journal,
     user: &impl UserInterface,
-) -> Result<Option<Waiting>, Error> {
+) -> Result<Option<WaitingProposal>, Error> {
     let file = target
         .options
         .project
@@ -96,12 +103,13 @@ pub(super) async fn sign(
         let saved = quietly(|problems| Signable::read(&file, problems))?;
         proposal.merge(&saved);
     }
-    let Some(review) = open(proposals.sign(&mut proposal).await?, &proposal, user)? else {
+    let Some(review) = review_if_open(proposals.sign(&mut proposal).await?, &proposal, user)?
+    else {
         return Ok(None);
     };
     // The channel may have changed since the review.
     check_harmless(&proposal, &review)?;
-    let Some(missing) = review.missing() else {
+    let Some(missing) = review.missing_signers() else {
         let on_wait = |holder: &str| user.tell(Message::Locked(holder));
         Box::pin(proposals.submit(&proposal, journal, on_wait)).await?;
         user.note(&format!(
@@ -113,24 +121,24 @@ pub(super) async fn sign(
     };
     fs::named::write(&file, &proposal.to_envelope(), FileMode::Public).map_err(Stop::from)?;
     let missing: BTreeSet<_> = missing.into_iter().map(str::to_owned).collect();
-    Ok(Some(Waiting {
-        own: &missing & &target.live.limits.signers,
+    Ok(Some(WaitingProposal {
+        own_missing: &missing & &target.live.limits.signers,
         missing,
         changes: review.changes,
         file: file.to_path_buf(),
     }))
 }
 
-/// Adds a proposal for each channel whose next update waits for others, unless there is one with
-/// the same changes.
+/// Writes a signed proposal for each channel whose next update waits for other companies, and adds
+/// it to `waiting`, unless that has one with the same changes.
 pub(super) async fn write(
     target: &DeployTarget,
     plan: &Plan,
-    waiting: &mut Vec<Waiting>,
+    waiting: &mut Vec<WaitingProposal>,
     journal: &Journal,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
-    let observed = target.live.survey(&target.deployment).await?;
+    let observed = target.live.observe_for_plan(&target.deployment).await?;
     let proposals = Proposals::new(&target.live, &target.deployment, &observed);
     let mut channels = BTreeSet::new();
     for step in plan
@@ -138,10 +146,11 @@ pub(super) async fn write(
         .iter()
         .filter(|step| step.wait == Some(Wait::Others))
     {
-        let Some(mut proposal) = proposals.of_step(step).await? else {
+        let Some(mut proposal) = proposals.unsigned_proposal(step).await? else {
             continue;
         };
-        // The review then shows what the others will see. The signature leaves only after it.
+        // Signing first makes the review show what the others will see. The signature is saved or
+        // submitted only after the review.
         proposals.sign(&mut proposal).await?;
         if channels.insert(proposal.channel.clone())
             && let Some(review) = review(&proposals, &proposal, user).await?

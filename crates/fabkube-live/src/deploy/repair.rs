@@ -12,8 +12,9 @@ use crate::reconcile::{self, Plan};
 use fabkube_generate::desired::Key;
 use std::rc::Rc;
 
-/// Cures all damage that is certain, or all damage of one node. If that node shows none, its
-/// databases are rebuilt.
+/// Repairs a network with the user's consent, and makes it equal to the files. Cures all damage
+/// that is certain, or with `node` all damage of that node. If that node shows none, its databases
+/// are rebuilt.
 pub async fn repair(
     mut target: DeployTarget,
     node: Option<&Key>,
@@ -24,7 +25,8 @@ pub async fn repair(
     state.end(&target, ended.transpose()).await
 }
 
-/// Returns `None` if it was interrupted.
+/// Alternates between cures and runs of the loop, until the network shows no damage. Returns `None`
+/// if the user has interrupted it.
 async fn take_turns(
     target: &mut DeployTarget,
     node: Option<&Key>,
@@ -38,7 +40,7 @@ async fn take_turns(
     let mut suspect = node;
     loop {
         target.live.check_no_restore().await?;
-        let observed = target.live.survey(&target.deployment).await?;
+        let observed = target.live.observe_for_plan(&target.deployment).await?;
         let mut plan = reconcile::plan(&target.input, &observed);
         if !plan.refusals.is_empty() {
             return Err(Error::Refused(plan.refusals));
@@ -82,6 +84,8 @@ async fn take_turns(
     Ok(Some(()))
 }
 
+/// The plan's damage that concerns `node`, or without a node all that is certain. If there is none,
+/// the databases of `suspect` count as damaged.
 fn damage_to_cure(plan: &Plan, node: Option<&Key>, suspect: Option<&Key>) -> Vec<Damage> {
     let mut damage = plan.damage.clone();
     damage.retain(|damage| node.map_or(damage.is_certain(), |node| damage.concerns(node)));
@@ -123,6 +127,8 @@ async fn confirm(
     Ok(user.confirm(question).await?)
 }
 
+/// Carries out the cures in order. Returns [`Cured::LacksBlocks`] if any node lacks the blocks to
+/// rebuild its databases.
 async fn cure(
     target: &mut DeployTarget,
     cures: &[Cure<'_>],

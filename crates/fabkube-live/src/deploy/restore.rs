@@ -6,7 +6,7 @@ use super::state::State;
 use super::target::DeployTarget;
 use super::{Error, Message, Question, UserInterface, quietly, until};
 use crate::cluster::{self, Manifests};
-use crate::engine::backup::{Missing, Restoration, Run};
+use crate::engine::backup::{MissingStatefulSets, Restoration, Run};
 use crate::reconcile::backup::{self, BackupIndex};
 use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
@@ -79,7 +79,7 @@ impl BackupSession {
         let restoration = Restoration {
             index: &index,
             targets: &targets,
-            missing: Missing {
+            missing: MissingStatefulSets {
                 sets: missing,
                 manifests: match &files {
                     Some(files) if deploys => Some(&files.deployment.manifests),
@@ -114,6 +114,7 @@ impl BackupSession {
         Ok(())
     }
 
+    /// Builds the project again with complete manifests, which needs the private keys of nodes.
     fn with_manifests(&self) -> Result<Prepared, Error> {
         let mut options = self.options.clone();
         options.applied_by = AppliedBy::Fabkube;
@@ -138,7 +139,7 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
     }
 }
 
-/// What a restore does and loses.
+/// The text of the question before a restore: whose data it replaces, and which blocks are lost.
 fn loss(desired: &Desired, index: &BackupIndex, targets: &[backup::RestoreTarget<'_>]) -> String {
     let nodes = first_few(4, targets.iter().map(|target| &target.set.key.name));
     let mut text = format!("replace the data of {nodes} with that of {}", index.time());
@@ -149,7 +150,7 @@ fn loss(desired: &Desired, index: &BackupIndex, targets: &[backup::RestoreTarget
     if restored.any(|node| node.couchdb == Some(CouchDbLocation::External)) {
         text += ", empty their external CouchDB";
     }
-    if !backup::goes_back(targets) || index.channels.is_empty() {
+    if !backup::restores_orderers(targets) || index.channels.is_empty() {
         return text;
     }
     let channels = index.channels.iter();

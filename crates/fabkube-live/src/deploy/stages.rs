@@ -20,13 +20,15 @@ fn managed(target: &DeployTarget) -> impl Iterator<Item = (String, &DesiredOrg)>
     orgs.filter(move |(_, org)| scope.manages(&org.name))
 }
 
-/// The earliest stage of these orgs.
+/// The earliest stage of a CA replacement among the orgs that this run may change; `None` if none
+/// of them is replacing a CA.
 fn earliest(target: &DeployTarget) -> Option<RotationStage> {
     let all = managed(target).filter_map(|(key, _)| target.replacing.get(&key));
     all.map(|replacing| replacing.stage).min()
 }
 
 impl DeployTarget {
+    /// Rebuilds the target for these stages of CA replacements, unless it already has them.
     fn enter(&mut self, replacing: Replacements) -> Result<(), Error> {
         if replacing != self.replacing {
             let mut options = self.options.clone();
@@ -40,8 +42,9 @@ impl DeployTarget {
         Ok(())
     }
 
-    /// Takes the stage of each org from its Secret, if that can be read. Older manifests can
-    /// overwrite the Secret, so a later stage in the records counts.
+    /// Rebuilds the target for the stage that each org's CA replacement has reached in the cluster.
+    /// The stage comes from the org's Secret, if that can be read. Older manifests can overwrite
+    /// the Secret, so a later stage in the records counts.
     pub async fn follow_cluster(&mut self) -> Result<(), Error> {
         let mut replacing = self.replacing.clone();
         for (key, org) in managed(self).filter(|(_, org)| !org.retired_cas.is_empty()) {
@@ -63,13 +66,14 @@ impl DeployTarget {
             let inventory = self.live.inventory().await?;
             replacing = replacing
                 .into_iter()
-                .filter_map(|(key, found)| Some((key, inventory.advance(found)?)))
+                .filter_map(|(key, found)| Some((key, inventory.advance_rotation(found)?)))
                 .collect();
         }
         self.enter(replacing)
     }
 
-    /// Moves the orgs in the earliest stage to the next one. Returns false if none is left.
+    /// Advances the CA replacements of the orgs in the earliest stage, and rebuilds the target.
+    /// Returns `false` if no org that this run may change has a stage left.
     pub(super) fn next_stage(&mut self) -> Result<bool, Error> {
         let Some(stage) = earliest(self) else {
             return Ok(false);
@@ -85,7 +89,8 @@ impl DeployTarget {
         self.enter(replacing).map(|()| true)
     }
 
-    /// Says what the next plan is for, and what follows it.
+    /// Tells the user which stage of a CA replacement the next plan is for, and what follows it.
+    /// Says nothing if no further stage follows.
     pub(super) fn announce_stage(&self, user: &impl UserInterface) {
         let what = match earliest(self) {
             None => return,

@@ -2,7 +2,7 @@
 
 use super::target::DeployTarget;
 use super::{Error, Message, UserInterface};
-use crate::cluster::Outdated;
+use crate::cluster::OutdatedJobs;
 use crate::engine::{self, ClusterDriver, Journal, Run};
 use crate::reconcile::Plan;
 use crate::reconcile::history::{RunKind, RunOutcome};
@@ -14,14 +14,20 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 
+/// The progress of an `apply`, `repair` or restore, for its history entry and for the report after
+/// an interruption.
 pub(super) struct State {
+    /// The changes that the command has made so far.
     pub journal: Journal,
     progress: RunState,
-    /// See [`engine::summary`].
+    /// The outcome and its reason, which [`Self::end`] writes to the history. `Failed` until the
+    /// command sets another.
     pub summary: (RunOutcome, Option<String>),
 }
 
 impl State {
+    /// The state at the start of a command. The journal gets the project's git commit, if it has
+    /// one.
     pub(super) fn new(command: RunKind, project: &Project) -> Self {
         Self {
             journal: Journal::new(
@@ -35,7 +41,8 @@ impl State {
         }
     }
 
-    /// One run of the loop, which begins with a plan that the user has accepted.
+    /// Runs the loop once, beginning with a plan that the user has accepted, and returns how it has
+    /// ended.
     pub(super) async fn converge(
         &mut self,
         target: &DeployTarget,
@@ -49,7 +56,7 @@ impl State {
                 live: &target.live,
                 deployment: &target.deployment,
                 journal: &self.journal,
-                doubts_domain: true.into(),
+                needs_domain_check: true.into(),
             },
             consent,
             timeout: user.timeout(),
@@ -65,8 +72,8 @@ impl State {
         Ok(ending?)
     }
 
-    /// A run after a change of volumes. Consent for that change does not extend to any other
-    /// destructive step.
+    /// Runs the loop after a repair or a restore has changed volumes. Consent for that change does
+    /// not extend to any other destructive step, so such a step ends the run with a refusal.
     pub(super) async fn follow_up(
         &mut self,
         target: &DeployTarget,
@@ -93,7 +100,9 @@ impl State {
         }))
     }
 
-    /// Writes the history. `ended` is `None` after an interruption, which also releases the Lease.
+    /// Writes the command's history entry, and returns its result `ended`. After a success, also
+    /// deletes outdated Jobs. `None` means that the command was interrupted: this then releases the
+    /// Leases, and fails with [`Error::Interrupted`].
     pub(super) async fn end<T>(
         self,
         target: &DeployTarget,
@@ -104,8 +113,8 @@ impl State {
             let (outcome, reason) = self.summary;
             // A Job can have ended during this run.
             let outdated = match self.journal.count() {
-                0 => Outdated::Failed,
-                _ => Outdated::Finished,
+                0 => OutdatedJobs::Failed,
+                _ => OutdatedJobs::Finished,
             };
             self.journal.end(live, outcome, reason).await;
             if ended.is_ok() {

@@ -13,27 +13,32 @@ use fabkube_generate::pipeline::Stores;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::Replacements;
 use fabkube_model::network::{ChaincodeServer, Network};
-use fabkube_model::words::minute;
+use fabkube_model::words::format_minute;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::rc::Rc;
 
-/// A network in a cluster. Its files are not read again, so what was shown is what runs.
+/// A built project together with the cluster that it is deployed to. Its files are not read again,
+/// so what was shown is what runs.
 pub struct DeployTarget {
     pub(super) options: DeployOptions,
     pub(super) network: Network,
+    /// The desired network, the facts for its plans, and the limits of this run.
     pub(super) input: Rc<PlanInput>,
+    /// Access to the running network: the cluster and its Fabric nodes.
     pub live: Rc<Live>,
+    /// The manifests, payloads and administrators' keys that carrying out a plan needs.
     pub(super) deployment: Deployment,
-    /// With the keys and blocks that exist only in memory; `None` once they are saved.
+    /// The stores with the new keys and blocks that exist only in memory; `None` once they are
+    /// saved.
     pub(super) unsaved: Option<Stores>,
-    /// The stages that its keys are in.
+    /// The stage of each org's CA replacement for which this target was built.
     pub(super) replacing: Replacements,
 }
 
 impl DeployTarget {
-    /// Does not connect yet.
+    /// Combines a prepared project with its cluster. Does not connect yet.
     pub fn new(prepared: Prepared, cluster: Cluster) -> Self {
         let Prepared {
             options,
@@ -55,11 +60,12 @@ impl DeployTarget {
         }
     }
 
-    /// The plan, with what happens on this machine first. Also returns the servers whose
-    /// images have to be built.
+    /// Observes the network, and returns the plan, including the steps on this machine: generating
+    /// keys and blocks, and building images. Also returns the chaincode servers whose images have
+    /// to be built. Fails if a restore is unfinished.
     pub async fn plan(&self) -> Result<(Plan, Vec<ChaincodeServer>), Error> {
         self.live.check_no_restore().await?;
-        let observed = self.live.survey(&self.deployment).await?;
+        let observed = self.live.observe_for_plan(&self.deployment).await?;
         let mut plan = reconcile::plan(&self.input, &observed);
         plan.refusals.extend(self.early_certificate());
 
@@ -84,14 +90,15 @@ impl DeployTarget {
         Ok((plan, servers))
     }
 
-    /// The certificate that begins last, if that is in the cluster's future.
+    /// The problem to report if a certificate is not valid yet by the cluster's clock. It names the
+    /// certificate that becomes valid last.
     fn early_certificate(&self) -> Option<Problem> {
         let all = self.live.project.certificates.iter();
         let last = all.max_by_key(|certificate| certificate.begins)?;
         let message = format!(
             "the certificate of `{}` is not valid before {}",
             last.holder,
-            minute(last.begins)
+            format_minute(last.begins)
         );
         let option = if last.role == EntryRole::Ca {
             "--ca"
@@ -123,9 +130,10 @@ impl DeployTarget {
         })
     }
 
-    /// Observes the network. Fails if the cluster has another one.
+    /// Observes the running network. Fails if the network or one of its channels is not the one in
+    /// the files.
     pub(super) async fn survey_own(&self) -> Result<Observed, Error> {
-        let observed = self.live.survey(&self.deployment).await?;
+        let observed = self.live.observe_for_plan(&self.deployment).await?;
         let refusal = reconcile::other_network(&self.input.desired, &observed)
             .or_else(|| reconcile::other_channel(&self.input, &observed));
         match refusal {
@@ -143,7 +151,7 @@ impl DeployTarget {
             && cluster.context != IN_CLUSTER
             && !image::is_local(&cluster.context)
             && (cluster
-                .history(&desired.name, self.live.scope().home())
+                .history(&desired.name, self.live.scope().record_namespace())
                 .await)
                 .is_ok_and(|runs| runs.is_empty())
         {
@@ -155,7 +163,8 @@ impl DeployTarget {
         }
     }
 
-    /// Whether a later stage follows.
+    /// Whether an org that this run may change is replacing a CA, so that another stage follows the
+    /// current plan.
     pub fn is_replacing_ca(&self) -> bool {
         self.live
             .scope()
@@ -164,7 +173,8 @@ impl DeployTarget {
     }
 }
 
-/// `path` is that of a block, or of a folder in `crypto-config`.
+/// The plan step that generates a genesis block or keys. `path` is that of the block, or of a
+/// folder in `crypto-config`.
 fn preparation(title: &str, path: &str) -> Step {
     let mut names = Path::new(path)
         .iter()

@@ -2,7 +2,7 @@
 
 use super::metrics::Metrics;
 use super::{ClusterDriver, Deployment, Journal, Live, Route, Run, RunEvent, summary};
-use crate::cluster::{self, Cluster, EventKind, Manifests, Outdated};
+use crate::cluster::{self, Cluster, EventKind, Manifests, OutdatedJobs};
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
@@ -36,10 +36,11 @@ const IDLE_PAUSE: Duration = Duration::from_secs(10);
 /// The operator's pause after a step has failed again and again.
 const FAILURE_PAUSE: Duration = Duration::from_secs(30);
 
-/// Most problems end by themselves within this time, because kubectl applies objects one by one.
+/// How long an agent makes no progress before it reports a problem. Most problems end within this
+/// time, because kubectl applies objects one by one.
 const TIME_TO_SETTLE: Duration = Duration::from_secs(15);
 
-/// The reason of an Event.
+/// The `reason` field of a Kubernetes Event, which also begins the line in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reason {
     Done,
@@ -70,15 +71,16 @@ struct Line {
     message: String,
 }
 
-/// A bundle, and the keys of a pod.
+/// What an agent has loaded from its bundle and from the keys that its pod mounts, ready for a run.
 pub struct Loaded {
     pub input: Rc<PlanInput>,
     pub live: Live,
     pub deployment: Deployment,
 }
 
-/// Reads a bundle, and the administrators' keys that the pod mounts. Fails with the reason why it
-/// has to try again.
+/// Reads the bundle with this key and checksum, and the administrators' keys that the pod mounts.
+/// Fails with a message if the bundle is unreadable or has another checksum, or if the keys do not
+/// match it. The caller can try again, because kubectl may still be applying them.
 pub async fn load(
     cluster: &Cluster,
     bundle: &Key,
@@ -162,7 +164,8 @@ fn mounted_admin(
     Some((admin, identities))
 }
 
-/// The operator, a Job or a flow. See [`AgentTask::Converge`].
+/// The loop as it runs in the pod of the operator, a Job or a flow. It changes the orgs in the
+/// namespace of its bundle.
 pub struct AgentLoop {
     input: Rc<PlanInput>,
     live: Rc<Live>,
@@ -172,17 +175,19 @@ pub struct AgentLoop {
     journal: Journal,
     /// The lines that are not Events yet.
     unsent: RefCell<Vec<Line>>,
-    /// What the history should say next: an outcome with its reason.
-    state: Cell<Option<(RunOutcome, Option<String>)>>,
-    /// Tells [`Self::publish`] that one of these two has changed.
+    /// The outcome and reason that are still to be written to the history; `None` if there is no
+    /// news.
+    pending_outcome: Cell<Option<(RunOutcome, Option<String>)>>,
+    /// Wakes [`Self::publish`] when there is a new Event or outcome to write.
     news: Notify,
-    /// The lines since the last progress, which are not repeated.
-    said: RefCell<Vec<Line>>,
+    /// The lines logged since the last progress, which are not repeated.
+    logged_lines: RefCell<Vec<Line>>,
     /// When a step last succeeded, or the network last equalled the files.
     last_progress: Cell<Instant>,
 }
 
 impl AgentLoop {
+    /// Prepares the loop without starting it. `command` is the kind of run that the history shows.
     pub fn new(loaded: Loaded, command: RunKind) -> Self {
         Self {
             input: loaded.input,
@@ -192,23 +197,23 @@ impl AgentLoop {
             metrics: Metrics::default(),
             journal: Journal::new(command, None),
             unsent: RefCell::default(),
-            state: Cell::default(),
+            pending_outcome: Cell::default(),
             news: Notify::new(),
-            said: RefCell::default(),
+            logged_lines: RefCell::default(),
             last_progress: Instant::now().into(),
         }
     }
 
-    /// Answers probes and requests for metrics.
+    /// Answers Kubernetes' probes and requests for metrics over HTTP. Never returns.
     pub async fn serve(&self, listener: TcpListener) {
         self.metrics.clone().serve(listener).await;
     }
 
-    /// Holds the network to the files until `stop` ends.
+    /// Runs the operator: keeps making the network equal to the files, until `stop` completes.
     pub async fn operate(&self, stop: impl Future) {
         let runs = async {
             // If the files go back to Jobs, one must run again, because it deletes the operator.
-            while let Err(error) = self.live.delete_jobs(Outdated::Finished).await {
+            while let Err(error) = self.live.delete_jobs(OutdatedJobs::Finished).await {
                 self.explain_wait(Reason::Waiting, vec![error.to_string()]);
                 sleep(SHORT_PAUSE).await;
             }
@@ -225,7 +230,7 @@ impl AgentLoop {
                     self.say(Reason::Failed, reason);
                     sleep(FAILURE_PAUSE).await;
                 } else {
-                    self.said
+                    self.logged_lines
                         .borrow_mut()
                         .retain(|line| line.reason == Reason::InSync);
                     self.last_progress.set(Instant::now());
@@ -263,7 +268,7 @@ impl AgentLoop {
             }));
         }
         let run = self.run(limit, |ending| match ending {
-            Ending::Refused(_) if !self.is_lasting() => Some(SHORT_PAUSE),
+            Ending::Refused(_) if !self.is_stalled() => Some(SHORT_PAUSE),
             Ending::Others(plan) if self.awaits_partners(plan) => Some(SHORT_PAUSE),
             _ => None,
         });
@@ -301,7 +306,7 @@ impl AgentLoop {
                 live: &self.live,
                 deployment: &self.deployment,
                 journal: &self.journal,
-                doubts_domain: false.into(),
+                needs_domain_check: false.into(),
             },
             // An agent's plans hold back what needs consent.
             consent: &Consent::All,
@@ -356,7 +361,7 @@ impl AgentLoop {
                         } else {
                             Reason::Done
                         };
-                        self.said.borrow_mut().clear();
+                        self.logged_lines.borrow_mut().clear();
                         self.set_state(RunOutcome::Unfinished, None);
                         let message = match &*step.reason {
                             "" => step.label(),
@@ -368,7 +373,7 @@ impl AgentLoop {
             }
             RunEvent::Failed(step, reason) => {
                 let message = format!("{}: {reason}", step.label());
-                if self.is_lasting() {
+                if self.is_stalled() {
                     self.set_state(RunOutcome::Failed, Some(message.clone()));
                 }
                 self.say(Reason::Retrying, message);
@@ -383,7 +388,7 @@ impl AgentLoop {
         }
     }
 
-    /// Says why nothing happens.
+    /// Logs why a plan cannot proceed: its problems, or what its steps wait for.
     fn explain(&self, plan: &Plan) {
         let problems = plan.refusals.iter().chain(&plan.obstacles).map(|problem| {
             let help = problem.help.clone().unwrap_or_default().without_options();
@@ -413,12 +418,14 @@ impl AgentLoop {
     }
 
     /// Whether nothing has succeeded for so long that a problem is worth reporting.
-    fn is_lasting(&self) -> bool {
+    fn is_stalled(&self) -> bool {
         self.last_progress.get().elapsed() > TIME_TO_SETTLE
     }
 
+    /// Logs why the run waits or is blocked, and notes it for the history. Does nothing until the
+    /// run has stalled for [`TIME_TO_SETTLE`].
     fn explain_wait(&self, reason: Reason, messages: Vec<String>) {
-        if self.is_lasting() {
+        if self.is_stalled() {
             let outcome = if reason == Reason::Blocked {
                 RunOutcome::Blocked
             } else {
@@ -432,14 +439,15 @@ impl AgentLoop {
     }
 
     fn set_state(&self, outcome: RunOutcome, reason: Option<String>) {
-        self.state.set(Some((outcome, reason)));
+        self.pending_outcome.set(Some((outcome, reason)));
         self.news.notify_one();
     }
 
-    /// Logs a line, unless it repeats one since the last progress.
+    /// Logs a line, unless it repeats one since the last progress. The operator also queues it as
+    /// an Event.
     fn say(&self, reason: Reason, message: String) {
         let line = Line { reason, message };
-        let mut said = self.said.borrow_mut();
+        let mut said = self.logged_lines.borrow_mut();
         if said.contains(&line) {
             return;
         }
@@ -465,12 +473,12 @@ impl AgentLoop {
         let live = &self.live;
         loop {
             self.news.notified().await;
-            if let Some((outcome, reason)) = self.state.take() {
+            if let Some((outcome, reason)) = self.pending_outcome.take() {
                 self.journal.write(live, outcome, reason).await;
             }
             for Line { reason, message } in self.unsent.take() {
-                if let Some(deployment) = live.scope().agent() {
-                    // The log has it too.
+                if let Some(deployment) = live.scope().agent_bundle() {
+                    // A lost Event does not matter, because the log has the same line.
                     let _ = live
                         .cluster
                         .event(deployment, reason.kind(), &format!("{reason:?}"), &message)

@@ -28,10 +28,10 @@ const TRIAL_CALLS: u64 = 5;
 /// How long a peer gets to say that it has committed a transaction already.
 const LAST_CHECK: Duration = Duration::from_secs(5);
 
-/// The limit for a wait that [`Bench::stalled`] ends.
+/// A timeout that never passes, for the wait that [`Bench::stalled`] ends instead.
 const UNLIMITED: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// One run of a benchmark.
+/// One run of a benchmark, which calls a chaincode under a given load and measures the calls.
 pub struct Bench<'a> {
     caller: &'a Caller,
     load: Load,
@@ -39,9 +39,10 @@ pub struct Bench<'a> {
     function: Invocation,
     arguments: &'a [ArgumentPattern],
     gateway: Mutex<Gateway>,
+    /// The number of calls that have started.
     calls: Cell<u64>,
     start: Cell<Instant>,
-    /// No call starts after this.
+    /// The time after which no call starts.
     end: Cell<Instant>,
     last_commit: Cell<Instant>,
     tally: RefCell<Tally>,
@@ -51,7 +52,7 @@ pub struct Bench<'a> {
 #[derive(Clone)]
 struct Gateway {
     peer: PeerClient,
-    /// When it was chosen.
+    /// When the peer was chosen. It also identifies the connection.
     since: Instant,
 }
 
@@ -130,12 +131,12 @@ impl<'a> Bench<'a> {
         Ok(BenchReport::new(&self.tally(), &evidence))
     }
 
-    /// Starts no more calls.
+    /// Stops the benchmark from starting more calls. Calls that have started continue.
     pub fn stop(&self) {
         self.end.set(Instant::now());
     }
 
-    /// The outcomes so far.
+    /// The outcomes of the calls so far.
     pub fn tally(&self) -> Ref<'_, Tally> {
         self.tally.borrow()
     }
@@ -146,6 +147,7 @@ impl<'a> Bench<'a> {
         self.calls.get() - tally.valid - tally.failed()
     }
 
+    /// Acts as one client, which makes one call after another until the benchmark ends.
     async fn client(&self) {
         while Instant::now() < self.end.get() {
             let called = self.call(Instant::now()).await;
@@ -158,7 +160,8 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Latencies count from the time at which a call was due, so a delay cannot hide slow calls.
+    /// Starts a call every `interval`, and waits for all of them. Latencies count from the time at
+    /// which a call was due, so a delay cannot hide slow calls.
     async fn at_rate(&self, interval: Duration) {
         let mut calls = FuturesUnordered::new();
         let mut due = self.start.get();
@@ -221,7 +224,8 @@ impl<'a> Bench<'a> {
         Ok(())
     }
 
-    /// Runs the chaincode. A query yields no transaction.
+    /// Runs the chaincode with the arguments for call `number`, and returns the endorsed
+    /// transaction; `None` for a query.
     async fn endorse(
         &self,
         peer: &PeerClient,
@@ -241,8 +245,8 @@ impl<'a> Bench<'a> {
     }
 
     /// Waits for a commit, at another peer if this one fails, for as long as the network commits
-    /// other calls: an overloaded network can be minutes behind. Fails with `None` if a working peer
-    /// does not have the transaction.
+    /// other calls: an overloaded network can be minutes behind. Fails with `None` if a working
+    /// peer does not have the transaction.
     async fn commit(&self, transaction: &EndorsedTransaction) -> Result<Commit, Option<Error>> {
         let mut gateway = self.gateway.lock().await.clone();
         let asking = async {
@@ -251,7 +255,7 @@ impl<'a> Bench<'a> {
                 match peer.commit_status(transaction).await {
                     Ok(commit) => return commit,
                     Err(error) => {
-                        self.tally.borrow_mut().note(&error);
+                        self.tally.borrow_mut().count_refusal(&error);
                         self.recover(&gateway, &error).await;
                     }
                 }
@@ -274,7 +278,7 @@ impl<'a> Bench<'a> {
         checked.or(Err(None))?.map_err(Some)
     }
 
-    /// Ends when the timeout passes without any commit.
+    /// Returns once the load's timeout has passed without any commit.
     async fn stalled(&self) {
         let mut since = Instant::now();
         loop {
@@ -303,7 +307,8 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Of each peer in the channel. Users can disable metrics, or reserve them for Prometheus.
+    /// The metrics of each of the project's peers in the channel; `None` where they are unreadable.
+    /// Users can disable metrics, or reserve them for Prometheus.
     async fn metrics(&self) -> Vec<Option<NodeMetrics>> {
         let live = &self.caller.live;
         let peers = self.caller.nodes(Role::Peer).into_iter();

@@ -11,14 +11,15 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// Carries out the requests of the loop, and notes them in the history.
+/// The loop's [`Driver`] for a real cluster. It notes each successful change in the journal.
 pub(crate) struct ClusterDriver<'a> {
     pub input: &'a PlanInput,
     pub live: &'a Rc<Live>,
     pub deployment: &'a Deployment,
     pub journal: &'a Journal,
-    /// Whether `clusterDomain` is still to be checked. Agents check it in their own pod.
-    pub doubts_domain: Cell<bool>,
+    /// Whether `clusterDomain` must still be checked against the cluster, which happens at most
+    /// once. `false` for agents, which check it in their own pod.
+    pub needs_domain_check: Cell<bool>,
 }
 
 impl Driver for ClusterDriver<'_> {
@@ -27,9 +28,13 @@ impl Driver for ClusterDriver<'_> {
     }
 
     async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error> {
-        let observed = self.live.survey_with(self.deployment, objects).await?;
+        let observed = self
+            .live
+            .observe_for_plan_reusing(self.deployment, objects)
+            .await?;
         let desired = &self.input.desired;
-        // No channel can start before a node runs. A deployment that has written digests has worked.
+        // The domain is checked once a node runs, since no channel can start earlier. A deployment
+        // that has written digests has worked, and needs no check.
         if observed.inventory.digests.is_empty()
             && let Some(node) = desired.nodes.iter().find(|node| {
                 observed
@@ -37,7 +42,7 @@ impl Driver for ClusterDriver<'_> {
                     .get(&node.key)
                     .is_some_and(|found| found.ledgers.is_ok())
             })
-            && self.doubts_domain.take()
+            && self.needs_domain_check.take()
         {
             self.live
                 .cluster
@@ -54,7 +59,9 @@ impl Driver for ClusterDriver<'_> {
             observed,
         };
         if step.is_change() && self.journal.count() == 0 {
-            self.live.delete_jobs(cluster::Outdated::Finished).await?;
+            self.live
+                .delete_jobs(cluster::OutdatedJobs::Finished)
+                .await?;
         }
         executor.run(step).await?;
         self.journal.add_step(step);

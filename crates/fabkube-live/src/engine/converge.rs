@@ -1,7 +1,7 @@
 //! The one loop of `apply`, the operator, flows and simulations: observe, plan, execute, until the
 //! plan is empty or cannot shrink.
 //!
-//! It decides nothing itself. [`plan`] says what to do, [`RunState`] says when to give up, and
+//! It decides nothing itself. [`plan()`] says what to do, [`RunState`] says when to give up, and
 //! everything else is behind [`Driver`].
 
 use super::driver::{Driver, Objects};
@@ -24,27 +24,33 @@ const TIME_FOR_A_TURN: Duration = Duration::from_secs(30);
 /// How long an agent leaves the Lease to others, who ask for it at shorter intervals.
 const TIME_FOR_OTHERS: Duration = Duration::from_secs(2);
 
-/// What happens in a run.
+/// An event in a run of the loop, for progress output and logs.
 pub enum RunEvent<'a> {
-    /// The run with this name holds the Lease.
+    /// The run waits for the Lease, which the run with this name holds.
     Locked(&'a str),
+    /// The run has observed the network, and made this plan from the observation.
     Planned(&'a Observed, &'a Plan),
+    /// The steps that have just succeeded. The list can be empty.
     Done(&'a [&'a Step]),
-    /// The step is tried again if the next plan still has it.
+    /// A step has failed with this message. It is tried again if the next plan still has it.
     Failed(&'a Step, String),
-    /// The reasons why nothing can run now.
+    /// No step can run now, for these reasons.
     Waiting(Vec<&'a str>),
-    /// A pod cannot run. Each is reported once.
+    /// A pod cannot run. Each such finding is reported once.
     Fault(&'a Finding),
 }
 
-/// One run. An agent continues the same run after an ending that time can change.
+/// One run of the loop that observes, plans and executes. An agent continues the same run after an
+/// ending that may resolve with time.
 pub(crate) struct Run<'a, O> {
     pub driver: &'a O,
+    /// The user's consent, against which each new plan is checked.
     pub consent: &'a Consent,
-    /// See [`RunState::time_left`].
+    /// The time limit of the run. It starts again whenever a lagging node catches up.
     pub timeout: Duration,
+    /// When the run began.
     pub begun: Instant,
+    /// Receives the events of the run.
     pub report: &'a dyn Fn(RunEvent<'_>),
 }
 
@@ -98,7 +104,8 @@ impl<O: Driver> Run<'_, O> {
         }
     }
 
-    /// A Lease needs its namespace.
+    /// Creates the plan's new namespaces first, because a Lease needs its namespace. Returns the
+    /// ending of the run if that fails, and otherwise `None`.
     async fn create_namespaces(&self, plan: &Plan) -> Option<Ending> {
         for step in plan.ready().filter(|step| step.effect == Effect::Add) {
             if matches!(&step.action, Action::Apply(object) if object.kind == "Namespace") {
@@ -114,6 +121,7 @@ impl<O: Driver> Run<'_, O> {
         None
     }
 
+    /// Runs [`Self::rounds`], and ends the run when its time limit has passed.
     async fn rounds_in_time(
         &self,
         progress: &mut RunState,
@@ -125,12 +133,14 @@ impl<O: Driver> Run<'_, O> {
                 Err(_) if self.time_left(progress).is_zero() => {
                     return Ok(Next::End(progress.timed_out()));
                 }
-                // A node has caught up meanwhile.
+                // A node has caught up meanwhile, which has extended the time limit.
                 Err(_) => {}
             }
         }
     }
 
+    /// Observes, plans and executes until the run ends, or must take or release the Lease.
+    ///
     /// Steps that still run when it returns are dropped, as if the process had been killed. The
     /// next observation shows how far they have come.
     async fn rounds(&self, progress: &mut RunState, lease: Lease) -> Result<Next, cluster::Error> {
@@ -189,13 +199,14 @@ impl<O: Driver> Run<'_, O> {
         }
     }
 
-    /// Returns whether one of them has succeeded.
+    /// Notes the results of ended steps in `progress`, and reports them. Returns whether any step
+    /// has succeeded.
     fn note_attempts(&self, ended: &[Ended], progress: &mut RunState) -> bool {
         let mut done = Vec::new();
         for (step, result) in ended {
             let attempt = match result {
                 Ok(()) => Attempt::Succeeded,
-                Err(error) if error.is_transient() => Attempt::Missed,
+                Err(error) if error.is_transient() => Attempt::FailedTransiently,
                 Err(error) => Attempt::Refused(error.to_string()),
             };
             progress.note_attempt(step, attempt, self.now());
@@ -209,19 +220,22 @@ impl<O: Driver> Run<'_, O> {
     }
 
     fn is_agent(&self) -> bool {
-        self.driver.input().scope().agent().is_some()
+        self.driver.input().scope().agent_bundle().is_some()
     }
 
+    /// The time since the run began.
     fn now(&self) -> Duration {
         self.begun.elapsed()
     }
 
+    /// The time until the run times out. The limit starts again whenever a lagging node catches up.
     pub(crate) fn time_left(&self, progress: &RunState) -> Duration {
         progress.time_left(self.timeout, self.now())
     }
 }
 
-/// Objects take longest to compare, and seldom change without a step.
+/// The observed object states for the next observation to reuse; `None` if a ready step or a
+/// deletion may change them. Objects take longest to compare, and seldom change without a step.
 fn reusable_objects(observed: &Observed, plan: &Plan) -> Option<Objects> {
     let objects = &observed.inventory.objects;
     let may_change = plan.ready().any(|step| step.action.kind().changes_object())

@@ -1,7 +1,7 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use crate::cluster::{Error, FoundObjects, Searched, concurrently};
+use crate::cluster::{Error, FoundObjects, SearchedNamespaces, concurrently};
 use crate::reconcile::observed::Inventory;
 use crate::reconcile::{self, Observed};
 use fabkube_generate::desired::{Desired, Key, ObjectKey};
@@ -9,29 +9,37 @@ use fabkube_model::diag::{Code, Problem};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// What happens to the volumes of a network.
+/// Whether destroying a network keeps or deletes its volumes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VolumeFate {
     Keep,
     Delete,
 }
 
-/// What a network has in the cluster. Its namespaces stay, because they can contain other things.
+/// What a network has in the cluster, for [`Live::destroy`] to delete. Its namespaces stay, because
+/// they can contain other things.
 pub struct Teardown {
+    /// The network's objects to delete. The claims of its nodes are in [`Self::claims`].
     pub objects: Vec<ObjectKey>,
-    /// See [`FoundObjects::copies`].
+    /// The objects that a user has copied together with the network's labels. They are never
+    /// deleted.
     pub copies: BTreeSet<ObjectKey>,
-    /// The claims of its present and former nodes.
+    /// The volume claims of the network's present and former nodes. They are deleted only with
+    /// [`VolumeFate::Delete`].
     pub claims: Vec<ObjectKey>,
-    /// Claims that only a record assigns to it. They stay, because others may be able to edit
-    /// records.
+    /// The volume claims that only a record assigns to the network. They stay, because others may
+    /// be able to edit records.
     pub unproven_claims: Vec<Key>,
-    /// The same for namespaces.
+    /// The namespaces that records name, but the files do not. Their objects stay, because others
+    /// may be able to edit records.
     pub former_namespaces: Vec<String>,
-    /// The kinds that could not be searched for.
+    /// The optional kinds of objects that the user may not list, and that were therefore not
+    /// searched.
     pub hidden_kinds: BTreeSet<&'static str>,
-    /// Why it is not the network of the files.
+    /// Why the deployed network is not that of the files, although it has the same name; `None` if
+    /// it is the same network.
     pub other_network: Option<Problem>,
+    /// The namespaces in which the network has objects, volume claims or notes to delete.
     namespaces: BTreeSet<String>,
 }
 
@@ -45,7 +53,8 @@ impl Teardown {
     }
 }
 
-/// Users confirm the name of the network that they delete, so nodes with another one must stay.
+/// The refusal if a deployed node belongs to a network with another name; otherwise `None`. Users
+/// confirm the name of the network that they delete, so such nodes must stay.
 fn other_name(desired: &Desired, observed: &Observed) -> Option<Problem> {
     let (key, name) = desired
         .nodes
@@ -58,12 +67,13 @@ fn other_name(desired: &Desired, observed: &Observed) -> Option<Problem> {
 }
 
 impl Live {
-    /// Finds the objects of a network, or why they must stay. The files of a new network can delete
-    /// an earlier one with the same name, but only together with its volumes.
+    /// Finds what destroying the network would delete, and changes nothing. The inner error says
+    /// why the network must stay. The files of a new network can delete an earlier one with the
+    /// same name, but only together with its volumes.
     pub async fn teardown(&self, volumes: VolumeFate) -> Result<Result<Teardown, Problem>, Error> {
         let desired = &self.desired;
         let scope = self.scope();
-        let observed = self.without_nodes().await?;
+        let observed = self.observe_without_nodes().await?;
         let completed = observed.with_marked_authorities(desired);
         let other_network = reconcile::other_network(&completed, &observed);
         let refusal = match volumes {
@@ -74,7 +84,7 @@ impl Live {
             return Ok(Err(refusal));
         }
         let found = self.deletable().await?;
-        if let Some(ObjectKey { key, .. }) = &found.in_release {
+        if let Some(ObjectKey { key, .. }) = &found.helm_release_object {
             let message = format!("`{}` belongs to a release of Helm", key.qualified());
             let help = "run `helm uninstall` first, which keeps the volumes";
             return Ok(Err(Problem::new(Code::HelmRelease, message).help(help)));
@@ -104,8 +114,8 @@ impl Live {
         }
         // Another project with the same name may have left only its volumes and its records.
         let records = &inventory.records;
-        if records.values().all(|record| record.is_of(desired)) {
-            used.extend(inventory.noted.iter().cloned());
+        if records.values().all(|record| record.belongs_to(desired)) {
+            used.extend(inventory.namespaces_with_notes.iter().cloned());
         }
         used.retain(|namespace| namespaces.contains(&**namespace));
         Ok(Ok(teardown))
@@ -130,7 +140,7 @@ impl Live {
 
         for namespace in namespaces {
             for (key, claim) in self.cluster.claims(namespace, &[]).await? {
-                // It may have the labels of a copied claim, and must outlive the ledgers.
+                // The claim for backups may have copied labels, and must outlive the ledgers.
                 if self.project.backup_claim.as_ref() == Some(&key.name) {
                     continue;
                 }
@@ -158,9 +168,9 @@ impl Live {
     async fn deletable(&self) -> Result<FoundObjects<String>, Error> {
         let desired = &self.desired;
         let scope = self.scope();
-        let namespaces = Searched {
+        let namespaces = SearchedNamespaces {
             all: scope.named_namespaces(),
-            of_nodes: scope.managed_namespaces(),
+            required: scope.managed_namespaces(),
         };
         let mut all = self.cluster.all_objects(&desired.name, &namespaces).await?;
         all.objects.retain(|object, component| {
@@ -170,7 +180,9 @@ impl Live {
         Ok(all)
     }
 
-    /// Deletes the objects, and waits until their pods are gone.
+    /// Deletes the objects of a teardown, and waits until their pods are gone. With
+    /// [`VolumeFate::Delete`], it then deletes the volume claims and fabkube's notes. `timeout`
+    /// limits each wait, and `on_wait` gets the name of another run that holds a Lease.
     pub async fn destroy(
         &self,
         teardown: &Teardown,
@@ -183,7 +195,7 @@ impl Live {
         let namespaces: BTreeSet<_> = teardown.namespaces.iter().map(String::as_str).collect();
         let work = async {
             cluster.delete_jobs(network, &namespaces).await?;
-            // A run that held the Lease before may have added some.
+            // A run that held the Lease before may have added objects.
             let mut objects: BTreeSet<_> = self.deletable().await?.objects.into_keys().collect();
             objects.extend(teardown.objects.iter().cloned());
             self.delete_all(objects.iter()).await?;

@@ -8,13 +8,19 @@ use fabric_client::proposal::Invocation;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Between two runs of a call, so that a clock shows another time.
+/// The pause between two runs of a call, so that a chaincode that reads the clock gets another
+/// time.
 const PAUSE: Duration = Duration::from_secs(1);
 
 impl Caller {
-    /// Runs a call twice at each of the project's peers, and compares their answers. Only the
-    /// caller's own org gets transient data.
-    pub async fn compare(&self, invocation: &Invocation, timeout: Duration) -> Disagreement {
+    /// Runs a call twice at each of the project's peers in the channel, and returns how their
+    /// answers differ. Peers that fail are left out. A call with transient data goes only to the
+    /// caller's own org.
+    pub async fn compare_peer_answers(
+        &self,
+        invocation: &Invocation,
+        timeout: Duration,
+    ) -> Disagreement {
         let proposal = invocation.sign(&*self.user).ok();
         let mut peers = self.nodes(Role::Peer);
         peers.retain(|node| invocation.transient.is_empty() || node.org == self.org);

@@ -1,4 +1,4 @@
-//! What the loop needs from the world.
+//! The interface through which the loop observes and changes a network.
 
 use super::execute;
 use crate::cluster;
@@ -9,20 +9,23 @@ use fabkube_generate::desired::ObjectKey;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// See [`crate::reconcile::observed::Inventory::objects`].
+/// The state of each desired Kubernetes object, and of all others with the network's labels.
 pub(crate) type Objects = BTreeMap<ObjectKey, ObjectState>;
 
-/// The cluster with its network, or a simulation of them.
+/// The loop's access to a cluster and its network, or to a simulation of them.
 pub(crate) trait Driver {
+    /// The input that plans compare with each observation.
     fn input(&self) -> &PlanInput;
 
-    /// Everything that a plan needs. It may reuse the `objects` of an earlier observation.
+    /// Observes everything that a plan needs. If `objects` has the object states of an earlier
+    /// observation, it may reuse them instead of comparing the objects again.
     async fn observe(&self, objects: Option<Objects>) -> Result<Observed, cluster::Error>;
 
-    /// Takes a step that was planned from this observation.
+    /// Carries out a step that was planned from `observed`.
     async fn execute(&self, step: &Step, observed: &Observed) -> Result<(), execute::Error>;
 
-    /// Runs `work` as the only writer. See [`cluster::Cluster::exclusively`].
+    /// Runs `work` while this run holds the Leases. It waits for them for at most `limit`, and
+    /// meanwhile passes the name of their holder to `on_wait`.
     async fn exclusively<T>(
         &self,
         limit: Duration,

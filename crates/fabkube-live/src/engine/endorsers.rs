@@ -12,7 +12,8 @@ use fabric_client::proposal::{Endorsed, EndorsedTransaction, Invocation, Proposa
 use fabric_proto::msp::SerializedIdentity;
 
 impl Caller {
-    /// An endorsed transaction. Nothing is sent to orderers yet.
+    /// Collects the endorsements for a proposal, and returns the transaction without sending it to
+    /// the orderers. If Fabric's choice of endorsers would make it invalid, it chooses others.
     pub(super) async fn prepare(
         &self,
         gateway: &Gateway<'_>,
@@ -105,7 +106,8 @@ impl Caller {
         self.endorse_any(gateway, &layouts, proposal).await
     }
 
-    /// Tries one layout after another.
+    /// Collects endorsements for one layout after another, until one succeeds or the chaincode
+    /// returns an error. A layout says how many peers of which groups must endorse.
     async fn endorse_any(
         &self,
         gateway: &Gateway<'_>,
@@ -166,6 +168,7 @@ fn is_miscounted(rule: &Rule, endorsers: &[&str]) -> bool {
         && rule.is_open_to(|who| who.role.is_of_peers() && endorsers.contains(&&*who.msp_id))
 }
 
+/// The error for endorsers that Fabric has chosen, but that do not satisfy `rule`.
 fn miscount(rule: &Rule) -> Error {
     Error::NoEndorsers(format!(
         "the peers that Fabric has chosen do not satisfy `{rule}`, because each signature counts \

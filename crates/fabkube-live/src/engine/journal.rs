@@ -10,23 +10,25 @@ use std::time::Duration;
 use time::OffsetDateTime;
 use tracing::warn;
 
-/// The history must not delay a run, and least of all its end after Ctrl-C.
+/// The time limit for writing the history, which must not delay a run, least of all after Ctrl-C.
 const WRITE_DEADLINE: Duration = Duration::from_secs(4);
 
-/// An entry must stay small: all of them share one ConfigMap.
+/// The most lines of changes that an entry lists. All entries share one ConfigMap.
 const MOST_CHANGES: usize = 30;
 
-/// The entry of a run.
+/// Collects the changes of one run, and writes them as an entry of the network's history.
 pub(crate) struct Journal {
     command: RunKind,
     commit: Option<String>,
     /// The subjects of the steps that have succeeded, by their title, in order.
     changes: RefCell<Vec<(String, Vec<String>)>>,
+    /// The entry that was written last; `None` before the first write.
     written: RefCell<Option<HistoryEntry>>,
 }
 
 impl Journal {
-    /// Writes nothing yet.
+    /// An empty journal for a run of `command` with the files of this git commit. Writes nothing
+    /// yet.
     pub(crate) fn new(command: RunKind, commit: Option<String>) -> Self {
         Self {
             command,
@@ -36,7 +38,7 @@ impl Journal {
         }
     }
 
-    /// Notes a change, for the next write.
+    /// Notes a change for the next write. `title` says what was done, and `subject` to what.
     pub(crate) fn add(&self, title: &str, subject: &str) {
         let mut changes = self.changes.borrow_mut();
         match changes.iter_mut().find(|(known, _)| known == title) {
@@ -53,7 +55,7 @@ impl Journal {
         }
     }
 
-    /// Whether this run has taken a step.
+    /// Whether `step` is among the changes that this run has noted.
     pub(crate) fn has(&self, step: &Step) -> bool {
         let changes = self.changes.borrow();
         changes
@@ -61,7 +63,7 @@ impl Journal {
             .any(|(title, subjects)| *title == step.title && subjects.contains(&subject(step)))
     }
 
-    /// The number of the changes so far.
+    /// The number of changes noted since the last entry with the outcome [`RunOutcome::Done`].
     pub(crate) fn count(&self) -> usize {
         self.changes
             .borrow()
@@ -70,12 +72,12 @@ impl Journal {
             .sum()
     }
 
-    /// Whether the entry has been written, and has no other outcome yet.
+    /// Whether an entry has been written, and its outcome is still [`RunOutcome::Unfinished`].
     pub(super) fn is_unfinished(&self) -> bool {
         self.outcome() == Some(RunOutcome::Unfinished)
     }
 
-    /// Of the entry that was written last.
+    /// The outcome of the entry that was written last; `None` before the first write.
     fn outcome(&self) -> Option<RunOutcome> {
         self.written.borrow().as_ref().map(|entry| entry.outcome)
     }
@@ -117,14 +119,14 @@ impl Journal {
         if open == Some(&entry) {
             return;
         }
-        // Even after an error, the cluster may have it. The next write then needs the same time.
+        // Even a failed write may store the entry. The next write then needs the same time.
         self.written.replace(Some(HistoryEntry {
             outcome: RunOutcome::Unfinished,
             ..entry.clone()
         }));
-        let write = live
-            .cluster
-            .write_history(&live.desired.name, live.scope().home(), &entry);
+        let write =
+            live.cluster
+                .write_history(&live.desired.name, live.scope().record_namespace(), &entry);
         match tokio::time::timeout(WRITE_DEADLINE, write).await {
             Ok(Ok(())) => {
                 if outcome == RunOutcome::Done {
@@ -137,6 +139,7 @@ impl Journal {
         }
     }
 
+    /// The changes as lines of the entry, one for each title.
     fn lines(&self) -> Vec<String> {
         let changes = self.changes.borrow();
         let mut lines: Vec<_> = changes
@@ -151,6 +154,7 @@ impl Journal {
     }
 }
 
+/// The subject of a step as the history shows it. That of an update includes the changed values.
 fn subject(step: &Step) -> String {
     if step.action.kind() == ActionKind::Update && !step.details.is_empty() {
         format!(
@@ -163,7 +167,8 @@ fn subject(step: &Step) -> String {
     }
 }
 
-/// What the history says about an ending: its outcome, and the reason.
+/// The outcome that the history records for an ending, and its reason. The reason is `None` only if
+/// the run is done.
 pub fn summary(ending: &Ending) -> (RunOutcome, Option<String>) {
     let (outcome, reason) = match ending {
         Ending::Done => return (RunOutcome::Done, None),

@@ -16,16 +16,16 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// After the first node has answered, others get this long to show a higher ledger.
+/// How long other nodes get to show a higher ledger after the first node has answered.
 const TIME_TO_ANSWER: Duration = Duration::from_millis(300);
 
 /// How long `follow` waits for a node to return.
 const TIME_TO_RETURN: Duration = Duration::from_secs(120);
 
-/// The pause before a step is tried again.
+/// The pause before a node is asked again.
 pub(super) const POLL_PERIOD: Duration = Duration::from_secs(1);
 
-/// Adds the node to its errors.
+/// Returns a function for `map_err` that adds the node's name to an error.
 pub(super) fn at(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
     |error| NodeFailure {
         node: node.key.name.clone(),
@@ -33,30 +33,33 @@ pub(super) fn at(node: &DesiredNode) -> impl Fn(Error) -> NodeFailure {
     }
 }
 
-/// A user in a channel.
+/// A user who reads one channel and calls its chaincodes, through the nodes of the user's org.
 #[derive(Clone)]
 pub struct Caller {
     pub live: Rc<Live>,
-    /// See [`fabkube_generate::desired::Org::name`].
+    /// The name of the user's org, as in `DesiredOrg::name`. It is not the MSP ID.
     pub org: String,
+    /// The credentials that sign the user's requests.
     pub user: Arc<Credentials>,
     pub channel: String,
 }
 
-/// A node that has the channel.
+/// A node from which a channel can be read, with an open connection.
 pub(super) struct Source<'a> {
     pub node: &'a DesiredNode,
+    /// The number of blocks in the node's ledger of the channel.
     pub height: u64,
-    /// `None` for an orderer.
+    /// The client for the node if it is a peer; `None` for an orderer.
     pub peer: Option<PeerClient>,
     blocks: BlockStream,
 }
 
 impl Live {
-    /// The genesis block of a channel, from the first orderer that has it.
+    /// The encoded genesis block of a channel, from the first orderer that delivers it; `None` if
+    /// none does.
     pub async fn genesis_block(&self, channel: &str) -> Option<Vec<u8>> {
         let orderers = self.desired.orderers();
-        for orderer in orderers.filter_map(|node| self.own_orderer(node, channel).ok()) {
+        for orderer in orderers.filter_map(|node| self.orderer_as_admin(node, channel).ok()) {
             if let Ok(block) = orderer.blocks(channel).get(BlockPosition::Number(0)).await {
                 return Some(block.to_bytes());
             }
@@ -76,13 +79,14 @@ impl Caller {
         }
     }
 
-    /// Whether its org has peers in the channel. Only they know which transactions are valid.
+    /// Whether the user's org has peers in the channel. Only peers know which transactions are
+    /// valid.
     pub fn has_peers(&self) -> bool {
         let peers = self.nodes(Role::Peer);
         peers.iter().any(|node| node.org == self.org)
     }
 
-    /// One block.
+    /// Fetches one block of the channel. Fails if no node of the user's org delivers it.
     pub async fn block(&self, position: BlockPosition) -> Result<Block, NodeFailure> {
         let Source { node, blocks, .. } = self.source(Some(position)).await?;
         blocks.get(position).await.map_err(at(node))
@@ -182,6 +186,8 @@ impl Caller {
         Ok(best)
     }
 
+    /// Connects to a node as the user, and reads its height. Fails with `NotFound` if the node has
+    /// not joined the channel, or lacks the `needed` block.
     async fn ask<'a>(
         &self,
         node: &'a DesiredNode,

@@ -12,7 +12,7 @@ use std::time::Duration;
 use time::OffsetDateTime;
 use tokio::net::TcpListener;
 
-/// What the operator knows about itself. Clones share it.
+/// The operator's readiness and Prometheus metrics. Clones share the same values.
 #[derive(Clone, Default)]
 pub(super) struct Metrics(Arc<Mutex<MetricValues>>);
 
@@ -20,12 +20,13 @@ pub(super) struct Metrics(Arc<Mutex<MetricValues>>);
 struct MetricValues {
     /// Whether the network has equalled the files since the operator started.
     is_ready: bool,
-    /// As of the last plan.
+    /// The metrics of the last plan, in Prometheus' text format. Empty before the first plan.
     text: String,
 }
 
 impl Metrics {
-    /// Notes the newest plan.
+    /// Computes the metrics from the newest plan and its observation. An empty plan makes the
+    /// operator ready for good.
     pub(super) fn update(&self, scope: RunScope<'_>, observed: &Observed, plan: &Plan) {
         let mut lags = Vec::new();
         for node in scope.managed_nodes() {

@@ -60,28 +60,36 @@ use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::rc::Rc;
 use std::sync::Arc;
 
-/// A network, and all that is needed to reach its nodes.
+/// Access to a running network: what the files say should run, what this run may change, and the
+/// credentials and connections that reach the cluster and the nodes.
 pub struct Live {
+    /// The network as the files describe it.
     pub desired: Desired,
+    /// The facts of the project that no bundle carries. Empty for agents, which have no project.
     pub project: ProjectFacts,
+    /// What this run may change. For a command that makes no plan: the whole network.
     pub limits: RunLimits,
-    /// The input of this run's plans, for which observations ask more. `None` if the command only
-    /// inspects or destroys the network.
+    /// The input of this run's plans. If it is set, observations also ask for the facts that only a
+    /// plan needs. `None` if the command only inspects or destroys the network.
     plan_input: Option<Rc<PlanInput>>,
     /// The nodes whose databases this run has emptied so far.
     pub(crate) emptied_databases: BTreeSet<Key>,
-    /// In the order of the network's orgs.
+    /// The credentials of each org, in the order of [`Desired::orgs`].
     pub wallets: Vec<Wallet>,
     pub cluster: Cluster,
+    /// Observes and changes the peers and orderers: Fabric's own, unless a simulation replaces
+    /// them.
     pub nodes: Box<dyn Nodes>,
     route: Route,
+    /// The open connections and cached answers of each node, by the node's key.
     sessions: RefCell<BTreeMap<Key, Session>>,
 }
 
-/// The peers and orderers behind the cluster. Only simulations replace them.
+/// The calls that observe and change peers and orderers. A simulation implements this trait in
+/// place of Fabric.
 pub trait Nodes {
-    /// Adds the answers of the running nodes. Channels with an entry in `configs` also get the
-    /// facts that only a plan needs.
+    /// Asks the running nodes, and adds their answers to `observed`. `configs` has the wanted
+    /// configurations by channel name; those channels are also compared with them, for a plan.
     fn observe<'a>(
         &'a self,
         live: &'a Live,
@@ -89,7 +97,7 @@ pub trait Nodes {
         observed: &'a mut Observed,
     ) -> LocalBoxFuture<'a, ()>;
 
-    /// Takes a step that is a call to nodes.
+    /// Carries out a step that calls peers or orderers, such as a join or a channel update.
     fn execute<'a>(
         &'a self,
         executor: &'a Executor<'_>,
@@ -97,7 +105,7 @@ pub trait Nodes {
     ) -> LocalBoxFuture<'a, std::result::Result<(), StepError>>;
 }
 
-/// Fabric's own peers and orderers.
+/// The implementation of [`Nodes`] that calls real peers and orderers.
 struct Fabric;
 
 impl Nodes for Fabric {
@@ -122,31 +130,38 @@ impl Nodes for Fabric {
 /// How connections reach nodes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Route {
+    /// Through port-forwards of the API server, from outside the cluster.
     PortForwards,
-    /// From within the cluster.
+    /// Through the nodes' Services, from within the cluster.
     Services,
 }
 
 /// The connection to a node, and its answers that only change when it restarts.
 #[derive(Clone, Default)]
 struct Session {
-    /// The UID of its pod, and the number of its restarts.
+    /// The process that the session belongs to: the pod's UID, and its number of restarts.
     process: (String, u32),
-    /// As the administrator.
+    /// The connection to a peer, as its org's administrator. `None` until the first call.
     peer: Option<PeerClient>,
-    /// By the org of the administrator.
+    /// The connections to an orderer, by the name of the org whose administrator calls it.
     orderers: BTreeMap<String, OrdererClient>,
+    /// The Fabric version that the node has reported. `None` until it has answered.
     version: Option<String>,
+    /// Whether the node presents another TLS key than the files have. `None` until that is known.
     has_other_key: Option<bool>,
-    /// See [`crate::reconcile::observed::Ledger::genesis`].
+    /// The data hash of the node's genesis block, by channel name. `None` if the node did not
+    /// deliver that block.
     genesis: BTreeMap<String, Option<Vec<u8>>>,
 }
 
 /// Everything that actions send to the cluster and to nodes.
 pub struct Deployment {
+    /// The rendered objects to apply to the cluster. Empty for agents, which apply none.
     pub manifests: Manifests,
+    /// The wanted channel configurations, genesis artifacts and chaincode packages.
     pub payload: Payload,
-    /// Those who sign updates of channels, with each certificate by which a channel may know them.
+    /// The administrators who sign channel updates, once for each certificate by which a channel
+    /// may know them.
     pub administrators: Vec<SigningIdentity>,
     /// Named users who sign too if a policy needs several administrators of their org.
     pub further_admins: Vec<Arc<Credentials>>,
@@ -176,7 +191,8 @@ impl Live {
         }
     }
 
-    /// Access for a run with this input. Does not connect yet.
+    /// Access to the network for a run that makes plans from `input`, within its limits. Does not
+    /// connect yet.
     pub fn for_plans(input: &Rc<PlanInput>, wallets: Vec<Wallet>, cluster: Cluster) -> Self {
         Self {
             limits: input.limits.clone(),
@@ -190,7 +206,7 @@ impl Live {
         }
     }
 
-    /// The part of the network that this run may change.
+    /// The desired network together with this run's limits, which say what the run may change.
     pub fn scope(&self) -> RunScope<'_> {
         RunScope {
             desired: &self.desired,
@@ -198,7 +214,8 @@ impl Live {
         }
     }
 
-    /// Names the network, the context and the namespaces.
+    /// A heading for output, which names the network, the kubectl context and the namespaces that
+    /// this run may change.
     pub fn heading(&self) -> String {
         let namespaces = first_few(3, self.scope().managed_namespaces().iter());
         format!(
@@ -207,15 +224,20 @@ impl Live {
         )
     }
 
-    /// The namespaces whose Leases this run needs. All agents share that of the first namespace.
+    /// The namespaces whose Leases this run must hold to make changes. A person's run needs all
+    /// namespaces that it may change. An agent needs its own, and that of the first org, whose
+    /// Lease all agents share.
     pub fn leases(&self) -> BTreeSet<&str> {
         let desired = &self.desired;
         let scope = self.scope();
-        if scope.agent().is_none() {
+        if scope.agent_bundle().is_none() {
             return scope.managed_namespaces();
         }
         let first = desired.orgs.first().map(|org| &*org.secret.namespace);
-        first.into_iter().chain([scope.home()]).collect()
+        first
+            .into_iter()
+            .chain([scope.record_namespace()])
+            .collect()
     }
 
     /// Fails if a restore is unfinished in a namespace that this run may change.
@@ -226,7 +248,9 @@ impl Live {
             .await
     }
 
-    /// The agent of each namespace has its own record, and must know what this run has done.
+    /// Writes a channel's record into the home namespace, and into that of each org that this run
+    /// may change. The agent of each namespace has its own record, and must know what this run has
+    /// done.
     async fn write_record(&self, record: &Record) -> std::result::Result<(), cluster::Error> {
         let desired = &self.desired;
         let scope = self.scope();
@@ -235,7 +259,7 @@ impl Live {
             .map(|org| &*org.secret.namespace)
             .collect();
         namespaces = &namespaces & &scope.managed_namespaces();
-        namespaces.insert(scope.home());
+        namespaces.insert(scope.record_namespace());
         for namespace in namespaces {
             self.cluster
                 .write_record(desired, namespace, record)
@@ -247,7 +271,7 @@ impl Live {
     /// Deletes Jobs in the namespaces that this run may change, so that kubectl runs them again.
     pub async fn delete_jobs(
         &self,
-        outdated: cluster::Outdated,
+        outdated: cluster::OutdatedJobs,
     ) -> std::result::Result<(), cluster::Error> {
         let namespaces = self.scope().managed_namespaces();
         self.cluster
@@ -260,8 +284,8 @@ impl Live {
         with(sessions.entry(node.key.clone()).or_default())
     }
 
-    /// A peer as its administrator, on one connection for all calls.
-    fn own_peer(&self, node: &DesiredNode) -> Result<PeerClient> {
+    /// A client that calls a peer as its org's administrator. All calls share one connection.
+    fn peer_as_admin(&self, node: &DesiredNode) -> Result<PeerClient> {
         let admin = self.admin(&node.org).map_err(Error::Credentials)?;
         self.session(node, |session| match &session.peer {
             Some(peer) => Ok(peer.clone()),
@@ -269,8 +293,9 @@ impl Live {
         })
     }
 
-    /// The same for an orderer. An agent calls those of its partners as a member of `channel`.
-    fn own_orderer(&self, node: &DesiredNode, channel: &str) -> Result<OrdererClient> {
+    /// A client that calls an orderer as its org's administrator, on a shared connection. An agent
+    /// calls a partner's orderer as the administrator of one of its own orgs in `channel`.
+    fn orderer_as_admin(&self, node: &DesiredNode, channel: &str) -> Result<OrdererClient> {
         let is_partner = self.scope().is_partner(&node.key.namespace);
         let caller = self
             .scope()
@@ -287,15 +312,15 @@ impl Live {
     /// A node's blocks of a channel, as an administrator reads them.
     fn blocks(&self, node: &DesiredNode, channel: &str) -> Result<BlockStream> {
         match node.role {
-            Role::Peer => Ok(self.own_peer(node)?.blocks(channel)),
-            Role::Orderer => Ok(self.own_orderer(node, channel)?.blocks(channel)),
+            Role::Peer => Ok(self.peer_as_admin(node)?.blocks(channel)),
+            Role::Orderer => Ok(self.orderer_as_admin(node, channel)?.blocks(channel)),
         }
     }
 
     /// The newest configuration that a node has of a channel.
     async fn config(&self, node: &DesiredNode, channel: &str) -> Result<Config> {
         if node.role == Role::Peer {
-            return self.own_peer(node)?.config(channel).await;
+            return self.peer_as_admin(node)?.config(channel).await;
         }
         let block = self
             .blocks(node, channel)?
@@ -304,13 +329,15 @@ impl Live {
         Ok(block.config()?)
     }
 
+    /// The org with this name, and its wallet. Fails with a message if the name is unknown.
     fn org(&self, name: &str) -> std::result::Result<(&DesiredOrg, &Wallet), String> {
         let mut all = self.desired.orgs.iter().zip(&self.wallets);
         all.find(|(org, _)| org.name == name)
             .ok_or_else(|| format!("unknown organization `{name}`"))
     }
 
-    /// The administrator of an org, or why nodes would not accept one.
+    /// The credentials of an org's administrator. Fails with a message if the private key is
+    /// missing or the certificate has expired.
     fn admin(&self, org: &str) -> std::result::Result<&Arc<Credentials>, String> {
         let (org, wallet) = self.org(org)?;
         let name = &org.admin;
@@ -333,7 +360,9 @@ impl Live {
         Ok(OrdererClient::new(endpoint, user.clone()))
     }
 
-    /// Fails with [`Error::Unsupported`] if the node does not have this listener.
+    /// The route and TLS settings for one listener of a node. `user` supplies the client
+    /// certificate for mutual TLS. Fails with [`Error::Unsupported`] if the node does not have this
+    /// listener.
     fn endpoint(
         &self,
         node: &DesiredNode,

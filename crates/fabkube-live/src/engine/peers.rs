@@ -12,18 +12,22 @@ use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-/// After this time, the highest peer is chosen again: one that has stalled still answers.
+/// How long a peer is used before the highest one is chosen again. A peer that has stalled still
+/// answers.
 const TERM: Duration = Duration::from_secs(15);
 
-/// Asks one peer on one connection, and another one if it fails or lacks a block.
+/// A source of a channel's blocks that reads from the peers of the caller's org. It asks one peer
+/// on one connection, and another one if that fails or lacks a block.
 pub struct Peers {
     caller: Caller,
+    /// The peer in use; `None` until one is chosen, and after it has failed.
     current: RefCell<Option<PeerClient>>,
+    /// When the current peer was chosen.
     chosen: Cell<Instant>,
 }
 
 impl Peers {
-    /// Does not connect yet.
+    /// A block source that reads the caller's channel as that user. Does not connect yet.
     pub fn new(caller: Caller) -> Self {
         Self {
             caller,
@@ -32,7 +36,8 @@ impl Peers {
         }
     }
 
-    /// If the current peer fails, the next one must have the `needed` block.
+    /// Makes a call at the current peer. If that fails, it chooses a peer that has the `needed`
+    /// block, and calls once more.
     async fn ask<T>(
         &self,
         needed: Option<u64>,
@@ -59,7 +64,8 @@ impl Peers {
         call(&peer).await.map_err(at(source.node))
     }
 
-    /// The same for something that no peer may have.
+    /// Makes a call like [`Self::ask`], but returns `None` if the block or transaction is not
+    /// found.
     async fn find<T>(
         &self,
         needed: u64,

@@ -20,15 +20,17 @@ use tracing::debug;
 /// How long a round waits for steps that [`ActionKind::may_overlap`]. Most end within one block.
 const TIME_FOR_SLOW_STEPS: Duration = Duration::from_secs(3);
 
-/// A step with its result.
+/// A step that has ended, with its result.
 pub(super) type Ended = (Step, Result<(), Error>);
 
+/// The steps that have started, and whose results the loop has not collected yet.
 pub(super) struct Running<'a, O> {
     driver: &'a O,
     tasks: FuturesUnordered<LocalBoxFuture<'a, (StepId, Result<(), Error>)>>,
-    /// A step stays here until [`Self::settle`] returns it. So it does not start again because of
-    /// an observation that began before it ended.
+    /// The started steps, by ID. Each stays here until [`Self::settle`] returns it, so that an
+    /// observation that began before the step ended cannot start it again.
     steps: BTreeMap<StepId, Step>,
+    /// The results that [`Self::settle`] has not returned yet, by step ID.
     results: BTreeMap<StepId, Result<(), Error>>,
     quick_slots: Rc<Semaphore>,
     slow_slots: Rc<Semaphore>,
@@ -89,7 +91,7 @@ impl<'a, O: Driver> Running<'a, O> {
         }
     }
 
-    /// Lets the steps continue while `work` runs.
+    /// Runs `work` and returns its output, while the started steps continue.
     pub(super) async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> T {
         let mut work = pin!(work);
         loop {
@@ -101,7 +103,8 @@ impl<'a, O: Driver> Running<'a, O> {
         }
     }
 
-    /// Waits until only slow steps are left, and returns those that have ended.
+    /// Waits until all quick steps have ended, and gives slow ones a few seconds. Removes and
+    /// returns all steps that have ended.
     pub(super) async fn settle(&mut self) -> Vec<Ended> {
         let is_quick = |step: &Step| !step.action.kind().may_overlap();
         let mut quick = self.steps.values().filter(|step| is_quick(step)).count();

@@ -15,28 +15,35 @@ pub(super) const TIME_TO_DISCOVER: Duration = Duration::from_secs(30);
 
 /// A transaction that was sent to the orderers.
 pub struct TransactionOutcome {
+    /// The endorsed transaction, with its ID.
     pub transaction: EndorsedTransaction,
-    /// After a failure, it is unknown whether the transaction is or will be committed.
+    /// The transaction's commit, as a peer reports it. After an error, it is unknown whether the
+    /// transaction is or will be committed.
     pub commit: Result<Commit, NodeFailure>,
 }
 
 /// A chaincode's answer to a query.
 pub struct Reply {
+    /// The bytes that the chaincode has returned.
     pub result: Vec<u8>,
-    /// The number of keys that it has tried to write.
+    /// The number of keys that the chaincode has tried to write. Also 0 if the answer came through
+    /// the peer's gateway, which does not pass on writes.
     pub writes: usize,
 }
 
-/// The peer that a call starts at.
+/// The peer through which a chaincode is called, with an open connection.
 pub(super) struct Gateway<'a> {
     pub node: &'a DesiredNode,
     pub peer: PeerClient,
+    /// The height of the peer's ledger when the peer was chosen.
     height: u64,
+    /// The time limit for each call to a peer.
     pub timeout: Duration,
 }
 
 impl Caller {
-    /// The chaincode's answer. No ledger changes.
+    /// Runs a chaincode at a peer, and returns its answer. Sends nothing to the orderers, so no
+    /// ledger changes.
     pub async fn query(
         &self,
         invocation: &Invocation,
@@ -52,7 +59,7 @@ impl Caller {
             Err(error @ (Error::Chaincode(_) | Error::Crashed(_) | Error::Timeout(_))) => {
                 Err(error)
             }
-            // Its gateway tries other peers, but does not pass on the writes.
+            // The peer's gateway tries other peers, but does not pass on the writes.
             Err(error) => match peer.evaluate(&proposal).await {
                 Err(Error::Unsupported(_)) => Err(error),
                 result => result.map(|result| Reply { result, writes: 0 }),
@@ -111,7 +118,8 @@ impl Caller {
         })
     }
 
-    /// The org's peer with the highest ledger, on a new connection.
+    /// Connects anew to the org's peer with the highest ledger. Fails if no node of the org answers
+    /// for the channel, or if the chosen node is an orderer.
     pub(super) async fn gateway(&self, timeout: Duration) -> Result<Gateway<'_>, NodeFailure> {
         let source = self.source(None).await?;
         let Source { node, height, .. } = source;
@@ -189,7 +197,7 @@ impl Caller {
         Err(failure)
     }
 
-    /// The project's nodes in the channel.
+    /// The project's nodes that have this role and are in the caller's channel, of all orgs.
     pub(super) fn nodes(&self, role: Role) -> Vec<&DesiredNode> {
         self.live
             .desired
@@ -200,7 +208,7 @@ impl Caller {
     }
 }
 
-/// Whether an error of sending proves that the transaction will not be committed.
+/// Whether an error from submitting a transaction proves that it will not be committed.
 pub(super) fn is_refusal(error: &Error) -> bool {
     matches!(
         error,

@@ -24,7 +24,7 @@ const LENGTHS: [(i64, &str); 9] = [
     (30 * 86_400, "30 days"),
 ];
 
-/// Numbers of transactions.
+/// The numbers of valid and invalid transactions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Count {
     pub valid: u64,
@@ -40,51 +40,55 @@ impl AddAssign for Count {
 
 /// The transactions of one block that have the same time, organization and chaincode.
 pub(super) struct Group {
-    /// In seconds since 1970.
+    /// The time of the transactions as their senders claim it, in seconds since 1970.
     pub time: i64,
     pub msp_id: String,
     pub chaincode: String,
     pub count: Count,
 }
 
-/// A block in a list.
+/// A block's row in a list: its transaction counts, chaincodes and sending organizations.
 #[derive(Clone, Debug, Serialize)]
 pub struct BlockCount {
     pub number: u64,
-    /// Of its newest transaction, in RFC 3339.
+    /// The time of the block's newest transaction, in RFC 3339.
     pub time: String,
     #[serde(flatten)]
     pub count: Count,
-    /// Names and MSP IDs, with commas between them.
+    /// The names of the chaincodes that the block's transactions call, separated by commas.
     pub chaincodes: String,
+    /// The MSP IDs of the senders of the block's transactions, separated by commas.
     pub orgs: String,
 }
 
-/// What has happened in a channel.
+/// The transaction counts of a channel: in total, by organization, by chaincode and over time.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ChannelActivity {
     pub total: Count,
-    /// By MSP ID. Config transactions are in neither this nor `chaincodes`.
+    /// The transaction counts by the sender's MSP ID, without config transactions.
     pub orgs: BTreeMap<String, Count>,
+    /// The transaction counts by chaincode name, without config transactions.
     pub chaincodes: BTreeMap<String, Count>,
     /// The length of a period, such as `10 minutes`.
     pub period: &'static str,
-    /// Up to the newest transaction, without gaps.
+    /// The transaction counts in consecutive periods, the oldest first, up to the newest
+    /// transaction.
     pub periods: Vec<ActivityPeriod>,
 }
 
-/// One bar of a chart.
+/// The transaction counts in one period of time: a bar of the activity chart.
 #[derive(Clone, Debug, Serialize)]
 pub struct ActivityPeriod {
-    /// In RFC 3339.
+    /// The start of the period, in RFC 3339.
     pub start: String,
     #[serde(flatten)]
     pub count: Count,
 }
 
 impl ChannelActivity {
-    /// Senders choose the time of their transactions, so later times than `now` count as `now`.
+    /// Adds up `groups`, which are in ledger order. Senders choose the time of their transactions,
+    /// so times after `now`, in seconds since 1970, count as `now`.
     pub(super) fn new(groups: &[Group], now: i64) -> Self {
         let time = |group: &Group| group.time.clamp(0, now.max(0));
         let start = groups.first().map_or(0, time);

@@ -7,7 +7,7 @@ use super::index::LedgerIndex;
 use super::source::{BlockSource, Error};
 use super::transaction::{Summary, TransactionDetails};
 use super::value::Value;
-use super::{aside, policy};
+use super::{policy, run_blocking};
 use fabkube_model::diag::Progress;
 use fabkube_model::fs::Dir;
 use fabkube_model::words::first_few;
@@ -22,14 +22,15 @@ use std::time::{Duration, Instant};
 /// How far the search for a conflict goes back, in blocks.
 const SEARCH_DEPTH: u64 = 1000;
 
-/// Blocks are saved when they have this many bytes, or after this time.
+/// The size in bytes above which fetched blocks are saved to the index.
 const BATCH_BYTES: usize = 16 << 20;
+/// The time after which fetched blocks are saved to the index, however small they are.
 const BATCH_TIME: Duration = Duration::from_secs(2);
 
-/// The length of a transaction's ID.
+/// The length of a whole transaction ID, in hex digits.
 pub const ID_LENGTH: usize = 64;
 
-/// Reads `BLOCK.POSITION`.
+/// Parses the place of a transaction, written as `BLOCK.POSITION`; `None` for any other text.
 pub fn parse_height(text: &str) -> Option<Height> {
     let (block, index) = text.split_once('.')?;
     Some(Height {
@@ -38,11 +39,12 @@ pub fn parse_height(text: &str) -> Option<Height> {
     })
 }
 
-/// The ledger of one channel.
+/// Reads the blocks, transactions and state of one channel, from `source` and a local index.
 pub struct LedgerBrowser<S> {
     pub channel: String,
+    /// Where the channel's blocks come from, usually its peers.
     pub source: S,
-    /// The folder for the indexes of its network.
+    /// The folder with the ledger indexes of the network, one SQLite file for each channel.
     pub cache: Dir,
 }
 
@@ -62,7 +64,10 @@ impl LocatedTransaction {
     /// all before it.
     fn values_before(&self, file: &Path) -> Result<Vec<Option<Value>>, Error> {
         let index = LedgerIndex::open(file, self.block.number())?;
-        if !index.has(&self.block)? || index.first()? > 0 || index.doubt()?.is_some() {
+        if !index.has(&self.block)?
+            || index.oldest_block()? > 0
+            || index.unreadable_warning()?.is_some()
+        {
             return Ok(Vec::new());
         }
         let values = self.transaction.effects.writes.iter().map(|write| {
@@ -74,7 +79,8 @@ impl LocatedTransaction {
 }
 
 impl<S: BlockSource> LedgerBrowser<S> {
-    /// One block.
+    /// Fetches the block with this number. Fails with [`Error::Unknown`] if it does not exist yet,
+    /// or is older than the snapshot that the peers began from.
     pub async fn block(&self, number: u64) -> Result<Block, Error> {
         if let Some(block) = self.source.block(number).await? {
             return Ok(block);
@@ -88,8 +94,9 @@ impl<S: BlockSource> LedgerBrowser<S> {
         }))
     }
 
-    /// A transaction by its ID, or by a unique prefix. Only a prefix needs the index. Config
-    /// transactions have no ID, so `BLOCK.POSITION` is accepted too.
+    /// Finds and describes a transaction by its ID, a unique prefix of the ID, or `BLOCK.POSITION`,
+    /// which config transactions need because they have no ID. A prefix is looked up in the index.
+    /// Fails with [`Error::Unknown`] if no transaction matches, or several do.
     pub async fn find(
         &self,
         id: &str,
@@ -121,7 +128,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             return Ok(None);
         };
         let id = id.to_owned();
-        Ok(aside(move || LocatedTransaction::within(block, |one| one.id == id)).await)
+        Ok(run_blocking(move || LocatedTransaction::within(block, |one| one.id == id)).await)
     }
 
     async fn unknown(&self, id: &str) -> Error {
@@ -135,14 +142,16 @@ impl<S: BlockSource> LedgerBrowser<S> {
         ))
     }
 
-    /// A transaction by its place.
+    /// Describes the transaction at this block and position. Fails with [`Error::Unknown`] if there
+    /// is none.
     pub async fn transaction(
         &self,
         height: Height,
         progress: &dyn Progress,
     ) -> Result<TransactionDetails, Error> {
         let block = self.block(height.block).await?;
-        let found = aside(move || LocatedTransaction::within(block, |one| one.height == height));
+        let found =
+            run_blocking(move || LocatedTransaction::within(block, |one| one.height == height));
         let Some(found) = found.await else {
             let message = format!("block {} has no transaction {}", height.block, height.index);
             return Err(Error::Unknown(message));
@@ -159,7 +168,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         // The previous values are optional, so the index is not built for them.
         let has_index = self.cache.exists(&self.file()).unwrap_or(false);
         let file = self.cache.real().join(self.file());
-        let (mut described, found, config) = aside(move || {
+        let (mut described, found, config) = run_blocking(move || {
             let mut described = TransactionDetails::new(&found.transaction, &config);
             if has_index && let Ok(before) = found.values_before(&file) {
                 for (written, before) in described.writes.iter_mut().zip(before) {
@@ -205,14 +214,14 @@ impl<S: BlockSource> LedgerBrowser<S> {
 
     async fn conflict(&self, block: Block, loser: &BlockTransaction) -> Result<Explanation, Error> {
         let mut search = Search::new(loser);
-        let mut found = search.look_at(&aside(move || block.transactions()).await);
+        let mut found = search.look_at(&run_blocking(move || block.transactions()).await);
         let mut depth = 0;
         while found.is_none()
             && !search.is_over()
             && depth < SEARCH_DEPTH.min(loser.height.block)
             && let Some(block) = self.source.block(loser.height.block - depth - 1).await?
         {
-            found = search.look_at(&aside(move || block.transactions()).await);
+            found = search.look_at(&run_blocking(move || block.transactions()).await);
             depth += 1;
         }
         Ok(found.unwrap_or_else(|| search.give_up(depth)))
@@ -242,13 +251,13 @@ impl<S: BlockSource> LedgerBrowser<S> {
         Ok(block.and_then(|block| block.last_config().ok()))
     }
 
-    /// The number in the name changes with the tables.
+    /// The name of the channel's index file. Increase the number in it when the tables change.
     fn file(&self) -> PathBuf {
         format!("{}.2.sqlite", self.channel).into()
     }
 
-    /// About how many blocks the index lacks, if the ledger has this height.
-    pub fn missing(&self, height: u64) -> u64 {
+    /// Estimates how many blocks the index lacks, if the ledger has this height.
+    pub fn unindexed_blocks(&self, height: u64) -> u64 {
         let known = self.open(height).and_then(|index| index.blocks());
         height.saturating_sub(known.map_or(0, |known| known.end))
     }
@@ -326,7 +335,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
 
     async fn append(&self, blocks: Vec<Block>, first: u64) -> Result<(), Error> {
         let index = self.open(first)?;
-        aside(move || index.append(&blocks, first)).await
+        run_blocking(move || index.append(&blocks, first)).await
     }
 
     /// The oldest block that the peers have.

@@ -24,6 +24,7 @@ pub(super) struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
+    /// Starts a search for the write that has invalidated the transaction `loser`.
     pub(super) fn new(loser: &'a BlockTransaction) -> Self {
         let mut search = Self {
             loser,
@@ -40,12 +41,14 @@ impl<'a> Search<'a> {
         search
     }
 
-    /// Whether older blocks cannot contain the cause.
+    /// Whether the search can stop, because no read is left that an older block could have made
+    /// stale.
     pub(super) fn is_over(&self) -> bool {
         self.reads.is_empty() && self.ranges.is_empty()
     }
 
-    /// Looks at the transactions of the next older block.
+    /// Searches the transactions of one block for the conflicting write, and returns the
+    /// explanation if it is there. Pass the blocks from the newest to the oldest.
     pub(super) fn look_at(&mut self, block: &[BlockTransaction]) -> Option<Explanation> {
         for earlier in block.iter().rev() {
             if earlier.code != ValidationCode::VALID || earlier.height >= self.loser.height {
@@ -135,7 +138,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// A range for people: ``the keys from `a` to `c` ``.
+/// Describes a range query in words, such as ``the keys from `a` to `c` ``.
 pub(super) fn describe(range: &RangeRead) -> String {
     let start = key::bound(&range.start);
     let end = key::bound(&range.end);

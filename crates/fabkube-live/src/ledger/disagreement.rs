@@ -11,19 +11,22 @@ use std::collections::{BTreeMap, BTreeSet};
 /// How many characters of a value are shown.
 const WIDTH: usize = 200;
 
-/// What one peer has computed.
+/// The outcome of a chaincode call as one peer has simulated it.
 #[derive(Clone, Debug, Default)]
 pub struct PeerAnswer {
+    /// The name of the peer.
     pub peer: String,
+    /// The payload that the chaincode returned.
     pub result: Vec<u8>,
-    /// The payload of its event.
+    /// The payload of the chaincode's event; empty without an event.
     pub event: Vec<u8>,
+    /// The reads and writes of the simulation.
     pub effects: Effects,
-    /// Whether the peer has computed the same a second time.
+    /// Whether the peer computed the same outcome when it was asked a second time.
     pub is_stable: bool,
 }
 
-/// The differences between answers, and their likely cause.
+/// The differences between the answers of endorsers to one call, and their likely cause.
 #[derive(Clone, Debug)]
 pub struct Disagreement {
     pub differences: Vec<AnswerDifference>,
@@ -31,18 +34,20 @@ pub struct Disagreement {
     pub help: Advice,
 }
 
-/// One thing that differs, such as ``the write of `car` ``.
+/// One part of a call's outcome on which endorsers differ.
 #[derive(Clone, Debug)]
 pub struct AnswerDifference {
+    /// The part that differs, in words, such as ``the write of `car` ``.
     pub subject: String,
-    /// For each value, cut for display, the peers that have it.
+    /// The different values, each with the peers that computed it.
     pub sides: Vec<AgreeingPeers>,
 }
 
-/// Peers that agree.
+/// The peers that computed the same value for a part of a call's outcome.
 #[derive(Clone, Debug)]
 pub struct AgreeingPeers {
     pub peers: Vec<String>,
+    /// The value that these peers computed, cut for display; `(none)` if they have none.
     pub value: String,
 }
 

@@ -6,7 +6,7 @@ use fabkube_model::advice::Advice;
 use fabric_proto::block::ValidationCode;
 use serde::Serialize;
 
-/// The reason for a validation code, with the facts that apply.
+/// Why a transaction is invalid, with a remedy and the facts that apply to its validation code.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Explanation {
@@ -14,11 +14,12 @@ pub struct Explanation {
     pub help: Advice,
     /// The key that has changed, or whose policy is not met.
     pub key: Option<LedgerKey>,
-    /// The earlier transaction that has won.
+    /// The earlier transaction that made this one invalid: it changed the key or the key's policy,
+    /// or has the same ID.
     pub winner: Option<Summary>,
     /// The endorsement policy that is not met.
     pub policy: Option<String>,
-    /// Those in the policy who have not endorsed.
+    /// The principals of the unmet policy whose endorsements are missing.
     pub missing: Vec<String>,
 }
 

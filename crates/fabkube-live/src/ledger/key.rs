@@ -8,15 +8,16 @@ use std::fmt;
 /// Separates the parts of a composite key for people. Fabric puts U+0000 around each part.
 const SEPARATOR: &str = " / ";
 
-/// A key in the state.
+/// A key in a chaincode's public state or private data, in a form for display and JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LedgerKey {
     pub chaincode: String,
+    /// The private data collection that has the key; `None` for public state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collection: Option<String>,
-    /// Exactly as it is stored. In a collection, it is the key's SHA-256 as hex.
+    /// The key exactly as it is stored. In a collection, the key's SHA-256 as hex.
     pub key: String,
-    /// The type and the attributes of a composite key.
+    /// The type and the attributes of a composite key; `None` for other keys.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub parts: Option<Vec<String>>,
 }
@@ -39,7 +40,7 @@ impl LedgerKey {
         }
     }
 
-    /// The reverse of [`Self::new`].
+    /// The key as blocks and the index store it: the reverse of [`Self::new`].
     pub(super) fn stored(&self) -> StateKey {
         StateKey {
             chaincode: self.chaincode.clone(),
@@ -51,7 +52,8 @@ impl LedgerKey {
         }
     }
 
-    /// With its chaincode, unless that is `called`.
+    /// The key as text for a message about a call of the chaincode `called`. A key of another
+    /// chaincode begins with that chaincode's name.
     pub fn name_in(&self, called: &str) -> String {
         if self.chaincode == called {
             self.to_string()
@@ -71,7 +73,8 @@ impl fmt::Display for LedgerKey {
     }
 }
 
-/// The start or the end of a range query. For partial composite keys, both are the same.
+/// The start or the end of a range query as readable text. For a query by partial composite key,
+/// both give the same text.
 pub(super) fn bound(key: &[u8]) -> String {
     let text = String::from_utf8_lossy(key);
     let text = text.trim_matches(['\0', '\u{1}', char::MAX]);
@@ -82,13 +85,15 @@ pub(super) fn bound(key: &[u8]) -> String {
 #[derive(Clone, Debug, Default)]
 pub struct KeySelection {
     pub chaincode: String,
+    /// The private data collection to search; `None` if the user has named none.
     pub collection: Option<String>,
-    /// In a collection: a whole key, or the start of its hash.
+    /// The typed key or key prefix, with ` / ` between the parts of a composite key. In a
+    /// collection, a whole key or the start of its hash.
     pub text: String,
 }
 
 impl KeySelection {
-    /// The prefixes that the text can mean, in order. None is the prefix of another.
+    /// The prefixes of stored keys that the text can mean, sorted. None is the prefix of another.
     pub(super) fn prefixes(&self) -> Vec<Vec<u8>> {
         let mut all = match self.collection {
             _ if self.text.is_empty() => vec![Vec::new()],

@@ -2,7 +2,7 @@
 //! history of each key. The types here are also the JSON of `fabkube ledger`.
 //!
 //! Everything comes from the blocks of peers. State and history are the writes of valid
-//! transactions, which an [`LedgerIndex`] keeps on disk.
+//! transactions, which a [`LedgerIndex`] keeps on disk.
 
 mod activity;
 mod browser;
@@ -26,8 +26,11 @@ pub use source::{BlockSource, Error, NodeFailure};
 pub use transaction::{BlockSummary, LedgerIdentity, Summary, TransactionDetails};
 pub use value::{Value, ValueFormat};
 
-/// Runs work whose size a partner chooses on another thread, so that `ui` keeps answering.
-pub(crate) async fn aside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+/// Runs `work` on a blocking thread, and returns its result. Use it for work whose size another
+/// company controls, such as decoding a block, so that `ui` keeps answering.
+pub(crate) async fn run_blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> T {
     let result = tokio::task::spawn_blocking(work).await;
     result.unwrap_or_else(|error| std::panic::resume_unwind(error.into_panic()))
 }

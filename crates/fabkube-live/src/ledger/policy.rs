@@ -37,7 +37,7 @@ pub(super) fn explain(
     // A peer that has signed twice counts once.
     let peers: BTreeSet<_> = signers.map(|peer| (&*peer.msp_id, &peer.name)).collect();
     let orgs: &Vec<_> = &peers.into_iter().map(|(msp_id, _)| msp_id).collect();
-    if index.first()? > 0 {
+    if index.oldest_block()? > 0 {
         return Ok(Explanation::new(
             format!(
                 "{}, which does not meet its endorsement policy; the peers began from a snapshot, \
@@ -75,7 +75,7 @@ pub(super) fn explain(
     ))
 }
 
-/// `None` if the transaction meets the policy that applies to this key.
+/// Explains how the transaction fails the policy that applies to this key; `None` if it meets it.
 fn explain_key(
     key: &StateKey,
     transaction: &BlockTransaction,
@@ -102,7 +102,8 @@ fn explain_key(
     Ok(found.map(|found| Explanation { key, ..found }))
 }
 
-/// For a key without a policy, that of its collection or of its chaincode applies.
+/// Explains how the transaction fails the policy of a key's collection or chaincode, which applies
+/// if the key has no policy of its own. `None` if that policy is met or unknown.
 fn inherited(
     key: &StateKey,
     transaction: &BlockTransaction,
@@ -131,7 +132,8 @@ fn inherited(
     Ok(rule.and_then(|rule| unmet(orgs, &owner, &rule)))
 }
 
-/// `None` if the endorsers satisfy the rule. `orgs` has an MSP ID for each.
+/// Explains which endorsements `rule` lacks; `None` if it is satisfied. `orgs` has the MSP ID of
+/// each endorser, and `owner` names what the rule belongs to.
 fn unmet(orgs: &[&str], owner: &str, rule: &Rule) -> Option<Explanation> {
     let lacking = rule.lacks_besides(PrincipalRole::Peer, orgs)?;
     let missing: BTreeSet<_> = lacking.iter().map(ToString::to_string).collect();

@@ -16,7 +16,8 @@ use std::fmt;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-/// Invalid transactions can have names and IDs of any length.
+/// The number of characters after which names and IDs are cut. In invalid transactions, they can
+/// have any length.
 const LONGEST_NAME: usize = 200;
 
 /// A sender or a signer. Any CA can issue any name, so a valid signature proves only the MSP ID.
@@ -24,8 +25,9 @@ const LONGEST_NAME: usize = 200;
 #[serde(rename_all = "camelCase")]
 pub struct LedgerIdentity {
     pub msp_id: String,
-    /// The common name; empty without a certificate.
+    /// The common name in the identity's certificate; empty without a certificate.
     pub name: String,
+    /// Whether this identity's signature on the transaction is valid, invalid or unverified.
     pub signature: Verdict,
 }
 
@@ -56,8 +58,9 @@ impl fmt::Display for LedgerIdentity {
     }
 }
 
-/// Peers check the sender's signature right after the headers, so their code tells the result
-/// (fabric `core/common/validation`, ValidateTransaction). They do not check a genesis block.
+/// Whether the sender's signature is valid, as a transaction's validation code shows. Peers check
+/// that signature right after the headers (fabric `core/common/validation`, ValidateTransaction),
+/// but not in a genesis block.
 pub(super) fn verdict_on_sender(code: ValidationCode, height: Height) -> Verdict {
     match code {
         ValidationCode::BAD_CREATOR_SIGNATURE => Verdict::Invalid,
@@ -71,23 +74,25 @@ pub(super) fn verdict_on_sender(code: ValidationCode, height: Height) -> Verdict
     }
 }
 
-/// A transaction in a list.
+/// The main facts of a transaction, as a row in a list shows them.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Summary {
-    /// Config transactions can have an empty one. See [`Self::label`].
+    /// The transaction ID. It can be empty for config transactions; [`Self::label`] never is.
     pub id: String,
+    /// The number of the transaction's block, and its position in that block.
     #[serde(flatten)]
     pub height: Height,
-    /// As the sender claims, in RFC 3339; empty if it is out of range.
+    /// The transaction's time as its sender claims it, in RFC 3339; empty if it is out of range.
     pub time: String,
     pub sender: LedgerIdentity,
-    /// `VALID`, `MVCC_READ_CONFLICT` and so on.
+    /// The name of the validation code, such as `VALID` or `MVCC_READ_CONFLICT`.
     pub validity: String,
     pub is_config: bool,
-    /// Whether it is valid, but fabkube cannot decode all of it.
+    /// Whether the transaction is valid, but fabkube cannot decode all of it.
     pub is_unreadable: bool,
     pub chaincode: String,
+    /// The called chaincode function, which is the first argument, cut for display.
     pub function: String,
 }
 
@@ -120,7 +125,7 @@ impl Summary {
     }
 }
 
-/// Seconds since 1970 as text; empty if they are out of range.
+/// Formats seconds since 1970 in RFC 3339; empty if they are out of range.
 pub(super) fn rfc3339(seconds: i64) -> String {
     let time = OffsetDateTime::from_unix_timestamp(seconds).ok();
     time.and_then(|time| time.format(&Rfc3339).ok())
@@ -132,8 +137,9 @@ pub(super) fn rfc3339(seconds: i64) -> String {
 #[serde(rename_all = "camelCase")]
 pub struct BlockSummary {
     pub number: u64,
-    /// As hex.
+    /// The hash of the block's header, as hex.
     pub hash: String,
+    /// The hash of the previous block's header, as hex.
     pub previous_hash: String,
     pub transactions: Vec<Summary>,
 }
@@ -155,23 +161,26 @@ impl BlockSummary {
 pub struct TransactionDetails {
     #[serde(flatten)]
     pub summary: Summary,
-    /// `None` if it is valid.
+    /// Why the transaction is invalid; `None` if it is valid.
     pub explanation: Option<Explanation>,
-    /// Without the function.
+    /// The arguments of the chaincode call, without the name of the function.
     pub arguments: Vec<Value>,
-    /// What the chaincode returned.
+    /// The payload that the chaincode returned; `None` if it is empty.
     pub result: Option<Value>,
-    /// Its endorsers, or those who have signed the update of the configuration.
+    /// The endorsers, or the signers of a config update, whose signatures are valid.
     pub signers: Vec<LedgerIdentity>,
-    /// Those whom it names as signers, but whose signature is invalid or cannot be verified.
+    /// The identities that the transaction names as signers, but whose signatures are invalid or
+    /// cannot be verified.
     pub claimed_signers: Vec<LedgerIdentity>,
+    /// The keys that the transaction read, without the peers' own reads of chaincode definitions.
     pub reads: Vec<KeyRead>,
-    /// Its range queries, for people.
+    /// The transaction's range queries, each described in words.
     pub ranges: Vec<String>,
-    /// Those of an invalid transaction had no effect.
+    /// The transaction's writes. They had no effect if the transaction is invalid.
     pub writes: Vec<KeyWrite>,
     pub event: Option<EmittedEvent>,
-    /// What a config transaction has changed, in the form of a plan.
+    /// The changes that a config transaction made, as lines of a plan. Empty for other
+    /// transactions, or if the previous configuration is unknown.
     pub changes: Vec<String>,
 }
 
@@ -180,7 +189,8 @@ pub struct TransactionDetails {
 pub struct KeyRead {
     #[serde(flatten)]
     pub key: LedgerKey,
-    /// The transaction that had written it; `None` if it did not exist.
+    /// The block and position of the transaction that had written the key; `None` if the key did
+    /// not exist.
     pub version: Option<Height>,
 }
 
@@ -191,13 +201,15 @@ pub struct KeyWrite {
     #[serde(flatten)]
     pub key: LedgerKey,
     pub is_delete: bool,
-    /// `None` if it is deleted, or if only its policy changes.
+    /// The written value; `None` if the key is deleted, or if only its policy changes.
     pub value: Option<Value>,
-    /// Missing unless the index has the transaction's block; `null` if the key did not exist.
+    /// The key's value before the transaction. `Some(None)`, or `null` in JSON, if the key did not
+    /// exist. `None`, and left out of JSON, if the index cannot tell.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[expect(clippy::option_option, reason = "JSON tells missing from null")]
     pub before: Option<Option<Value>>,
-    /// Its new endorsement policy; empty if that of the chaincode applies again.
+    /// The key's new endorsement policy; empty if the write removes it, and `None` if the write
+    /// does not change it.
     pub policy: Option<String>,
 }
 
@@ -209,7 +221,8 @@ pub struct EmittedEvent {
 }
 
 impl TransactionDetails {
-    /// Describes a transaction with only the configuration before its block.
+    /// Describes a transaction without searching the ledger. `config` is the channel configuration
+    /// before its block, with which signatures are verified.
     pub(super) fn new(transaction: &BlockTransaction, config: &Config) -> Self {
         let (signers, claimed_signers) = transaction
             .signatures
@@ -264,7 +277,8 @@ impl KeyWrite {
     }
 }
 
-/// See [`KeyWrite::policy`].
+/// An encoded key-level endorsement policy as text. Empty if `bytes` is empty, and the shortened
+/// bytes if they cannot be decoded.
 pub(super) fn policy_text(bytes: &[u8]) -> String {
     match key_policy(bytes).as_ref().and_then(signature_rule) {
         Some(rule) => rule.to_string(),

@@ -5,27 +5,30 @@ use fabric_proto::effects::StateKey;
 use serde::Serialize;
 use serde::de::IgnoredAny;
 
-/// A value, an argument or a result.
+/// The bytes of a state value, a chaincode argument or a result, as readable text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Value {
     pub format: ValueFormat,
-    /// Exactly the bytes, unless they are written as hex.
+    /// The bytes as they are for JSON and text, and as hex for binary data and hashes.
     pub text: String,
 }
 
-/// What [`Value::text`] is.
+/// How [`Value::text`] represents its bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ValueFormat {
-    /// An object or an array.
+    /// The bytes are a JSON object or array.
     Json,
+    /// The bytes are other UTF-8 text.
     Text,
+    /// The bytes are binary, and are written as hex.
     Hex,
     /// The SHA-256 of private data, as hex.
     Hash,
 }
 
 impl Value {
+    /// Detects whether bytes are JSON, text or binary, and converts them to text.
     pub fn new(bytes: &[u8]) -> Self {
         let text = str::from_utf8(bytes).ok();
         let Some(text) = text.filter(|text| !text.contains(is_binary)) else {
@@ -46,7 +49,8 @@ impl Value {
         }
     }
 
-    /// The value of a key. Blocks have only the hashes of private data.
+    /// Converts the bytes that are stored under `key`. For a key in a collection they are a hash,
+    /// because blocks have only the hashes of private data.
     pub fn of(key: &StateKey, bytes: &[u8]) -> Self {
         if key.collection.is_empty() {
             return Self::new(bytes);
@@ -57,7 +61,7 @@ impl Value {
         }
     }
 
-    /// With a prefix that marks hex and hashes, and cut after `most` characters.
+    /// The text cut after `most` characters, with the prefix `0x` for hex and `sha256:` for a hash.
     pub fn short(&self, most: usize) -> String {
         let prefix = match self.format {
             ValueFormat::Json | ValueFormat::Text => "",

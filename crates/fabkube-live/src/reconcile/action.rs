@@ -15,37 +15,31 @@ pub enum Action {
     Apply(ObjectKey),
     /// Replaces a StatefulSet, and keeps its pod.
     Recreate(ObjectKey),
+    /// Deletes an object that the files no longer have.
     Delete(ObjectKey),
-    Grow {
-        claim: Key,
-        size: String,
-    },
-    /// Gives a StatefulSet this many pods again.
-    Start {
-        workload: Key,
-        pods: usize,
-    },
-    /// Deletes the pod with this UID. A peer leaves the channels in `unjoin` when it starts again.
+    /// Enlarges a volume claim to `size`, a Kubernetes quantity such as `10Gi`.
+    Grow { claim: Key, size: String },
+    /// Scales a stopped StatefulSet back to `pods` replicas.
+    Start { workload: Key, pods: usize },
+    /// Restarts a node by deleting the pod whose UID is `pod`. A peer leaves the channels in
+    /// `unjoin` when it starts again.
     Restart {
         node: Key,
         pod: String,
         unjoin: Vec<String>,
     },
+    /// Joins a peer or an orderer to a channel.
     Join {
         node: Key,
         channel: String,
         from: JoinSource,
     },
-    /// Deletes an orderer's ledger.
-    Leave {
-        node: Key,
-        channel: String,
-    },
+    /// Removes an orderer from a channel, which deletes its ledger of that channel.
+    Leave { node: Key, channel: String },
     /// Creates a channel through the system channel.
-    Create {
-        channel: String,
-    },
-    /// Updates a channel, unless its configuration no longer has this sequence.
+    Create { channel: String },
+    /// Signs and delivers a config update, unless the channel's configuration has moved on from
+    /// `sequence`.
     Update {
         channel: String,
         sequence: u64,
@@ -54,53 +48,58 @@ pub enum Action {
         source: Key,
         delivery: UpdateDelivery,
     },
-    Install {
-        node: Key,
-        package: String,
-    },
+    /// Installs the chaincode package with the ID `package` on a peer.
+    Install { node: Key, package: String },
+    /// Sends a transaction in the lifecycle of a chaincode, such as an approval or a commit.
     Chaincode {
         channel: String,
         call: LifecycleCall,
-        /// With its sequence, and with the package of an approval.
+        /// The chaincode definition, including its sequence and, for an approval, the package.
         definition: Definition,
-        /// The administrator of the first one signs.
+        /// The peers that endorse the call. The administrator of the first peer signs it.
         endorsers: Vec<Key>,
     },
+    /// Writes the `Record` of a channel to the cluster.
     Record(Record),
     /// Writes the digests of a channel to the ConfigMap `key`.
-    Digests {
-        key: Key,
-        digests: Digests,
-    },
-    /// Notes on a volume claim whose ledgers it has.
-    Mark {
-        claim: Key,
-        mark: Mark,
-    },
-    /// Happens on this machine before the run: new keys, genesis blocks and images.
+    Digests { key: Key, digests: Digests },
+    /// Annotates a volume claim with the network that its ledgers belong to.
+    Mark { claim: Key, mark: Mark },
+    /// A step that is shown in a plan, but that the loop does not run: new keys, genesis blocks and
+    /// images before the run, or a cure of `repair`.
     Prepare,
     /// Changes nothing: something is not as it should be yet, or cannot be seen.
     Wait,
 }
 
-/// What an action touches. Every rule that applies to a group of actions goes by this, so a new
-/// action has to say where it belongs.
+/// The category of an [`Action`]. Rules that apply to a group of actions match on it, so each new
+/// action must be given a category.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ActionKind {
+    /// Applying or recreating a Kubernetes object.
     Object,
+    /// Enlarging a volume claim.
     Volume,
+    /// Starting a stopped StatefulSet.
     Start,
     Restart,
+    /// Creating a channel through the system channel.
     Creation,
+    /// A join that starts from a genesis block or a config block.
     Join,
     /// A join that copies a snapshot.
     Snapshot,
+    /// A config update of a channel.
     Update,
+    /// Installing a chaincode package on a peer.
     Package,
+    /// A transaction in the lifecycle of a chaincode, such as an approval or a commit.
     Definition,
+    /// Removing an orderer from a channel.
     Departure,
+    /// Deleting a Kubernetes object.
     Deletion,
-    /// It changes neither the cluster's objects nor the network.
+    /// Bookkeeping, waits and preparation, which change neither rendered objects nor channels.
     Note,
 }
 
@@ -114,9 +113,9 @@ impl Action {
             Self::Create { .. } => ActionKind::Creation,
             Self::Join { from, .. } => match from {
                 JoinSource::Snapshot(_) => ActionKind::Snapshot,
-                JoinSource::Genesis | JoinSource::FirstBlock(_) | JoinSource::ConfigBlock(_) => {
-                    ActionKind::Join
-                }
+                JoinSource::Genesis
+                | JoinSource::GenesisFromNode(_)
+                | JoinSource::ConfigBlock(_) => ActionKind::Join,
             },
             Self::Update { .. } => ActionKind::Update,
             Self::Install { .. } => ActionKind::Package,
@@ -131,12 +130,12 @@ impl Action {
         }
     }
 
-    /// The nodes that must keep running until it has ended.
+    /// The nodes that must keep running until the action has ended.
     pub fn nodes(&self) -> Vec<&Key> {
         match self {
             Self::Join { node, from, .. } => match from {
                 JoinSource::Genesis => vec![node],
-                JoinSource::FirstBlock(source)
+                JoinSource::GenesisFromNode(source)
                 | JoinSource::ConfigBlock(source)
                 | JoinSource::Snapshot(source) => vec![node, source],
             },
@@ -159,7 +158,8 @@ impl Action {
         }
     }
 
-    /// Whether it only brings back what a node has lost, and so needs no record.
+    /// Whether the action only restores what a node lacks (a current pod, a ledger or a package),
+    /// and so needs no record.
     pub fn is_repair(&self) -> bool {
         match self.kind() {
             ActionKind::Start
@@ -180,7 +180,7 @@ impl Action {
 }
 
 impl ActionKind {
-    /// Its place in a plan: the order in which steps usually run.
+    /// The sort key of such steps in a plan. Lower ranks usually run first.
     pub(super) fn rank(self) -> u8 {
         match self {
             Self::Object | Self::Volume | Self::Start => 0,
@@ -194,7 +194,7 @@ impl ActionKind {
         }
     }
 
-    /// Whether it writes a Kubernetes object that has or had a manifest.
+    /// Whether such an action writes a Kubernetes object that has or had a manifest.
     pub fn changes_object(self) -> bool {
         match self {
             Self::Object | Self::Volume | Self::Start | Self::Deletion => true,
@@ -210,7 +210,7 @@ impl ActionKind {
         }
     }
 
-    /// Whether the record of its channel must announce it first.
+    /// Whether the channel's record must announce such an action before it runs.
     pub(super) fn needs_record(self) -> bool {
         match self {
             Self::Update | Self::Definition => true,
@@ -228,7 +228,7 @@ impl ActionKind {
         }
     }
 
-    /// Whether it can change which nodes take part in a channel.
+    /// Whether such an action can change which nodes take part in a channel.
     pub(super) fn changes_membership(self) -> bool {
         match self {
             Self::Join | Self::Snapshot | Self::Update | Self::Departure => true,
@@ -244,8 +244,8 @@ impl ActionKind {
         }
     }
 
-    /// Whether the next plan may be made while it still runs. These can take minutes, and no
-    /// quorum depends on them.
+    /// Whether the next plan may be made while such an action still runs. These actions can take
+    /// minutes, and no quorum depends on them.
     pub fn may_overlap(self) -> bool {
         match self {
             Self::Snapshot | Self::Package | Self::Definition => true,
@@ -262,7 +262,7 @@ impl ActionKind {
         }
     }
 
-    /// How long it may take before it counts as failed.
+    /// How long such an action may take before it counts as failed.
     pub fn deadline(self) -> Duration {
         let minutes = match self {
             Self::Snapshot => 6 * 60,
@@ -283,7 +283,7 @@ impl ActionKind {
     }
 }
 
-/// What stays the same when a step is planned again.
+/// The identity of a step, which stays the same when the step is planned again.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum StepId {
     Object(ObjectKey),
@@ -321,26 +321,26 @@ pub enum StepId {
     Record {
         channel: String,
     },
-    /// The loop never runs it.
+    /// The ID of all steps that the loop never runs: [`Action::Prepare`] and [`Action::Wait`].
     None,
 }
 
 /// What happens to a signed update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum UpdateDelivery {
-    /// Orderers get it, with the signatures that other agents have published.
+    /// The update is sent to the orderers, with the signatures that other agents have published.
     Submit,
-    /// Only its signatures are published, for other agents.
+    /// The update is not sent. Its signatures are published for other agents.
     Publish,
 }
 
-/// Where a node gets a channel from.
+/// The block or snapshot with which a node joins a channel.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JoinSource {
     /// The genesis block in the project.
     Genesis,
-    /// Block 0 of this node.
-    FirstBlock(Key),
+    /// The genesis block, fetched from this node.
+    GenesisFromNode(Key),
     /// The latest config block of this node.
     ConfigBlock(Key),
     /// A new snapshot of this peer.
@@ -358,8 +358,9 @@ pub enum LifecycleCall {
     Init,
     /// `Init` for a new version.
     Reinit,
-    /// In Fabric 1.4.
+    /// Instantiates a chaincode with the lifecycle of Fabric 1.4.
     Instantiate,
+    /// Upgrades a chaincode with the lifecycle of Fabric 1.4.
     Upgrade,
 }
 
@@ -370,38 +371,40 @@ pub struct Step {
     #[serde(skip)]
     pub action: Action,
     pub effect: Effect,
-    /// What happens: ``join `mychannel` ``.
+    /// The change as a short phrase for users, such as ``join `mychannel` ``.
     pub title: String,
-    /// The name of the object, node, channel or organization that it happens to.
+    /// The name of the object, node, channel or organization that the step affects.
     pub subject: String,
+    /// Why the step is needed, as text for users. Empty if the title says enough.
     pub reason: String,
-    /// The values that change. They contain no secrets.
+    /// Lines for users with the values that change. They contain no secrets.
     pub details: Vec<String>,
-    /// Why it needs consent.
+    /// The reasons why the step needs consent. Empty if it needs none.
     pub hazards: Vec<Hazard>,
-    /// Whether calls of clients can fail or wait meanwhile.
+    /// Whether client requests can fail or stall while the step runs.
     pub interrupts: bool,
-    /// An MSP ID for each administrator who signs it here.
+    /// An MSP ID for each administrator who signs the step in this run.
     pub signers: Vec<String>,
-    /// The MSP IDs of other companies that it depends on.
+    /// The MSP IDs of the organizations outside this run that the step waits for, usually those of
+    /// other companies.
     pub others: Vec<String>,
-    /// `None` if it can run now.
+    /// Why the step cannot run yet. `None` if it can run now.
     #[serde(skip)]
     pub wait: Option<Wait>,
-    /// The workload that may not work before this step, which therefore needs no other
-    /// explanation.
+    /// The workload that may not work until this step has run. The plan adds no separate wait for
+    /// that workload.
     #[serde(skip)]
     pub explains: Option<Key>,
 }
 
-/// What a step does, in the order of a summary.
+/// Whether a step adds, changes or removes something. Summaries use this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Effect {
     Add,
     Change,
     Remove,
-    /// [`Action::Wait`].
+    /// The step changes nothing, and only waits ([`Action::Wait`]).
     Wait,
     /// Bookkeeping, which users do not see.
     None,
@@ -412,9 +415,10 @@ pub enum Effect {
 pub enum Wait {
     /// Other steps come first.
     Earlier,
-    /// Something should happen without fabkube, such as the start of a pod or an election.
+    /// The step waits for an event outside fabkube, such as the start of a pod or an election. The
+    /// text says which.
     Network(String),
-    /// Only other companies can let it continue.
+    /// The step needs signatures or approvals of organizations outside this run.
     Others,
 }
 
@@ -442,7 +446,7 @@ impl Step {
         }
     }
 
-    /// Waits for something that `reason` describes.
+    /// A step that changes nothing, and only waits for what `reason` describes.
     pub(super) fn waiting(subject: &impl ToString, reason: impl Into<String>) -> Self {
         let reason = reason.into();
         let wait = Wait::Network(format!("{}: {reason}", subject.to_string()));
@@ -451,6 +455,7 @@ impl Step {
             .after(Some(wait))
     }
 
+    /// Sets the step's reason.
     pub(super) fn because(self, reason: impl Into<String>) -> Self {
         Self {
             reason: reason.into(),
@@ -458,7 +463,7 @@ impl Step {
         }
     }
 
-    /// Adds a precondition. The first one that does not hold counts.
+    /// Makes the step wait for `wait`, unless that is `None` or the step already has a wait.
     pub(super) fn after(self, wait: Option<Wait>) -> Self {
         Self {
             wait: self.wait.or(wait),
@@ -466,27 +471,28 @@ impl Step {
         }
     }
 
-    /// Lets it wait for other steps.
+    /// Makes the step wait for other steps, unless it already has a wait.
     pub(super) fn later(self) -> Self {
         self.after(Some(Wait::Earlier))
     }
 
-    /// Lets it wait for other steps if `is_early`.
+    /// Makes the step wait for other steps if `is_early`, unless it already has a wait.
     pub(super) fn later_if(self, is_early: bool) -> Self {
         self.after(is_early.then_some(Wait::Earlier))
     }
 
-    pub(super) fn destroying(mut self, hazard: Hazard) -> Self {
+    /// Adds a hazard, so that the step needs consent.
+    pub(super) fn with_hazard(mut self, hazard: Hazard) -> Self {
         self.hazards.push(hazard);
         self
     }
 
-    /// Whether it changes the network, and is neither a wait nor bookkeeping.
+    /// Whether the step changes the network, and is neither a wait nor bookkeeping.
     pub fn is_change(&self) -> bool {
         self.effect < Effect::Wait
     }
 
-    /// Whether it only adds a signature to an update.
+    /// Whether the step only publishes signatures of a config update, without submitting it.
     pub fn only_signs(&self) -> bool {
         matches!(
             self.action,
@@ -497,6 +503,7 @@ impl Step {
         )
     }
 
+    /// The identity by which the same step is recognized in a later plan.
     pub fn id(&self) -> StepId {
         match self.action.clone() {
             Action::Apply(object) | Action::Recreate(object) | Action::Delete(object) => {
@@ -539,7 +546,7 @@ impl Step {
         }
     }
 
-    /// Its title and its subject, for messages.
+    /// The step as `title: subject`, for messages.
     pub fn label(&self) -> String {
         format!("{}: {}", self.title, self.subject)
     }

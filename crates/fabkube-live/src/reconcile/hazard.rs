@@ -10,50 +10,48 @@ use std::fmt;
 /// What a step can destroy or give away.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Harm {
+    /// A change of a channel setting that is dangerous in itself, such as removing a member.
     Setting(SettingHazard),
-    /// See [`fabkube_generate::channel::Comparison::doubts`].
-    MayBreakChannel {
-        reason: String,
-    },
-    /// Both the channel and the files have changed this value.
-    OverwritesChange {
-        what: String,
-    },
-    /// No record says who has changed this value.
-    OverwritesUnknown {
-        what: String,
-    },
+    /// The update may make the channel unusable. `reason` is one of the
+    /// [`fabkube_generate::channel::Comparison::doubts`].
+    MayBreakChannel { reason: String },
+    /// Overwrites the value `what`, which both the files and somebody else have changed.
+    OverwritesChange { what: String },
+    /// Overwrites the value `what`, although no record says who has set it.
+    OverwritesUnknown { what: String },
     /// A rollback for which Fabric calls `Init`, or that changes collections.
     Downgrade {
         chaincode: String,
         from: String,
         to: String,
     },
+    /// Gives the organizations with the MSP IDs `readers` all private data of a collection.
     SharesData {
         collection: String,
         readers: BTreeSet<String>,
     },
-    UndoesRevocations {
-        msp_id: String,
-        number: usize,
-    },
+    /// Makes `number` revoked certificates of an organization valid again.
+    UndoesRevocations { msp_id: String, number: usize },
+    /// Replaces the public key for which new backups are encrypted.
     ChangesBackupKey,
-    DeletesLedgers {
-        channels: Vec<String>,
-    },
+    /// Deletes a node's ledgers of these channels.
+    DeletesLedgers { channels: Vec<String> },
+    /// Empties a peer, and so loses the private data that no other peer has.
     LosesPrivateData,
-    /// Before Fabric 2.2, a peer cannot empty its external CouchDB.
+    /// The peer forks unless the user empties its external CouchDB, which a peer cannot do itself
+    /// before Fabric 2.2.
     KeepsState,
+    /// Deletes the StatefulSet of a node, but keeps its volumes.
     RemovesNode,
-    /// This channel still uses a chaincode server.
-    RemovesServer {
-        channel: String,
-    },
-    DeletesElsewhere {
-        namespace: String,
-    },
+    /// Deletes a chaincode server that this channel still uses.
+    RemovesServer { channel: String },
+    /// Deletes an object in a namespace that the files do not name.
+    DeletesElsewhere { namespace: String },
+    /// Takes over an object that fabkube has not created.
     TakesOver,
+    /// Upgrades a node from Fabric 1.4, which cannot be undone.
     LeavesFabric1,
+    /// Changes the consensus type of a channel, which cannot be undone.
     ChangesConsensus,
 }
 
@@ -65,15 +63,16 @@ pub struct Hazard {
     pub id: HazardId,
 }
 
-/// What consent is given for, also in `operator.allow`: `downgrade-3f2a9c1b7d04`. It must stay the
-/// same across releases, and so does not depend on any message.
+/// The ID by which users consent to a [`Hazard`], also in `operator.allow`, such as
+/// `downgrade-3f2a9c1b7d04`. It must stay the same across releases, and so does not depend on any
+/// message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct HazardId(String);
 
 impl Harm {
-    /// `change` tells this change from all others with the same harm: its place, and the values
-    /// before and after it.
-    pub(super) fn of(self, change: &[&str]) -> Hazard {
+    /// The hazard of one change with this harm. `change` goes into the ID, and tells the change
+    /// from all others with the same harm: its place, and the values before and after it.
+    pub(super) fn into_hazard(self, change: &[&str]) -> Hazard {
         let digest = digest(change.join("\0").as_bytes());
         Hazard {
             id: HazardId(format!("{}-{digest:.12}", self.code())),

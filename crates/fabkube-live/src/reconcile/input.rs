@@ -6,16 +6,22 @@ use fabkube_generate::desired::{
 };
 use std::collections::BTreeSet;
 
-/// The input that [`super::plan()`] compares with an observation. [`Self::for_cli`] and
-/// [`Self::for_agent`] build it.
+/// The input that [`super::plan()`] compares with an observation. `Self::for_cli` and
+/// `Self::for_agent` build it.
 #[derive(Clone, Debug)]
 pub struct PlanInput {
+    /// The organizations, nodes, workloads and channels in the files.
     pub desired: Desired,
+    /// The signing keys, digests of Secrets, revocations and packages in the files.
     pub facts: PlanFacts,
+    /// The genesis block and the digests of each channel.
     pub channels: ChannelFacts,
-    /// The settings that others must have applied. A run that applies the manifests has none.
+    /// The digests that show whether another tool has applied each workload's manifest. Empty if
+    /// this run applies the manifests itself.
     pub settings: SettingDigests,
+    /// What only the user's machine knows, such as volumes and certificates. Empty for agents.
     pub project: ProjectFacts,
+    /// What this run may change, and for whom it signs.
     pub limits: RunLimits,
 }
 
@@ -42,17 +48,17 @@ pub(crate) struct AgentRun<'a> {
 /// What a pod does with its bundle.
 #[derive(Clone, Debug)]
 pub enum AgentTask {
-    /// It changes the orgs in the namespace of its bundle.
+    /// The pod brings the orgs in its bundle's namespace in line with the files.
     Converge {
         /// The chaincodes that may change, by name; `None` for all.
         chaincodes: Option<BTreeSet<String>>,
     },
-    /// It saves a backup of the whole network.
+    /// The pod saves a backup of the whole network.
     Backup,
 }
 
 impl PlanInput {
-    /// The input of a run on the user's machine. `channels` are those of the bundle.
+    /// The input of a run on the user's machine. `channels` must be computed from `bundle`.
     pub(crate) fn for_cli(bundle: &Bundle, channels: ChannelFacts, run: CliRun) -> Self {
         Self {
             desired: bundle.desired.clone(),
@@ -67,7 +73,8 @@ impl PlanInput {
         }
     }
 
-    /// The input of a run in a pod. `channels` are those of the bundle.
+    /// The input of a run in a pod, which has no project facts. `channels` must be computed from
+    /// the bundle in `files`.
     pub(crate) fn for_agent(
         files: &AgentBundle,
         channels: ChannelFacts,

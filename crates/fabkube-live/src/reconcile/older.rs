@@ -22,13 +22,14 @@ pub fn remedy() -> Advice {
     )
 }
 
-/// Why a plan refuses the files. A person can consent to undoing a revocation, and takes the stage
-/// of a new CA from the cluster.
+/// The problem to report if the files are older than the network's records; otherwise `None`. An
+/// agent refuses any missing CA, stage or revocation. A person's run refuses only a missing CA: it
+/// can get consent to undo a revocation, and takes the stage of a new CA from the cluster.
 pub(super) fn refusal(input: &PlanInput, inventory: &Inventory) -> Option<Problem> {
     let org = input
         .scope()
         .managed_orgs()
-        .find(|org| match input.scope().agent() {
+        .find(|org| match input.scope().agent_bundle() {
             Some(_) => {
                 let known = input.facts.revocations_of(org);
                 inventory.is_in_later_stage(org)
@@ -44,8 +45,9 @@ pub(super) fn refusal(input: &PlanInput, inventory: &Inventory) -> Option<Proble
 }
 
 impl Inventory {
-    /// Moves the replacement of CAs on to the stage in the records. `None` if it has ended.
-    pub fn advance(&self, mut replacing: CaRotation) -> Option<CaRotation> {
+    /// Advances a CA rotation to the stage that the records have reached. Returns `None` if the
+    /// rotation has ended.
+    pub fn advance_rotation(&self, mut replacing: CaRotation) -> Option<CaRotation> {
         let former = &mut replacing.former;
         former.retain(|ca| self.retirement(ca) != Some(Retirement::Dropped));
         if former.iter().all(|ca| self.retirement(ca).is_some()) {
@@ -54,7 +56,7 @@ impl Inventory {
         (!replacing.former.is_empty()).then_some(replacing)
     }
 
-    /// Whether the files lack a CA or a revocation of an org.
+    /// Whether the records know a newer CA or a revocation of an org that the files lack.
     pub(super) fn is_newer_than(&self, desired: &Desired, org: &DesiredOrg) -> bool {
         self.has_newer_ca(org) || self.revokes_more(desired, org, &org.current_revocations)
     }
@@ -77,7 +79,8 @@ impl Inventory {
         all.any(|ca| self.retirement(ca) > Retirement::of(ca, org))
     }
 
-    /// Whether an org's present CAs have revoked other certificates than the `known` ones.
+    /// Whether the records list certificates that an org's current CAs have revoked, and that are
+    /// not among the `known` revocations.
     fn revokes_more(&self, desired: &Desired, org: &DesiredOrg, known: &BTreeSet<String>) -> bool {
         // Orgs in different channels can share an MSP ID, which records cannot tell apart.
         let mut orgs = desired.orgs.iter();

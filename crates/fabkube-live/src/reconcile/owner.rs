@@ -1,5 +1,5 @@
-//! Whose ledgers the volumes have. Their marks say that; the Secrets do not, because kubectl
-//! overwrites them with those of any project.
+//! Finds out which network the ledgers in the volumes belong to. The marks of the volumes show
+//! that; the Secrets do not, because kubectl overwrites them with those of any project.
 
 use super::Observed;
 use fabkube_generate::desired::{Desired, DesiredNode, Key};
@@ -7,11 +7,12 @@ use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
 use fabric_client::Error;
 
-/// What the marks of the volumes say about the files.
+/// The network that the volumes belong to, according to their marks.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Owner {
     /// The volumes have the network of the files.
     Files,
+    /// At least one volume has the ledgers of another network.
     Other(ForeignVolume),
     /// The volumes are new, or from an earlier fabkube, or cannot be listed.
     Unknown,
@@ -21,7 +22,7 @@ pub(super) enum Owner {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct ForeignVolume {
     pub claim: Key,
-    /// Its node, if other volumes have the network of the files.
+    /// The node of this volume, if other volumes have the network of the files.
     stray_node: Option<Key>,
 }
 
@@ -44,7 +45,7 @@ impl ForeignVolume {
     }
 }
 
-/// Both ways out if the cluster has another network.
+/// The help for a cluster that has another network: keep that network, or delete its ledgers.
 pub(super) fn remedy() -> Advice {
     advice!(
         "to keep that network, deploy its own files again, or select another project with `-C` or \
@@ -64,14 +65,15 @@ pub(super) fn new_volumes_and_blocks() -> Advice {
 }
 
 impl Observed {
-    /// The files as `destroy` compares them. After an edit of its `Domain`, an org has no CA yet,
-    /// which is no sign of another network: it gets those of the volumes with the same first blocks.
+    /// A copy of `desired` for the comparisons of `destroy`, in which orgs without a CA get the CAs
+    /// from the marks of volumes with the same genesis blocks. After an edit of its `Domain`, an
+    /// org has no CA yet, which is no sign of another network.
     pub(crate) fn with_marked_authorities(&self, desired: &Desired) -> Desired {
         let claims = self.inventory.claims.values();
         let marked = claims
             .filter(|claim| claim.network == desired.name)
             .filter_map(|claim| claim.mark.as_ref())
-            .filter(|mark| !mark.blocks.is_disjoint(&desired.first_blocks))
+            .filter(|mark| !mark.blocks.is_disjoint(&desired.genesis_fingerprints))
             .flat_map(|mark| &mark.authorities);
         let mut completed = desired.clone();
         for org in &mut completed.orgs {
@@ -82,8 +84,9 @@ impl Observed {
         completed
     }
 
+    /// Compares the marks of the volume claims with the genesis blocks and CAs in the files.
     pub(super) fn owner(&self, desired: &Desired) -> Owner {
-        if desired.first_blocks.is_empty() {
+        if desired.genesis_fingerprints.is_empty() {
             return Owner::Unknown;
         }
         let claims = &self.inventory.claims;
@@ -97,7 +100,7 @@ impl Observed {
             .partition(|(.., matches)| *matches);
         if let Some(&(node, found, _)) = foreign.first() {
             // The Job of a new namespace marks its volumes without seeing those of the others.
-            let shares_block = !found.blocks.is_disjoint(&desired.first_blocks);
+            let shares_block = !found.blocks.is_disjoint(&desired.genesis_fingerprints);
             let is_stray = own
                 .iter()
                 .any(|(other, ..)| shares_block || other.namespace == node.namespace);
@@ -114,7 +117,7 @@ impl Observed {
         for (key, claim) in claims {
             if let Some(mark) = &claim.mark
                 && claim.network == desired.name
-                && mark.blocks.is_disjoint(&desired.first_blocks)
+                && mark.blocks.is_disjoint(&desired.genesis_fingerprints)
             {
                 return Owner::Other(ForeignVolume {
                     claim: key.clone(),

@@ -13,13 +13,15 @@ use fabkube_generate::desired::Key;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// Every new claim is unbound for a moment.
+/// How long a pod may wait for a volume or a machine before that is reported. Every new claim is
+/// unbound for a moment.
 const TIME_TO_PROVISION: Duration = Duration::from_secs(10);
 
-/// Probes fail while a pod starts.
+/// How long a pod may take to start before that is reported. Probes fail while it starts.
 const TIME_TO_START: Duration = Duration::from_secs(60);
 
-/// A pod on a dead machine never stops.
+/// How long a workload may wait for its next pod before that is reported. A pod on a dead machine
+/// never stops.
 const TIME_TO_STOP: Duration = Duration::from_secs(90);
 
 /// How long nodes get to find those of other companies. Gossip takes up to half a minute.
@@ -28,14 +30,15 @@ const TIME_TO_FIND_OTHERS: Duration = Duration::from_secs(45);
 /// How long a restarted node keeps the agents of other namespaces from restarting theirs.
 const TIME_TO_REJOIN: Duration = Duration::from_secs(120);
 
-/// A step that has succeeded this often, and is still in the plan, has no effect.
+/// The number of successes after which a step that is still in the plan counts as ineffective.
 const MOST_REPEATS: usize = 5;
 
 /// What the user has accepted.
 #[derive(Clone, Debug)]
 pub enum Consent {
+    /// Every change, with any hazard.
     All,
-    /// Changes, with only these [`Plan::hazards`].
+    /// Any change, as long as all [`Plan::hazards`] are in this set.
     Only(BTreeSet<HazardId>),
     /// No change, because the plan had none to ask about.
     Nothing,
@@ -62,32 +65,33 @@ pub enum Ending {
     Unconfirmed(Plan),
     /// All that is left depends on other companies.
     Others(Plan),
-    /// These pods cannot run, and that will not change.
+    /// Pods cannot run, and waiting will not help. The findings say why.
     Broken(Vec<Finding>),
     /// A step has failed again and again, with this reason.
     Failed { step: Box<Step>, reason: String },
     /// A step has succeeded again and again, and is still in the plan.
     Ineffective(Box<Step>),
-    /// With the last plan, and with what the status said then.
+    /// The run's timeout has passed. Holds the last plan, and the status findings at that time.
     TimedOut(Plan, Vec<Finding>),
 }
 
 /// How one attempt at a step has ended.
 pub(crate) enum Attempt {
     Succeeded,
-    /// Its failure is likely to pass, so only the run's timeout limits it.
-    Missed,
+    /// The attempt has failed with a transient error, so only the run's timeout limits retries.
+    FailedTransiently,
+    /// The attempt has failed with this message, for a reason that is unlikely to pass.
     Refused(String),
 }
 
-/// What a run remembers.
+/// The failures and timers that a run keeps between plans, to decide when to give up.
 #[derive(Default)]
 pub(crate) struct RunState {
     /// The newest plan.
     pub plan: Plan,
-    /// What the status says about the same observation.
+    /// The status findings for the observation behind `plan`.
     findings: Vec<Finding>,
-    /// By workload and cause.
+    /// The recent faults of pods, by workload name and cause.
     faults: BTreeMap<(String, Cause), Fault>,
     /// The pods for which waiting no longer helps.
     broken: Vec<Finding>,
@@ -99,7 +103,7 @@ pub(crate) struct RunState {
     last_restart: Option<Duration>,
     /// The fewest blocks that each node has lacked, by node and channel.
     lags: BTreeMap<(Key, String), u64>,
-    /// When one of these last shrank.
+    /// When one of the `lags` last shrank.
     last_catch_up: Duration,
 }
 
@@ -116,7 +120,7 @@ struct Refusal {
 }
 
 impl RunState {
-    /// For a run that begins with this plan.
+    /// The state of a run that begins with this plan.
     pub(crate) fn new(plan: Plan) -> Self {
         Self {
             plan,
@@ -152,8 +156,8 @@ impl RunState {
         Some(Ending::Ineffective(counted[id].clone().into()))
     }
 
-    /// Notes the problems that the status finds beside the newest plan. Returns those of pods that
-    /// cannot run, each only once.
+    /// Stores the status findings that accompany the newest plan. Returns the findings about pods
+    /// that cannot run and that have not been returned before, for the caller to report.
     pub(crate) fn note_pods(
         &mut self,
         scope: RunScope<'_>,
@@ -177,7 +181,7 @@ impl RunState {
 
         // An agent makes the edits that it can, and then says which node is missing.
         let mut changes = self.plan.changes();
-        let waits_for_machines = scope.agent().is_none()
+        let waits_for_machines = scope.agent_bundle().is_none()
             || changes.any(|step| step.action.kind() != ActionKind::Restart);
 
         self.faults
@@ -225,7 +229,7 @@ impl RunState {
         new
     }
 
-    /// Notes how far the nodes lag.
+    /// Notes how many blocks each managed node lacks in each channel, to detect that it catches up.
     pub(crate) fn note_lags(&mut self, scope: RunScope<'_>, observed: &Observed, now: Duration) {
         for node in scope.managed_nodes() {
             for (name, channel) in &observed.channels {
@@ -249,6 +253,7 @@ impl RunState {
         timeout.saturating_sub(now.saturating_sub(self.last_catch_up))
     }
 
+    /// Notes how an attempt at a step has ended, to detect repeated refusals and ineffective steps.
     pub(crate) fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
         let id = step.id();
         let known = self.refusals.remove(&id);
@@ -261,7 +266,7 @@ impl RunState {
                 *self.repeats.entry(id).or_default() += 1;
                 self.last_success = now;
             }
-            Attempt::Missed => {}
+            Attempt::FailedTransiently => {}
             Attempt::Refused(reason) => {
                 let since = known.map_or(now, |known| known.since);
                 self.refusals.insert(id, Refusal { since, reason });
@@ -269,12 +274,13 @@ impl RunState {
         }
     }
 
-    /// For how long no step has succeeded.
+    /// The time since a step last succeeded, or since the run began.
     pub(crate) fn idle(&self, now: Duration) -> Duration {
         now.saturating_sub(self.last_success)
     }
 
-    /// Whether to give up after a round in which no step has succeeded, and none still runs.
+    /// The ending of the run if it should give up, or `None` if it should continue. Call it after a
+    /// round in which no step has succeeded, and none still runs.
     pub(crate) fn gives_up(&self, now: Duration) -> Option<Ending> {
         let plan = &self.plan;
         let idle = self.idle(now);
@@ -323,6 +329,7 @@ impl RunState {
         is_recent && self.plan.waits().next().is_some()
     }
 
+    /// The ending of a run whose timeout has passed.
     pub(crate) fn timed_out(&self) -> Ending {
         Ending::TimedOut(self.plan.clone(), self.findings.clone())
     }

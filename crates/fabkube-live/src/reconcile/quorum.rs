@@ -11,35 +11,39 @@ use fabric_client::Error;
 /// What is known about one consenter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Vote {
-    /// It orders the channel, has all blocks, and others can reach it.
+    /// The consenter orders the channel, has all blocks, and others can reach it.
     Reliable,
-    /// It orders the channel, but it lags, or its pod is not ready.
+    /// The consenter orders the channel, but it lags, its pod is not ready, or no administrator
+    /// could ask it.
     Doubtful,
-    /// It is outside of what this run can check, and no sign says that it is down.
+    /// The consenter is in a namespace that this run cannot check, and nothing shows that it is
+    /// down.
     Elsewhere,
-    /// It could not be asked, which says nothing about it.
+    /// The consenter could not be asked, so its state is unknown.
     Unseen,
-    /// It does not run, does not answer, or does not order the channel.
+    /// The consenter does not run, does not answer, or does not order the channel.
     Missing,
 }
 
 /// The orderers that decide on a channel's blocks.
 pub(super) struct Quorum<'a> {
-    /// Those of the project. With Solo and Kafka, all its orderers in the channel.
+    /// The project's consenters. With Solo and Kafka, all of the project's orderers in the channel.
     pub own: Vec<&'a DesiredNode>,
     /// The number of consenters, including those of other companies.
     pub size: usize,
-    /// How many must agree on a block.
+    /// The number of consenters that must agree on a block.
     pub needed: usize,
-    /// How many a step may rely on. Those of other companies count unless the leader misses them.
+    /// The number of working consenters that a step may rely on. Consenters of other companies
+    /// count unless the leader cannot reach them.
     pub up: usize,
-    /// False only if all reliable consenters say that there is none.
+    /// Whether the channel may have a leader. False only if all reliable consenters report none.
     pub has_leader: bool,
-    /// In the order of `own`.
+    /// The state of each consenter in `own`, in the same order.
     votes: Vec<Vote>,
 }
 
-/// Whether a node is a consenter in a configuration. If that is unknown, the files say so.
+/// Whether a node is a consenter in the configuration `membership`. If that is `None`, or the node
+/// has no TLS key, the files decide.
 pub(super) fn is_consenter(
     node: &DesiredNode,
     channel: &DesiredChannel,
@@ -52,7 +56,8 @@ pub(super) fn is_consenter(
 }
 
 impl<'a> Quorum<'a> {
-    /// `membership` is that of the running configuration, if it is known.
+    /// Counts the consenters of a channel. `membership` comes from the running configuration, and
+    /// is `None` if that is unknown.
     pub(super) fn new(
         scope: RunScope<'a>,
         observed: &Observed,
@@ -119,7 +124,7 @@ impl<'a> Quorum<'a> {
             .map(|(node, _)| *node)
     }
 
-    /// Whether a node is one of the consenters.
+    /// Whether a node is one of the project's consenters in this channel.
     pub(super) fn has(&self, node: &DesiredNode) -> bool {
         self.own.iter().any(|own| own.key == node.key)
     }
@@ -129,13 +134,13 @@ impl<'a> Quorum<'a> {
         self.up >= self.needed && self.has_leader
     }
 
-    /// Whether too few are left, even if all that could not be checked work.
+    /// Whether too few consenters are left for a quorum, even if all unchecked ones work.
     pub(super) fn is_lost(&self) -> bool {
         self.size - self.with(Vote::Missing).count() < self.needed
     }
 }
 
-/// `least` is the height of a ledger that does not lag.
+/// The state of one consenter. `least` is the lowest ledger height that does not count as lagging.
 fn vote(
     scope: RunScope<'_>,
     observed: &Observed,
@@ -164,7 +169,9 @@ fn vote(
         .and_then(|ledgers| ledgers.get(channel).map(Result::as_ref).transpose());
     match answer {
         Ok(Some(ledger)) if ledger.is_passive => Vote::Missing,
-        Ok(Some(ledger)) if ledger.height >= least && is_ready && found.anonymous.is_none() => {
+        Ok(Some(ledger))
+            if ledger.height >= least && is_ready && found.credentials_error.is_none() =>
+        {
             Vote::Reliable
         }
         Ok(Some(_)) => Vote::Doubtful,

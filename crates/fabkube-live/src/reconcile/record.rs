@@ -10,16 +10,19 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The digest of a value that does not exist.
 const ABSENT: &str = "none";
 
-/// The record of one channel.
+/// What fabkube has last applied to one channel, as it is stored in a ConfigMap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Record {
+    /// The name of the channel.
     pub channel: String,
     /// Whether other companies are in the channel.
     pub is_shared: bool,
-    /// The oldest version that a node has last reported.
+    /// The oldest Fabric version that the nodes reported when the record was written. `None` if no
+    /// node has ever reported one.
     pub fabric_version: Option<String>,
-    /// It grows with each write. If several namespaces have a record, the highest counts.
+    /// A counter that grows with each write. If several namespaces have a record, the one with the
+    /// highest revision counts.
     pub revision: u64,
     /// Fingerprints of the keys of the project's CAs. They identify the volumes of a network whose
     /// Secrets were deleted.
@@ -28,9 +31,10 @@ pub struct Record {
     pub namespaces: BTreeSet<String>,
     /// The names of all nodes that the network has had. Their volumes outlive them.
     pub nodes: BTreeSet<String>,
-    /// For each setting and each chaincode, the digests that are not somebody else's change: one
-    /// after a change, two during it (the old one first), and none if its origin is unknown. Without
-    /// an entry, it did not exist.
+    /// The digests of each setting and chaincode definition that do not count as somebody else's
+    /// change, by setting key or `chaincode NAME`. An entry has one digest after a change, two
+    /// during it (the old one first), and none if the value's origin is unknown. A value without an
+    /// entry did not exist.
     pub values: BTreeMap<String, Vec<String>>,
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,
@@ -48,34 +52,39 @@ pub struct Record {
     /// The public key for backups. Once it is set, it changes only with consent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backup_key: Option<String>,
-    /// The CAs that the network has replaced, by the fingerprints of their keys. The Secrets show
-    /// that too, but older manifests can overwrite them.
+    /// The stage of each CA that the network has replaced, by the fingerprint of its key. The
+    /// Secrets show that too, but older manifests can overwrite them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub former_cas: BTreeMap<String, Retirement>,
-    /// For each follower, the height of the channel when it had joined. In a busy channel,
+    /// The ledger height that each follower must reach before it becomes a consenter, by orderer
+    /// name. It is the channel's height when the follower joined, because in a busy channel,
     /// followers never have the newest block.
     pub goals: BTreeMap<String, u64>,
-    /// The addresses of the orderers in the running configuration.
+    /// The orderer addresses in the running configuration, each prefixed with the key of the
+    /// setting that lists it.
     pub endpoints: BTreeSet<String>,
-    /// The UIDs of the peers' pods that were running when the channel lost one of these addresses.
+    /// The UIDs of the peer pods that were running when the channel lost one of its `endpoints`.
+    /// Their gateways keep using the removed orderer until they restart.
     pub stale_gateways: BTreeSet<String>,
-    /// Set while the consensus type changes.
+    /// The progress of a change of the consensus type. `None` if no such change is under way.
     pub migration: Option<Migration>,
 }
 
-/// How far a network has left a CA behind. It never goes back.
+/// The stage that a replaced CA has reached in a network. It never goes back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Retirement {
-    /// It is still trusted, but nodes get the keys from its successor.
+    /// The CA is still trusted, but nodes get their certificates from its successor.
     Unused,
+    /// The CA is no longer trusted.
     Dropped,
 }
 
 impl Retirement {
-    /// That of a CA in the files. `None` if the org uses it, or has never had it.
+    /// The stage that the files give to the CA with the key fingerprint `ca`. `None` if the org
+    /// still uses this CA, or has never had it.
     pub fn of(ca: &str, org: &DesiredOrg) -> Option<Self> {
-        if !org.has_left(ca) {
+        if !org.has_stopped_using_ca(ca) {
             None
         } else if org.authorities.contains(ca) {
             Some(Self::Unused)
@@ -89,6 +98,7 @@ impl Retirement {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Migration {
+    /// The change has been planned, and the orderers are not due to restart yet.
     Begun,
     /// All channels have the new type, but the pods with these UIDs still run the old one.
     Restarting(BTreeSet<String>),
@@ -100,19 +110,24 @@ pub enum Migration {
 #[serde(rename_all = "camelCase")]
 pub struct PublishedSignature {
     pub channel: String,
-    /// Of the configuration that the update changes.
+    /// The sequence of the configuration that the update changes.
     pub sequence: u64,
-    /// See [`super::RunLimits::checksum`].
+    /// The checksum of the signer's bundle ([`super::RunLimits::checksum`]). Agents with other
+    /// files ignore the signature.
     pub checksum: String,
+    /// The change that was signed.
     pub edit: Edit,
+    /// The MSP ID of the administrator who has signed.
     pub msp_id: String,
-    /// The fields of a `ConfigSignature`, in hex.
+    /// The `signature_header` of the `ConfigSignature`, in hex.
     pub header: String,
+    /// The `signature` of the `ConfigSignature`, in hex.
     pub signature: String,
 }
 
 impl PublishedSignature {
-    /// As orderers take it. Fields that are not hex are empty, which makes it invalid.
+    /// The signature in the form that orderers accept. A field that is not valid hex becomes empty,
+    /// which makes the signature invalid.
     pub fn decoded(&self) -> ConfigSignature {
         ConfigSignature {
             signature_header: hex::decode(&self.header).unwrap_or_default(),
@@ -120,8 +135,9 @@ impl PublishedSignature {
         }
     }
 
-    /// Whether an administrator of its org has signed its edit of this configuration. Anyone who
-    /// can edit ConfigMaps can publish a signature, and so ask other agents to sign.
+    /// Whether an administrator of `msp_id` has really signed `edit` for the `current`
+    /// configuration. Anyone who can edit ConfigMaps can publish a signature, and so ask other
+    /// agents to sign.
     pub fn is_genuine(&self, current: &RunningConfig, wanted: &WantedConfig) -> bool {
         current.signer(wanted, &self.edit, &self.decoded()).as_ref() == Some(&self.msp_id)
     }
@@ -132,11 +148,11 @@ impl PublishedSignature {
 pub enum DifferenceOrigin {
     /// The files have changed, or they add a value that has no record.
     Files,
-    /// Only the channel has changed.
+    /// Somebody else has changed the value in the channel, and the files have not changed.
     Channel,
-    /// Both have changed.
+    /// The files and somebody else have both changed the value.
     Both,
-    /// The record does not have this value.
+    /// No record says who has set the running value.
     Unknown,
 }
 
@@ -144,15 +160,17 @@ fn tls_digest(node: &DesiredNode) -> String {
     digest(node.tls_key.as_deref().unwrap_or_default().as_bytes())
 }
 
-/// A value of [`Record::keys`]. It has both keys, because one in an HSM changes without the TLS key.
+/// The digests of a node's TLS key and signing key, as stored in [`Record::keys`]. Both are needed,
+/// because a signing key in an HSM changes without the TLS key.
 pub(super) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
     let signing = digest(facts.signing_key_of(node).as_bytes());
     format!("{} {signing}", tls_digest(node))
 }
 
 impl Record {
-    /// Adds what only another record knows. The orderers' operator cannot see chaincodes.
-    pub fn complete(&mut self, other: &Record) {
+    /// Adds the digests and chaincode versions that only `other`, the record of another namespace,
+    /// knows. The orderers' operator cannot see chaincodes.
+    pub fn complete_from(&mut self, other: &Record) {
         for (key, known) in &mut self.values {
             if known.is_empty() {
                 known.extend(other.values.get(key).into_iter().flatten().cloned());
@@ -164,8 +182,8 @@ impl Record {
         }
     }
 
-    /// Whether it names one of this project's CAs.
-    pub fn is_of(&self, desired: &Desired) -> bool {
+    /// Whether the record belongs to this project, because it names one of the project's CAs.
+    pub fn belongs_to(&self, desired: &Desired) -> bool {
         desired
             .orgs
             .iter()
@@ -183,13 +201,14 @@ impl Record {
         known.is_some_and(|known| known.contains(&digest(fingerprint.as_bytes())))
     }
 
-    /// Whether any value has this digest.
+    /// Whether any entry of [`Self::values`] has this digest.
     pub fn has_digest(&self, digest: &str) -> bool {
         self.values.values().flatten().any(|known| known == digest)
     }
 
-    /// Compares the digests of a value, and updates its entry. Returns `None` if they are equal.
-    /// `before` is the record in the cluster.
+    /// Compares the `running` and `wanted` digests of the value `key`, and updates its entry in
+    /// this record. Returns why they differ, or `None` if they are equal. `before` is the record in
+    /// the cluster. A digest is `None` if the value does not exist.
     pub fn compare(
         &mut self,
         before: Option<&Record>,
@@ -229,21 +248,22 @@ impl Record {
         Some(origin)
     }
 
-    /// Accepts both sides of a change: a run can be killed before or after it, and the files can
-    /// then be reverted.
+    /// Records both the `running` and the `wanted` digest of the value `key` as fabkube's own. A
+    /// run can be killed before or after the change, and the files can then be reverted.
     pub fn announce(&mut self, key: String, running: Option<&str>, wanted: Option<&str>) {
         let both = [running, wanted].map(|digest| digest.unwrap_or(ABSENT).to_owned());
         self.values.insert(key, both.into());
     }
 
-    /// Notes that somebody else has set the running value.
+    /// Removes the `running` digest from the entry `key`, because somebody else has set that value.
     pub fn disown(&mut self, key: &str, running: Option<&str>) {
         if let Some(known) = self.values.get_mut(key) {
             known.retain(|digest| digest != running.unwrap_or(ABSENT));
         }
     }
 
-    /// Keeps the entry of a value that cannot be seen now.
+    /// Copies the entry `key` from `before`, the record in the cluster, for a value that cannot be
+    /// observed now. Without such a record, the value's origin becomes unknown.
     pub fn keep(&mut self, before: Option<&Record>, key: String) {
         match before.map(|record| record.values.get(&key)) {
             None => self.values.insert(key, Vec::new()),

@@ -14,25 +14,28 @@ pub struct RunLimits {
     pub orgs: Option<BTreeSet<String>>,
     /// The chaincodes that may change, by name; `None` for all.
     pub chaincodes: Option<BTreeSet<String>>,
-    /// The MSP IDs of the administrators who sign.
+    /// The MSP IDs of the orgs whose administrators sign in this run.
     pub signers: BTreeSet<String>,
-    /// An MSP ID for each further administrator who can sign.
+    /// An MSP ID for each additional administrator who can sign if a policy needs several of one
+    /// org. An ID can occur more than once.
     pub further_admins: Vec<String>,
-    /// The checksum of the bundle of these files; empty if no pod runs fabkube.
+    /// The checksum of the bundle that the files render to. Empty if no pod runs fabkube.
     pub checksum: String,
-    /// The channels that must not be created, by name, each with the reason.
+    /// The problem that forbids creating a channel, by channel name. A plan reports it only if the
+    /// channel does not exist yet.
     pub unworkable: BTreeMap<String, Problem>,
 }
 
 /// Who runs fabkube, and who applies the manifests.
 #[derive(Clone, Debug, Default)]
 pub enum RunMode {
-    /// A person runs it, and it applies the manifests of these objects.
+    /// A person runs fabkube, and fabkube applies the manifests of these objects.
     WithManifests(Vec<ObjectKey>),
-    /// A person runs it, and others apply the manifests.
+    /// A person runs fabkube, and another tool applies the manifests.
     #[default]
     WithoutManifests,
-    /// It runs in the cluster, in the namespace of this bundle, and others apply the manifests.
+    /// fabkube runs in the cluster, in the namespace of this bundle, and another tool applies the
+    /// manifests.
     Agent { bundle: Key },
 }
 
@@ -49,7 +52,7 @@ impl<'a> RunScope<'a> {
         matches!(self.limits.mode, RunMode::WithManifests(_))
     }
 
-    /// The objects that this run applies.
+    /// The objects that this run applies. Empty if another tool applies the manifests.
     pub fn objects(self) -> &'a [ObjectKey] {
         match &self.limits.mode {
             RunMode::WithManifests(objects) => objects,
@@ -57,8 +60,8 @@ impl<'a> RunScope<'a> {
         }
     }
 
-    /// The bundle of this run, if it is an agent.
-    pub fn agent(self) -> Option<&'a Key> {
+    /// The namespace and name of this run's bundle. `None` if the run is not an agent.
+    pub fn agent_bundle(self) -> Option<&'a Key> {
         match &self.limits.mode {
             RunMode::Agent { bundle } => Some(bundle),
             RunMode::WithManifests(_) | RunMode::WithoutManifests => None,
@@ -95,20 +98,21 @@ impl<'a> RunScope<'a> {
             .filter(|workload| workload.stateful_pods > 0)
     }
 
-    /// Whether the objects and nodes of an org may change.
+    /// Whether this run may change the objects and nodes of the org with this name.
     pub fn manages(self, org: &str) -> bool {
         let orgs = self.limits.orgs.as_ref();
         orgs.is_none_or(|orgs| orgs.contains(org))
     }
 
-    /// Whether the agent of another namespace acts for the objects in this one. Agents see only
-    /// their own namespace, and each has only the keys of its own administrators.
+    /// Whether this run is an agent, and `namespace` is not its own, so that a partner (another
+    /// agent) acts there. Agents see only their own namespace, and each has only the keys of its
+    /// own administrators.
     pub fn is_partner(self, namespace: &str) -> bool {
-        self.agent()
+        self.agent_bundle()
             .is_some_and(|agent| agent.namespace != namespace)
     }
 
-    /// The orgs in those namespaces.
+    /// The orgs in the namespaces of other agents. Empty if this run is not an agent.
     pub fn partners(self) -> impl Iterator<Item = &'a DesiredOrg> {
         self.desired
             .orgs
@@ -120,7 +124,7 @@ impl<'a> RunScope<'a> {
     pub fn managed_namespaces(self) -> BTreeSet<&'a str> {
         self.managed_workloads()
             .map(|workload| &workload.key)
-            .chain(self.agent())
+            .chain(self.agent_bundle())
             .map(|key| &*key.namespace)
             .collect()
     }
@@ -137,10 +141,13 @@ impl<'a> RunScope<'a> {
         all
     }
 
-    /// The namespace in which this run keeps its records. The orderers come first, and their
-    /// namespace is the least likely to be removed.
-    pub fn home(self) -> &'a str {
+    /// The namespace in which this run keeps its records: the agent's own, or else that of the
+    /// first managed node; empty if there is neither. The orderers come first, and their namespace
+    /// is the least likely to be removed.
+    pub fn record_namespace(self) -> &'a str {
         let first_node = self.managed_nodes().next().map(|node| &node.key);
-        self.agent().or(first_node).map_or("", |key| &key.namespace)
+        self.agent_bundle()
+            .or(first_node)
+            .map_or("", |key| &key.namespace)
     }
 }

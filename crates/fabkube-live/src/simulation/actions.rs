@@ -41,7 +41,8 @@ impl World {
         self.take(action, consent)
     }
 
-    /// The other company signs and submits an update, or approves a definition.
+    /// Lets the other company sign and submit an update, or approve a definition. Returns false for
+    /// an update that does not get into a block.
     pub(crate) fn agree(&mut self, action: &Action, consent: Consent) -> bool {
         let Action::Chaincode {
             channel,
@@ -70,7 +71,7 @@ impl World {
         }
     }
 
-    /// What `kubectl apply` does.
+    /// Applies all objects of the files, as `kubectl apply` does.
     pub(crate) fn apply_all(&mut self) {
         for object in self.files.objects() {
             self.take(&Action::Apply(object), Consent::Withheld);
@@ -419,7 +420,7 @@ impl World {
         self.add_block(name);
     }
 
-    /// The consenters that run get it at once.
+    /// Adds a block to the channel `name`. The consenters that can vote get it at once.
     pub(crate) fn add_block(&mut self, name: &str) {
         let channel = self.channels.get_mut(name).unwrap();
         channel.height += 1;

@@ -12,17 +12,18 @@ use std::sync::{Arc, Mutex};
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::handshake::server;
 
-/// By their path, such as `/api/v1/namespaces/fabric/pods/a0-0`.
+/// The objects in the fake API server, by their path, such as
+/// `/api/v1/namespaces/fabric/pods/a0-0`.
 pub(super) type Objects = BTreeMap<String, Value>;
 
 /// What happens to one request.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Fault {
-    /// It has no effect, and gets this status.
+    /// The request has no effect, and gets this HTTP status.
     Status(u16),
-    /// It has no effect, and gets no answer.
+    /// The request has no effect, and gets no answer.
     Stall,
-    /// It has its effect, but the connection breaks.
+    /// The request has its effect, but the connection breaks.
     LostAnswer,
     /// A stream opens, and then stalls.
     Silence,
@@ -30,7 +31,8 @@ pub(super) enum Fault {
 
 /// Stands for the controllers and the kubelet.
 pub(super) trait Controller: Send + 'static {
-    /// Comes after each change of an object, and before each list of pods.
+    /// Reacts to a change of the object at the path `changed`. Also runs, with `None`, before each
+    /// list of pods.
     fn sync(&mut self, objects: &mut Objects, changed: Option<&str>);
 }
 
@@ -40,7 +42,7 @@ pub(super) struct Api<C> {
     pub controller: C,
     /// The method and the path of each request so far.
     pub requests: Vec<String>,
-    /// The index of the request that fails.
+    /// The index in `requests` of the request that fails, and how it fails. `None` if all succeed.
     pub fault: Option<(usize, Fault)>,
     version: usize,
 }
@@ -76,7 +78,7 @@ impl<C: Controller> Api<C> {
         object
     }
 
-    /// Fails with a status code.
+    /// Handles a request, and returns the body of the response, or the HTTP status of an error.
     fn answer(&mut self, request: &Request<Value>) -> Result<Value, u16> {
         let path = request.uri().path();
         let body = request.body();
@@ -120,7 +122,7 @@ impl<C: Controller> Api<C> {
             Method::PUT => Ok(self.put(path, body.clone())),
             Method::PATCH if query.contains("force") => Ok(self.put(path, body.clone())),
             Method::PATCH => Ok(self.put(path, merged(found.ok_or(404u16)?, body))),
-            // It has no Jobs.
+            // This server has no Jobs, so deleting a collection has nothing to do.
             _ if is_collection => Ok(json!({})),
             _ if found.is_none() => Err(404),
             _ if !["uid", "resourceVersion"]
@@ -138,7 +140,7 @@ impl<C: Controller> Api<C> {
     }
 }
 
-/// A client of this server.
+/// A Kubernetes client whose requests go to the fake API server `api`.
 pub(super) fn client<C: Controller>(api: &Arc<Mutex<Api<C>>>) -> kube::Client {
     let api = api.clone();
     kube::Client::new(
@@ -251,7 +253,7 @@ fn is_selected(object: &Value, query: &str) -> bool {
         })
 }
 
-/// RFC 7386.
+/// Applies a JSON merge patch (RFC 7386) to an object.
 fn merged(mut object: Value, patch: &Value) -> Value {
     if let Some(items) = patch.as_array() {
         return items.iter().map(|item| merged(Value::Null, item)).collect();

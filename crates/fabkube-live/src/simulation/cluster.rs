@@ -99,7 +99,7 @@ impl Controller for World {
                 objects.remove(&path("Pod", &format!("{name}-0")));
             }
             ("secrets", Some(_)) => self.apply_secret(name),
-            // A helper.
+            // A pod that fabkube creates, such as a backup's helper, runs at once.
             ("pods", Some(pod)) => pod["status"] = json!({"phase": "Running"}),
             ("pods", None) => {
                 if let Some(node) = name
@@ -172,7 +172,8 @@ impl Fake {
         self.0.lock().unwrap()
     }
 
-    /// What a new process has. Without a `mode`, it applies the manifests.
+    /// The state with which a new fabkube process starts in this cluster. Without a `mode`, the
+    /// process applies the manifests.
     pub(super) fn process(&self, mode: Option<RunMode>) -> Loaded {
         let mut input = self.api().controller.input();
         input.limits.mode = mode.unwrap_or(input.limits.mode);

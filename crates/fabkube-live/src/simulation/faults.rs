@@ -26,7 +26,7 @@ use tokio::time::{Instant, sleep, timeout};
 const TIMEOUT: Duration = Duration::from_secs(600);
 const FORBIDDEN: Fault = Fault::Status(403);
 
-/// Fails with the message of a command that does not exit with 0.
+/// The result of a command. The error is the message of a command that does not exit with 0.
 type Exit = Result<(), String>;
 
 /// `command` must check that its success is true. It has to survive all faults but [`FORBIDDEN`],
@@ -142,7 +142,7 @@ async fn apply(fake: &Fake) -> Exit {
             live,
             deployment: &deployment,
             journal,
-            doubts_domain: false.into(),
+            needs_domain_check: false.into(),
         },
         consent: &Consent::Only([].into()),
         timeout: TIMEOUT,
@@ -164,7 +164,10 @@ async fn apply(fake: &Fake) -> Exit {
 
 async fn status(fake: &Fake) -> Result<Status, String> {
     let Loaded { live, .. } = fake.process(Some(RunMode::WithoutManifests));
-    let observed = live.examine().await.map_err(|error| error.to_string())?;
+    let observed = live
+        .observe_for_status()
+        .await
+        .map_err(|error| error.to_string())?;
     Ok(Status::new(
         live.scope(),
         &live.project,

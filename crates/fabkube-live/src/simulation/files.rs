@@ -23,8 +23,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The MSP ID of another company. Its nodes are not simulated, and all decisions need its consent.
 pub(crate) const PARTNER: &str = "x";
 
-/// Orderers are called `o0`, `o1` and so on. The peers of the org `a` are `a0` and `a1`, and its
-/// server for version 1 of the chaincode is `a-1`.
+/// The project files of a simulated network. Orderers are called `o0`, `o1` and so on. The peers of
+/// the org `a` are `a0` and `a1`, and its server for version 1 of the chaincode is `a-1`.
 #[derive(Clone, Debug)]
 pub(crate) struct Files {
     pub orderers: usize,
@@ -37,9 +37,9 @@ pub(crate) struct Files {
     pub setting: usize,
     /// The StorageClass of all volumes. They are created without one.
     pub class: Option<&'static str>,
-    /// Of the chaincode `cc`, which all channels have.
+    /// The version of the chaincode `cc`, which all channels have.
     pub version: usize,
-    /// Whether the org `b` may read its collection.
+    /// Whether the org `b` may read the chaincode's collection of private data.
     pub shares_data: bool,
     /// How many new keys each node has got.
     pub keys: BTreeMap<String, usize>,
@@ -134,7 +134,8 @@ impl Files {
         }
     }
 
-    /// The first key of `o1` is called `o1`, and the next one `o1#1`.
+    /// The name of a node's current key. The first key of `o1` is called `o1`, and the next one
+    /// `o1#1`.
     pub(crate) fn key(&self, node: &str) -> String {
         self.keys
             .get(node)
@@ -250,12 +251,12 @@ impl Files {
             created_by: CreatedBy::Block,
             is_bft: self.consensus == "BFT",
             has_other_consenters: false,
-            others: self
+            external_msp_ids: self
                 .has_partner
                 .then(|| PARTNER.to_owned())
                 .into_iter()
                 .collect(),
-            without_anchors: Vec::new(),
+            orgs_without_anchors: Vec::new(),
             place: Place::default(),
         }
     }
@@ -270,7 +271,7 @@ impl Files {
         }
     }
 
-    /// Only those that have a class.
+    /// The desired volume of each node. Empty if the files set no StorageClass.
     fn volumes(&self) -> Vec<desired::DesiredVolume> {
         let Some(class) = self.class else {
             return Vec::new();
@@ -305,7 +306,7 @@ impl Files {
                 .map(|name| self.channel(name))
                 .collect(),
             other_namespaces: BTreeSet::new(),
-            first_blocks: BTreeSet::new(),
+            genesis_fingerprints: BTreeSet::new(),
             cluster_domain: String::new(),
             allowed_hazards: BTreeSet::new(),
         }
@@ -339,7 +340,7 @@ impl Files {
         let mut channels = ChannelFacts::default();
         for name in &self.channels {
             let genesis = GenesisFacts {
-                hash: Vec::new(),
+                data_hash: Vec::new(),
                 comparison: Some(blocks[name].compare(self)),
             };
             channels.genesis.insert(name.to_string(), genesis);
@@ -376,7 +377,8 @@ impl Config {
         }
     }
 
-    /// As the real comparison does, it lists a consenter with a former key under its new one.
+    /// Compares this running configuration with the files. As the real comparison does, it lists a
+    /// consenter with a former key under its new one.
     pub(crate) fn compare(&self, files: &Files) -> Comparison {
         let wanted = files.config();
         let newest = |consenter: &String| {
@@ -397,7 +399,7 @@ impl Config {
                 consenters: self.consenters.iter().map(newest).collect(),
                 ..self.membership()
             },
-            replaced: replaced.map(|(consenter, _)| newest(consenter)).collect(),
+            new_tls_keys: replaced.map(|(consenter, _)| newest(consenter)).collect(),
             state: ConsensusState::Normal,
             doubts: BTreeMap::new(),
             approval_policies: BTreeMap::new(),

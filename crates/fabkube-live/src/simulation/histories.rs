@@ -68,7 +68,7 @@ enum Verdict {
     SharedChannelDropped,
 }
 
-/// `checkouts` has the files before each edit.
+/// Makes a random edit of the files, or reverts them. `checkouts` has the files before each edit.
 fn edit(files: &mut Files, checkouts: &mut Vec<Files>, random: &mut Random) {
     checkouts.push(files.clone());
     match random.below(13) {
@@ -148,7 +148,7 @@ fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
                 .iter()
                 .find(|step| step.wait == Some(Wait::Others));
             step.is_some_and(|step| {
-                // So does a member that the files no longer have.
+                // A run waits only for the partner, or for a member that the files no longer have.
                 assert!(
                     step.others
                         .iter()
@@ -171,7 +171,7 @@ fn problems(plan: &Plan) -> impl Iterator<Item = &Problem> {
     plan.refusals.iter().chain(&plan.obstacles)
 }
 
-/// Without faults, a run converges or names a cause that really exists.
+/// Ends all faults, and runs the loop until it converges or names a cause that really exists.
 fn finish(world: &mut World) -> Verdict {
     (world.unreachable, world.down) = Default::default();
     for _ in 0..30 {
@@ -256,7 +256,8 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
     }
 }
 
-/// Each event has its own seed, so that it stays the same if others are left out.
+/// Plays a history of random events, and returns how it ends. Each event is its own seed, so that
+/// it stays the same if others are left out.
 fn play(world: &mut World, events: &[u64]) -> Verdict {
     let mut checkouts = Vec::new();
     for &seed in events {
@@ -300,7 +301,7 @@ fn play(world: &mut World, events: &[u64]) -> Verdict {
     verdict
 }
 
-/// Fails with the log of the history, and the reason.
+/// Plays a history on a copy of `start`. A panic becomes an error with the log and the reason.
 fn try_history(start: &World, events: &[u64]) -> Result<Verdict, String> {
     let mut world = start.clone();
     catch_unwind(AssertUnwindSafe(|| play(&mut world, events))).map_err(|panic| {

@@ -18,7 +18,7 @@ enum End {
     Person,
 }
 
-/// What a command that fails says after its first `help:`.
+/// The result of a command. The error is what a failed command says after its first `help:`.
 type Exit = Result<(), String>;
 
 fn help_of(problem: &Problem) -> String {
@@ -135,7 +135,7 @@ impl World {
     }
 }
 
-/// Each breaks a running network.
+/// Ways to break a running network from which fabkube's advice leads back to health.
 const HARMLESS: &[fn(&mut World)] = &[
     |world| world.lose_volumes(&["a0"]),
     |world| world.lose_volumes(&["a0", "a1", "b0", "b1"]),
@@ -168,7 +168,7 @@ const HARMLESS: &[fn(&mut World)] = &[
     |world| world.restart_with_old_keys(&["o0", "o1"]),
 ];
 
-/// These need a decision, or something that fabkube cannot do.
+/// Ways to break a running network that need a decision, or something that fabkube cannot do.
 const SERIOUS: &[fn(&mut World)] = &[
     |world| world.files.class = Some("fast"),
     |world| world.lose_volumes(&["o0", "o1", "o2"]),

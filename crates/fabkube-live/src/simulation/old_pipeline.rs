@@ -22,7 +22,7 @@ impl World {
         self.files.keys = keys;
     }
 
-    /// The node reads its Secret again, but its pod keeps its revision.
+    /// Restarts a node's container: it reads its Secret again, but its pod keeps its revision.
     pub(crate) fn restart_container(&mut self, name: &str) {
         let workload = self.workloads.get_mut(name).unwrap();
         let key = self.secrets.get(name).unwrap_or(&workload.template_key);

@@ -13,20 +13,20 @@ use std::cell::{Cell, RefCell};
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Long enough to keep the number of rounds small while a run waits.
+/// The simulated time of one observation: long enough to keep the rounds few while a run waits.
 const OBSERVATION_TIME: Duration = Duration::from_secs(5);
 
 /// Who runs the loop.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Runner {
     Person,
-    /// After `kubectl apply`.
+    /// The operator, after `kubectl apply` has applied the manifests.
     Operator,
 }
 
 /// What goes wrong during a run.
 pub(crate) trait Trouble {
-    /// Comes before each observation. Returns false to kill the run.
+    /// Advances the world before each observation. Returns false to kill the run.
     fn pass_time(&mut self, world: &mut World) -> bool;
 
     /// Whether the next request, or its answer, is lost.
@@ -76,7 +76,7 @@ impl Driver for Simulation<'_> {
         let is_lost_consenter = step.action.kind() == ActionKind::Update && step.hazards.is_empty();
         let removes = step.effect == Effect::Remove && !is_lost_consenter;
         assert!(
-            !removes || self.input.scope().agent().is_none(),
+            !removes || self.input.scope().agent_bundle().is_none(),
             "an agent removes: {}",
             step.label()
         );
@@ -155,14 +155,15 @@ impl World {
         })
     }
 
-    /// A run with consent and without trouble, which must succeed.
+    /// Runs the loop with consent and without trouble. Panics unless the run succeeds.
     #[track_caller]
     pub(crate) fn converge(&mut self) {
         let ending = self.run(Runner::Person, Consent::Given, &mut ());
         assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
     }
 
-    /// Consent for overwriting a change outlives the run that got it, because the record notes it.
+    /// Notes the user's consent to overwrite somebody else's change. That consent outlives the run
+    /// that got it, because the record notes it.
     fn accept(&mut self, plan: &Plan) {
         let steps = plan.steps.iter().filter(|step| step.subject == "one");
         let mut hazards = steps.flat_map(|step| &step.hazards);

@@ -14,13 +14,14 @@ use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+/// A simulated cluster with a Fabric network, and the project files that describe it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct World {
     pub files: Files,
     /// The configurations in the project's genesis blocks.
     pub blocks: BTreeMap<&'static str, Config>,
     pub workloads: BTreeMap<String, Workload>,
-    /// By node. They outlive their workloads.
+    /// The volume of each node, by node name. Volumes outlive their workloads.
     pub volumes: BTreeMap<String, Volume>,
     pub channels: BTreeMap<String, Channel>,
     pub records: BTreeMap<String, Record>,
@@ -41,11 +42,13 @@ pub(crate) struct World {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Workload {
-    /// [`Files::setting`] in its pod template, and in its pod.
+    /// The [`Files::setting`] in the workload's pod template.
     pub template: usize,
+    /// The [`Files::setting`] that the workload's pod runs with.
     pub setting: usize,
-    /// The key whose checksum is in its pod template, and in that of its pod.
+    /// The key whose checksum is in the workload's pod template.
     pub template_key: String,
+    /// The key whose checksum was in the template when the pod was created.
     pub pod_key: String,
     /// The key that its pod has read from the Secret.
     pub key: String,
@@ -55,7 +58,7 @@ pub(crate) struct Workload {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Volume {
-    /// By channel.
+    /// The height of each ledger on the volume, by channel name.
     pub heights: BTreeMap<String, u64>,
     pub packages: BTreeSet<String>,
 }
@@ -67,12 +70,13 @@ pub(crate) struct Channel {
     pub height: u64,
     /// The consenters that have voted.
     pub voters: BTreeSet<String>,
-    /// Those that the leader expects to remember their votes. A new leader expects nothing.
+    /// The consenters that the leader expects to remember their votes. A new leader expects
+    /// nothing.
     pub followers: BTreeSet<String>,
     /// Whether its batch size comes from somebody else.
     pub has_foreign_change: bool,
     pub committed: Option<Definition>,
-    /// By org and sequence.
+    /// The approved chaincode definitions, by org and sequence.
     pub approvals: BTreeMap<(String, i64), Definition>,
 }
 
@@ -134,7 +138,7 @@ impl World {
         consenters.filter(|node| self.can_vote(node, name)).count()
     }
 
-    /// The new pod has the newest template, and reads its Secret.
+    /// Replaces a workload's pod. The new pod has the newest template, and reads its Secret.
     pub(crate) fn replace_pod(&mut self, name: &str) {
         if let Some(workload) = self.workloads.get_mut(name) {
             workload.setting = workload.template;
@@ -232,7 +236,7 @@ impl World {
                 inventory.objects.insert(object(&name), state);
             }
         }
-        if let Some(bundle) = input.scope().agent() {
+        if let Some(bundle) = input.scope().agent_bundle() {
             inventory.bundles.insert(bundle.clone(), String::new());
         }
         inventory.claims = self
@@ -394,7 +398,8 @@ impl World {
         }
     }
 
-    /// `orgs` have a peer with the highest ledger. If that lags, its configuration is an old one.
+    /// The channel as observed at `height`; `orgs` have a peer at that height. If that lags behind
+    /// the channel, the result has only the height, because the configuration would be an old one.
     fn channel(&self, name: &str, height: u64, orgs: &BTreeSet<&str>) -> observed::ObservedChannel {
         let channel = &self.channels[name];
         let mut found = observed::ObservedChannel {

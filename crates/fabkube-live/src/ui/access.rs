@@ -5,7 +5,8 @@ use http::{Method, Request, Uri};
 use rand_core::{OsRng, RngCore};
 use sha2::{Digest, Sha256};
 
-/// The secret of one run. It cannot be printed.
+/// Checks requests against the secret token of one `fabkube ui` run. It has no `Debug`, so that the
+/// token cannot be printed by accident.
 pub(super) struct Guard {
     token: String,
     /// The random start of all paths. Browsers send a cookie to all ports of a host, but only for
@@ -17,13 +18,15 @@ pub(super) struct Guard {
 /// The verdict on a request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Access {
-    /// With its address below the root.
+    /// The request is allowed. The URI is its path and query without the random root.
     Granted(Uri),
-    /// Its URL has the token, which it exchanges for a cookie.
+    /// The URL has the token, so the response sets the cookie.
     Login,
+    /// The request lacks the right token, or its path is not below the random root.
     NoToken,
-    /// Another site's name leads to this machine (DNS rebinding).
+    /// The `Host` header is not this server's loopback address, as in a DNS rebinding attack.
     ForeignHost,
+    /// The method is not GET.
     NotGet,
 }
 
@@ -34,6 +37,7 @@ fn random(length: usize) -> String {
 }
 
 impl Guard {
+    /// Creates the guard for a server on `port`, with a new random token and root.
     pub(super) fn new(port: u16) -> Self {
         Self {
             token: random(24),
@@ -47,7 +51,7 @@ impl Guard {
         format!("http://127.0.0.1:{}/?token={}", self.port, self.token)
     }
 
-    /// The value of `Set-Cookie`.
+    /// The `Set-Cookie` header value that stores the token for the paths below the root.
     pub(super) fn cookie(&self) -> String {
         let Self { token, root, .. } = self;
         format!("fabkube={token}; Path={root}/; HttpOnly; SameSite=Strict")
@@ -88,7 +92,8 @@ impl Guard {
         rest.parse().ok()
     }
 
-    /// Compares digests, so that the time that it takes reveals nothing about the token.
+    /// Whether `text` is the token. It compares digests, so that timing reveals nothing about the
+    /// token.
     fn is_token(&self, text: &str) -> bool {
         Sha256::digest(text) == Sha256::digest(&self.token)
     }

@@ -11,7 +11,7 @@ macro_rules! templates {
     };
 }
 
-/// Names and texts.
+/// The name and the text of each HTML template.
 const TEMPLATES: [(&str, &str); 15] = templates![
     "block",
     "certificates",
@@ -40,11 +40,11 @@ pub(super) struct View {
     pub values: serde_json::Value,
 }
 
-/// The templates.
+/// Renders the embedded HTML templates.
 pub(super) struct Html(Environment<'static>);
 
 impl Html {
-    /// `root` begins the path of each link.
+    /// Creates the renderer. `root` is the path prefix of all links.
     pub(super) fn new(root: &str) -> Self {
         let mut environment = Environment::new();
         // By default, the errors of debug builds contain the values of a page.
@@ -66,14 +66,15 @@ impl Html {
         Self(environment)
     }
 
-    /// `frame` has the values that all pages share.
+    /// Renders a view as an HTML page. `frame` has the values that all pages share.
     pub(super) fn render(&self, view: &View, frame: &serde_json::Value) -> Result<String, Error> {
         let values = context! { frame => Serde(frame), ..Value::from(Serde(&view.values)) };
         self.0.get_template(view.template)?.render(values)
     }
 }
 
-/// Text from a ledger can also hide other text, or change its direction.
+/// Writes a value with HTML escaping, and makes unprintable characters harmless. Text from a ledger
+/// could otherwise hide other text, or change its direction.
 fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(), Error> {
     match value.as_str() {
         Some(text) if !value.is_safe() => {
@@ -83,12 +84,12 @@ fn write_value(out: &mut Output, state: &mut State, value: &Value) -> Result<(),
     }
 }
 
-/// A text as a part of a query.
+/// Encodes a text for use as a value in the query of a URL.
 pub(super) fn url(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
-/// `1,234,567`.
+/// Formats a number with thousands separators, such as `1,234,567`.
 fn number(number: u64) -> String {
     match number {
         ..1000 => number.to_string(),

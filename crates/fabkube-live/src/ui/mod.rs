@@ -21,25 +21,28 @@ use fabkube_generate::graph::Graph;
 use serde::Serialize;
 use time::OffsetDateTime;
 
-/// What the project's files say about a network, and its ledgers.
+/// The network that `fabkube ui` shows: facts from the project's files, and access to its ledgers.
 pub struct Site<S> {
+    /// The name of the network.
     pub name: String,
-    /// The name of the cluster in the kubeconfig.
+    /// The name of the kubeconfig context of the network's cluster.
     pub context: String,
+    /// The network's organizations and channels, for the overview page.
     pub graph: Graph,
-    /// Those that a user of the project can read.
+    /// The ledgers of the channels that a user of the project can read.
     pub ledgers: Vec<LedgerBrowser<S>>,
     pub certificates: Vec<CertificateRow>,
 }
 
-/// The running network. Errors are sentences for people.
+/// Fetches the status, the plan and the past runs of the running network. Errors are messages for
+/// the user.
 #[expect(async_fn_in_trait, reason = "everything runs on one thread")]
 pub trait NetworkMonitor {
     async fn status(&self) -> Result<Status, String>;
 
     async fn plan(&self) -> Result<PlanText, String>;
 
-    /// The oldest first.
+    /// The recorded runs that have changed the network, the oldest first.
     async fn runs(&self) -> Result<Vec<HistoryEntry>, String>;
 }
 
@@ -49,17 +52,21 @@ pub trait NetworkMonitor {
 pub struct PlanText {
     /// Whether the network equals the files.
     pub is_empty: bool,
+    /// The plan's summary, as one sentence.
     pub summary: String,
+    /// The lines of the plan that list its changes.
     pub lines: Vec<String>,
 }
 
-/// A certificate in the project.
+/// A certificate of the project, as a row on the certificates page.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct CertificateRow {
+    /// The name of the node, user or CA that holds the certificate.
     pub holder: String,
-    /// Its org's `Domain`.
+    /// The `Domain` of the holder's org.
     pub org: String,
+    /// The holder's role, as `fabkube crypto list` names it.
     pub role: &'static str,
     pub is_tls: bool,
     #[serde(with = "time::serde::rfc3339")]
@@ -68,7 +75,7 @@ pub struct CertificateRow {
 }
 
 impl CertificateRow {
-    /// `None` if the certificate does not exist.
+    /// The row for an entry of the certificate list; `None` if its certificate does not exist.
     pub fn new(entry: &fabkube_generate::crypto::CertificateEntry) -> Option<Self> {
         Some(Self {
             holder: entry.name.clone(),

@@ -5,7 +5,7 @@ use super::html::View;
 use super::watch::Watcher;
 use crate::ledger::{
     BlockSource, BlockSummary, Error, KeySelection, LedgerBrowser, LedgerIndex, LedgerKey, Summary,
-    TransactionDetails, aside, parse_height,
+    TransactionDetails, parse_height, run_blocking,
 };
 use fabkube_generate::channel::{Outline, endorsement_rule, signature_rule};
 use fabkube_model::clock;
@@ -18,18 +18,19 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use time::OffsetDateTime;
 
-/// The rows on one page.
+/// The number of rows on one page of a list.
 const ROWS: u32 = 25;
 
-/// The page of a transaction has this many entries of each list.
+/// The maximum number of entries of each list on the page of a transaction.
 const ENTRIES: usize = 200;
 
-/// The overview has this many transactions, from at most this many channels.
+/// The number of transactions on the overview, and the most channels that it takes them from.
 const NEWEST: usize = 8;
 
 /// The answer to a request.
 pub(super) enum Page {
     Html(View),
+    /// A redirect to this path below the site's root.
     Redirect(String),
 }
 
@@ -49,7 +50,7 @@ impl Query {
         Self(pairs.into_owned().collect())
     }
 
-    /// `None` if it is missing or empty.
+    /// The value of a parameter; `None` if it is missing or empty.
     fn get(&self, name: &str) -> Option<&str> {
         self.0
             .get(name)
@@ -70,6 +71,7 @@ impl Query {
     }
 }
 
+/// A page with the status 200 that renders `template` with `values`.
 pub(super) fn view(template: &'static str, values: Value) -> Page {
     Page::Html(View {
         status: StatusCode::OK,
@@ -124,6 +126,8 @@ impl<S: BlockSource> Pages<'_, S> {
         })
     }
 
+    /// The page for a URI below the root. An error becomes a failure page with the status 404 or
+    /// 503.
     pub(super) async fn page(&self, uri: &Uri) -> Page {
         let path: Vec<_> = uri.path().split('/').skip(1).collect();
         let page = self.route(&path, &Query::new(uri)).await;
@@ -176,7 +180,7 @@ impl<S: BlockSource> Pages<'_, S> {
             ["blocks", number] => {
                 let number = number.parse().map_err(|_| unknown_page())?;
                 let block = ledger.block(number).await?;
-                let block = aside(move || BlockSummary::new(&block)).await;
+                let block = run_blocking(move || BlockSummary::new(&block)).await;
                 let height = ledger.source.height().await?;
                 view("block", json!({"block": block, "height": height}))
             }
@@ -185,7 +189,10 @@ impl<S: BlockSource> Pages<'_, S> {
                 // With an up-to-date index, the page also shows the values before the writes.
                 self.indexed(ledger, |_| Ok(json!({}))).await?;
                 let transaction = ledger.transaction(height, &Silent).await?;
-                view("transaction", aside(move || shortened(transaction)).await)
+                view(
+                    "transaction",
+                    run_blocking(move || shortened(transaction)).await,
+                )
             }
             ["state"] => view("chaincode", self.chaincode(ledger, query).await?),
             ["history"] => view("history", self.history(ledger, query).await?),
@@ -193,14 +200,18 @@ impl<S: BlockSource> Pages<'_, S> {
         })
     }
 
-    /// `{value, first, doubt}` with the first block that it covers, or why the index is not ready.
+    /// Reads a ledger's index for a template: `{value, first, doubt}` with the result of `read`,
+    /// the oldest indexed block, and the warning about unreadable transactions. If the index is not
+    /// ready, its progress or its error.
     async fn indexed(
         &self,
         ledger: &LedgerBrowser<S>,
         read: impl Fn(&LedgerIndex) -> Result<Value, Error>,
     ) -> Result<Value, Error> {
         let read = |index: &LedgerIndex| {
-            Ok(json!({"value": read(index)?, "first": index.first()?, "doubt": index.doubt()?}))
+            Ok(
+                json!({"value": read(index)?, "first": index.oldest_block()?, "doubt": index.unreadable_warning()?}),
+            )
         };
         let found = self.watcher.indexed(ledger, read).await?;
         Ok(found.unwrap_or_else(|progress| progress))
@@ -340,7 +351,7 @@ async fn newest_of<S: BlockSource>(ledger: &LedgerBrowser<S>) -> Result<Vec<Summ
         && let Some(number) = numbers.next()
         && let Some(block) = ledger.source.block(number).await?
     {
-        let transactions = aside(move || block.transactions()).await;
+        let transactions = run_blocking(move || block.transactions()).await;
         newest.extend(transactions.iter().rev().take(NEWEST).map(Summary::new));
     }
     Ok(newest)

@@ -8,24 +8,26 @@ use crate::ledger::{
 use serde::Serialize;
 use serde_json::json;
 
-/// The most keys from one chaincode.
+/// The maximum number of keys of one chaincode that a search finds by prefix.
 const MOST_KEYS: usize = 10;
 
-/// Fewer characters of an ID would match by chance.
+/// The shortest text that is searched as the start of a transaction ID. A shorter one would match
+/// by chance.
 const SHORTEST_ID: usize = 6;
 
-/// One result.
+/// A result of a search, with the link to its page.
 #[derive(Serialize)]
 struct Match {
     kind: &'static str,
     name: String,
-    /// Where it is.
+    /// Where the match is, in words, such as its channel and chaincode.
     place: String,
     url: String,
 }
 
 impl<S: BlockSource> Pages<'_, S> {
-    /// The only match, or a list.
+    /// Searches names, blocks, transactions and keys for `text`. Returns a redirect to the only
+    /// match, or a page that lists the matches.
     pub(super) async fn search(&self, text: &str) -> Page {
         if text.is_empty() {
             return Page::Redirect("/".to_owned());

@@ -5,7 +5,7 @@ use super::html::Html;
 use super::pages::{Page, Pages};
 use super::watch::Watcher;
 use super::{NetworkMonitor, Site};
-use crate::ledger::{BlockSource, aside};
+use crate::ledger::{BlockSource, run_blocking};
 use futures_util::StreamExt;
 use futures_util::stream::{self, FuturesUnordered};
 use http::header::{CONTENT_TYPE, LOCATION, SET_COOKIE};
@@ -28,7 +28,7 @@ type Body = UnsyncBoxBody<Bytes, Infallible>;
 
 const HTML: &str = "text/html; charset=utf-8";
 
-/// Paths, types and contents.
+/// The static files, each with its URL path, content type and content.
 const ASSETS: [(&str, &str, &str); 3] = [
     (
         "/style.css",
@@ -60,7 +60,7 @@ const HEADERS: [(&str, &str); 5] = [
     ("x-content-type-options", "nosniff"),
 ];
 
-/// A port with its token.
+/// The web server of `fabkube ui`. It listens on a loopback port, and requires a random token.
 pub struct Server {
     listener: TcpListener,
     guard: Guard,
@@ -68,7 +68,8 @@ pub struct Server {
 }
 
 impl Server {
-    /// Port 0 is any free one.
+    /// Listens on this port of 127.0.0.1, or on any free port if it is 0. Fails if the port cannot
+    /// be bound.
     pub async fn bind(port: u16) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let guard = Guard::new(listener.local_addr()?.port());
@@ -84,7 +85,7 @@ impl Server {
         self.guard.url()
     }
 
-    /// An HTML document that leads to [`Self::url`].
+    /// An HTML document that redirects the browser to [`Self::url`], including the token.
     pub fn launcher(&self) -> String {
         forward(&self.url())
     }
@@ -167,7 +168,7 @@ impl Server {
             Page::Html(view) => {
                 let templates = self.html.clone();
                 let status = view.status;
-                match aside(move || templates.render(&view, &frame)).await {
+                match run_blocking(move || templates.render(&view, &frame)).await {
                     Ok(html) => response(status, HTML, html),
                     Err(error) => refusal(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string()),
                 }

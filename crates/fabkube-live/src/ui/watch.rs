@@ -15,25 +15,26 @@ use time::OffsetDateTime;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-/// The pauses between two questions.
+/// The pause between two requests for the height of a ledger.
 const HEIGHT_PAUSE: Duration = Duration::from_secs(1);
 const STATUS_PAUSE: Duration = Duration::from_secs(5);
 const PLAN_PAUSE: Duration = Duration::from_secs(15);
 
-/// A page itself adds at most this many blocks to an index.
+/// The most blocks that a page request adds to an index itself. More are added in the background.
 const FEW_BLOCKS: u64 = 10;
 
-/// A page waits this long for an index, and then shows the progress.
+/// How long a page waits for an index before it shows the progress instead.
 const TIME_TO_INDEX: Duration = Duration::from_secs(1);
 
 /// The latest answers of a [`NetworkMonitor`], as pages show them.
 pub(super) struct Watcher<'a, S> {
     site: &'a Site<S>,
-    /// By name: `{value}` or `{error}`. A name is missing until the first answer.
+    /// The latest `{value}` or `{error}` for `status`, `plan` and `runs`, by that name. A name is
+    /// missing until its first answer.
     answers: RefCell<BTreeMap<&'static str, Value>>,
-    /// Changes whenever a page may look different.
+    /// A number that changes whenever a page may look different.
     version: watch::Sender<u64>,
-    /// By channel.
+    /// The background build of each ledger's index, by channel name.
     builds: BTreeMap<&'a str, IndexBuild>,
 }
 
@@ -43,12 +44,12 @@ struct IndexBuild {
     is_running: Cell<bool>,
     wanted: Notify,
     ended: Notify,
-    /// Why the last one has failed.
+    /// Why the last build failed; `None` if it succeeded, or none has ended.
     failure: RefCell<Option<String>>,
     blocks: IndexProgress,
 }
 
-/// How far an index is.
+/// The numbers of blocks that an index build has read, and has to read in total.
 #[derive(Default)]
 struct IndexProgress {
     done: AtomicUsize,
@@ -83,21 +84,25 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
         }
     }
 
+    /// The current version of the site, a number that changes whenever a page may look different.
     pub(super) fn version(&self) -> u64 {
         *self.version.borrow()
     }
 
+    /// A receiver that is notified of each new version of the site.
     pub(super) fn subscribe(&self) -> watch::Receiver<u64> {
         self.version.subscribe()
     }
 
-    /// `status`, `plan` or `runs`: `{value}`, `{error}`, or `{}` before the first answer.
+    /// The latest answer for the name `status`, `plan` or `runs`: `{value}`, `{error}`, or `{}`
+    /// before the first answer.
     pub(super) fn answer(&self, name: &str) -> Value {
         let answers = self.answers.borrow();
         answers.get(name).cloned().unwrap_or_else(|| json!({}))
     }
 
-    /// Never returns.
+    /// Polls `monitor` and the heights of the ledgers, and builds indexes on request. Never
+    /// returns.
     pub(super) async fn run(&self, monitor: &impl NetworkMonitor) {
         let ledgers = &self.site.ledgers;
         tokio::join!(
@@ -180,7 +185,9 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     ) -> Result<Result<T, Value>, Error> {
         let build = &self.builds[&*ledger.channel];
         let ended = build.ended.notified();
-        if build.is_running.get() || ledger.missing(ledger.source.height().await?) > FEW_BLOCKS {
+        if build.is_running.get()
+            || ledger.unindexed_blocks(ledger.source.height().await?) > FEW_BLOCKS
+        {
             if !build.is_running.replace(true) {
                 build.wanted.notify_one();
             }

@@ -33,7 +33,8 @@ fn look_alike(one: &str, other: &str) -> bool {
             || ((one.is_ascii() || other.is_ascii()) && ascii_shape(one) == ascii_shape(other)))
 }
 
-/// A character of another script can imitate any letter.
+/// Whether two names differ only where one has an ASCII character and the other does not. A
+/// character of another script can imitate any letter.
 fn differ_only_in_script(one: &str, other: &str) -> bool {
     let mut pairs = one.chars().zip(other.chars());
     one.chars().count() == other.chars().count()
@@ -54,7 +55,7 @@ fn shape(name: &str) -> String {
         .replace("vv", "w")
 }
 
-/// A character of another script can also be invisible.
+/// The [`shape`] of a name without its non-ASCII characters, which can be invisible.
 fn ascii_shape(name: &str) -> String {
     shape(&name.replace(|c: char| !c.is_ascii(), ""))
 }

@@ -12,8 +12,8 @@ const SUSPICIOUS_LENGTH: usize = 48;
 pub struct SourceText(String);
 
 impl SourceText {
-    /// `None` if the file could reveal a key. The caller must know that it is not a values file,
-    /// and not behind a link.
+    /// Keeps a file's text for excerpts; `None` if it could reveal a private key, or has a lone CR.
+    /// The caller must know that the file is not a values file, and not behind a link.
     pub fn new(text: &str) -> Option<Self> {
         // One line of a key does not look like a key, so the whole file is judged.
         if text.contains("PRIVATE KEY") || guard::holds_key(text.as_bytes()) {
@@ -38,7 +38,8 @@ impl SourceText {
 }
 
 impl Problem {
-    /// Adds the line of its first place, from the text of that file.
+    /// Sets the excerpt to the line of the problem's first place, if that line is safe to show.
+    /// `source` must be the text of that place's file.
     pub fn with_excerpt(mut self, source: &SourceText) -> Self {
         let number = self.places.first().and_then(Place::line);
         self.excerpt = number.and_then(|number| source.line(number));
@@ -46,7 +47,8 @@ impl Problem {
     }
 }
 
-/// Without its first line, a key cannot be told from other base64.
+/// Whether a line has a long word of base64. Without its PEM header, a key cannot be told from
+/// other base64.
 fn may_be_part_of_key(line: &str) -> bool {
     line.split(|c: char| !c.is_ascii_alphanumeric() && c != '+' && c != '/')
         .any(|word| word.len() >= SUSPICIOUS_LENGTH)

@@ -24,11 +24,11 @@ use std::path::Path;
 /// How bad a problem is. Only errors stop a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Nothing is generated or printed.
+    /// The command fails, and generates or prints no result.
     Error,
-    /// It works, but probably not as the user wants.
+    /// The input works, but probably not as the user wants.
     Warning,
-    /// Worth knowing.
+    /// Information that needs no action.
     Note,
 }
 
@@ -51,13 +51,13 @@ const MOST_PLACES: usize = 20;
 pub struct Problem {
     pub code: Code,
     pub severity: Severity,
-    /// The first place is where the problem is; the others are related, such as a conflicting
-    /// line.
+    /// The places in the user's files. The first is where the problem is; the others are related,
+    /// such as a conflicting line.
     pub places: Vec<Place>,
     pub message: String,
-    /// What to do about it.
+    /// What the user can do about the problem.
     pub help: Option<Advice>,
-    /// The line of the first place, if it may be shown. It is not escaped.
+    /// The text of the line at the first place, if it may be shown. It is not escaped.
     pub excerpt: Option<String>,
 }
 
@@ -97,14 +97,14 @@ impl Problem {
             .fold(self, |problem, place| problem.at(&place))
     }
 
-    /// Sets what to do about it.
+    /// Sets the help text, which says what the user can do about the problem.
     pub fn help(mut self, help: impl Into<Advice>) -> Self {
         self.help = Some(help.into());
         self
     }
 }
 
-/// Displays its commands without the user's options.
+/// Displays the problem with its places and its help. Suggested commands lack the user's options.
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}[{}]: {}", self.severity, self.code, self.message)?;
@@ -133,9 +133,9 @@ pub fn start_again_or(remedy: impl Into<Advice>) -> Advice {
 /// How the user wants warnings to be treated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WarningPolicy {
-    /// Warnings and notes of these codes are not reported.
-    pub allowed: Vec<Code>,
-    /// Warnings that are not allowed count as errors.
+    /// The codes whose warnings and notes are not reported.
+    pub allowed_codes: Vec<Code>,
+    /// Whether all reported warnings count as errors.
     pub is_strict: bool,
 }
 
@@ -153,7 +153,7 @@ impl Problems {
         Self::default()
     }
 
-    /// No problems yet; the policy applies to all that are added.
+    /// An empty list that applies `policy` to each problem that is added.
     pub fn with_policy(policy: WarningPolicy) -> Self {
         Self {
             policy,
@@ -173,10 +173,11 @@ impl Problems {
     /// Adds a problem, unless it is already there: the same one can be found twice, for example
     /// through an alias.
     pub fn push(&mut self, mut problem: Problem) {
-        // The files do not show whether a chaincode was deployed before the fault arose.
+        // Users may allow `UndeployableChaincode` although it is an error: the files do not show
+        // whether the chaincode was deployed before the fault arose.
         let can_be_allowed =
             problem.severity != Severity::Error || problem.code == Code::UndeployableChaincode;
-        if can_be_allowed && self.policy.allowed.contains(&problem.code) {
+        if can_be_allowed && self.policy.allowed_codes.contains(&problem.code) {
             return;
         }
         if problem.severity == Severity::Warning && self.policy.is_strict {
@@ -215,7 +216,8 @@ impl Problems {
         self.push(Problem::new(code, message).at(place).at(related).help(help));
     }
 
-    /// Adds a problem that several things can have. One message lists them all, with their places.
+    /// Adds a problem with `thing` listed at the end of its message. If the same problem was
+    /// already added for another thing, that one gets `thing` and the new places instead.
     pub fn push_listed(&mut self, mut problem: Problem, thing: &str) {
         let same = self.list.iter_mut().find(|known| {
             known.code == problem.code && known.message.starts_with(&problem.message)
@@ -237,7 +239,7 @@ impl Problems {
         self.extend(found.list);
     }
 
-    /// Keeps only some problems, because another one explains the others.
+    /// Removes the problems that `is_kept` rejects, such as those that another problem explains.
     pub fn retain(&mut self, is_kept: impl Fn(&Problem) -> bool) {
         self.list.retain(is_kept);
     }
@@ -255,7 +257,7 @@ impl Problems {
         self.list.iter()
     }
 
-    /// For a caller that knows a better remedy.
+    /// All problems, mutable, for a caller that knows a better remedy.
     pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut Problem> {
         self.list.iter_mut()
     }
@@ -278,7 +280,8 @@ impl Problems {
         self.count(Severity::Error) > 0
     }
 
-    /// Adds the problem that a stage has stopped with, if it has not reported it.
+    /// Adds the problem of a [`Stop::Refused`] to this list, and returns [`Stop::Reported`] in its
+    /// place. Returns any other result unchanged.
     pub fn absorb<T>(&mut self, result: Result<T, Stop>) -> Result<T, Stop> {
         let Err(Stop::Refused(problem)) = result else {
             return result;
@@ -328,11 +331,11 @@ pub trait Progress: Sync {
     fn step(&self);
     /// All steps are done.
     fn end(&self);
-    /// Tells a waiting user something.
+    /// Shows a message to the waiting user.
     fn note(&self, text: &str);
 }
 
-/// Shows no progress.
+/// A [`Progress`] that shows nothing.
 pub struct Silent;
 
 impl Progress for Silent {

@@ -1,6 +1,6 @@
 //! Finds the known name that is most similar to a misspelt one.
 
-/// A longer text is not a misspelt name.
+/// The length in bytes above which a text cannot be a misspelt name.
 const LONGEST_NAME: usize = 200;
 
 /// The known name that is most similar to a word, if any is similar enough.
@@ -15,7 +15,7 @@ pub fn near<'k>(word: &str, known: &[&'k str]) -> Option<&'k str> {
         .map(|(_, k)| k)
 }
 
-/// Whether a name is another one, except for case, for `-` and `_`, or for one typo. This is
+/// Whether `name` equals `right` except for case, for `-` and `_`, or for one typo. This is
 /// stricter than [`near`], because the name may have a purpose of its own.
 pub fn is_almost(name: &str, right: &str) -> bool {
     let name = name.to_lowercase();

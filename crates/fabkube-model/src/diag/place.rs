@@ -13,9 +13,9 @@ use std::sync::Arc;
 #[derive(Clone, Default)]
 pub struct Place {
     file: Arc<str>,
-    /// Counted from 1; 0 if there is no line (a whole file, a command-line option).
+    /// The line, counted from 1; 0 for a whole file or a command-line option.
     line: u32,
-    /// See [`Place::columns`]; empty if they are unknown.
+    /// The characters in the line, counted from 0; empty if they are unknown.
     columns: Range<usize>,
 }
 
@@ -52,12 +52,12 @@ impl Place {
         }
     }
 
-    /// A part of the same line.
+    /// The same place, narrowed to these characters of its line, counted from 0.
     pub fn with_columns(self, columns: Range<usize>) -> Self {
         Self { columns, ..self }
     }
 
-    /// The file as the user named it.
+    /// The path of the file as the user named it, or the text of the command-line option.
     pub fn name(&self) -> &str {
         &self.file
     }

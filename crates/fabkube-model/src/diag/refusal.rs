@@ -73,7 +73,7 @@ impl From<fs::GitError> for Problem {
 }
 
 impl Problem {
-    /// A merge conflict that only the user can resolve.
+    /// The problem of a merge conflict at a line of a file, which only the user can resolve.
     pub fn conflict(file: &std::path::Path, line: u32) -> Self {
         // All certificates of a node or user must come from one side.
         let holder = file.ancestors().find(|dir| {
@@ -101,7 +101,8 @@ impl Problem {
             .help(help)
     }
 
-    /// The problem of something public, such as ``the export``, in which `guard` has found a key.
+    /// The problem that a public text would contain a private key. `what` names the text in the
+    /// message, such as "the export".
     pub fn private_key(what: &str) -> Self {
         Problem::new(
             Code::KeyInPublicText,

@@ -14,17 +14,18 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 /// A confined folder, which need not exist yet. The paths of its methods are relative to it, and
-/// fail with a [`super::Refusal`] if they leave it.
+/// fail with a [`super::PathRefusal`] if they leave it.
 #[derive(Clone, Debug)]
 pub struct Dir {
-    /// As the user has written it, for messages.
+    /// The folder's path as the user has written it, for messages.
     shown: PathBuf,
     real: PathBuf,
-    /// See [`Located::link`]. If there is one, the folder is read-only.
+    /// The first link of a repository or a project on the way to the folder. If there is one, the
+    /// folder is read-only.
     link: Option<PathBuf>,
     /// The real path of the selected project: see [`NamedPath`].
     pub(super) project: Option<PathBuf>,
-    /// See [`Dir::held_open`].
+    /// The open folder, after [`Dir::held_open`]; otherwise, each access opens it.
     handle: Option<Arc<cap_std::fs::Dir>>,
 }
 
@@ -60,8 +61,9 @@ impl Dir {
         })
     }
 
-    /// The same folder, opened once for all accesses, which halves the opens for its files. One
-    /// without visible content stays closed, because another run may remove it with its lock.
+    /// Keeps this folder open for all later accesses, which halves the opens for its files. A
+    /// folder without visible content stays closed, because another run may remove it with its
+    /// lock.
     pub fn held_open(mut self) -> Self {
         let names = self.list(Path::new("")).unwrap_or_default();
         if names.iter().any(|name| !name.starts_with('.')) {
@@ -70,15 +72,16 @@ impl Dir {
         self
     }
 
-    /// A folder that a file in this one names. It must be in the same git work tree; without git,
-    /// in the project or beside it.
+    /// The folder at `path`, relative to this one, for a path that the user's files name. Fails
+    /// unless it is in the same git work tree; without git, in the project or beside it.
     pub fn nearby(&self, path: &Path) -> Result<Self> {
         let project = links::shared_tree(&self.real, self.project.as_deref()).unwrap_or(&self.real);
         let tree = self.work_tree().or(project.parent()).unwrap_or(project);
         self.reach(tree, path)
     }
 
-    /// A folder in this one, which is confined to itself.
+    /// A subfolder as a `Dir` of its own. Fails if `below` leads out of this folder, or into a
+    /// hidden one.
     pub fn sub(&self, below: &Path) -> Result<Self> {
         self.reach(&self.real, below)
     }
@@ -89,12 +92,13 @@ impl Dir {
         Ok(dir)
     }
 
-    /// The root of the git work tree that contains it.
+    /// The root of the git work tree that contains this folder.
     pub(super) fn work_tree(&self) -> Option<&Path> {
         links::work_tree(&self.real)
     }
 
-    /// A path from the command line that has selected this folder. It is not relative to it.
+    /// A path from the command line, as a `NamedPath` for the same project as this folder. The path
+    /// is not relative to this folder.
     pub fn for_same_project(&self, path: &str) -> NamedPath {
         NamedPath {
             path: path.into(),
@@ -102,12 +106,12 @@ impl Dir {
         }
     }
 
-    /// Its absolute path, without links.
+    /// The folder's absolute path, without links.
     pub fn real(&self) -> &Path {
         &self.real
     }
 
-    /// The path of a file in it, for messages.
+    /// The path of a file in this folder, as messages show it.
     pub fn path(&self, below: &Path) -> PathBuf {
         if below.as_os_str().is_empty() {
             self.shown.clone()
@@ -149,6 +153,8 @@ impl Dir {
         links::check_type(below, &target.real).map_err(|reason| reason.at(&target.shown))
     }
 
+    /// Reads a regular file into `bytes`, with LF as line ends; `None` if it does not exist. Fails
+    /// if `is_refused` returns true for its path or for the target of its link.
     pub(super) fn read_into(
         &self,
         below: &Path,
@@ -218,7 +224,7 @@ impl Dir {
         self.writable(below).is_err()
     }
 
-    /// The text of a link; `None` for anything else.
+    /// The target of a link as it is written; `None` if `below` is not a link.
     pub fn link_text(&self, below: &Path) -> Option<PathBuf> {
         self.root().ok()?.read_link_contents(below).ok()
     }
@@ -255,8 +261,9 @@ impl Dir {
         texts.collect()
     }
 
-    /// Everything below it except folders, sorted, without the content of hidden folders. A link
-    /// to a folder is followed once, because links can form loops.
+    /// The paths of all files under `below`, sorted and relative to this folder, without the
+    /// content of hidden folders. A link to a folder is followed once, because links can form
+    /// loops.
     pub fn walk(&self, below: &Path) -> Result<Vec<PathBuf>> {
         let mut found = Vec::new();
         for path in self.entries(below)? {
@@ -269,7 +276,7 @@ impl Dir {
         Ok(found)
     }
 
-    /// Fails if it is reached through a link, or contains one outside of hidden folders.
+    /// Fails if this folder is reached through a link, or contains one outside of hidden folders.
     pub fn check_no_links(&self) -> Result<()> {
         self.writable(Path::new(""))?;
         let entries = self.entries(Path::new(""))?;
@@ -279,7 +286,7 @@ impl Dir {
         }
     }
 
-    /// Like [`Dir::walk`], with links as they are.
+    /// The paths of all files and links under `below`. Unlike [`Dir::walk`], this follows no links.
     pub(super) fn entries(&self, below: &Path) -> Result<Vec<PathBuf>> {
         let mut found = Vec::new();
         for name in self.list(below)? {
@@ -293,7 +300,8 @@ impl Dir {
         Ok(found)
     }
 
-    /// Unless it is held open, each access opens it, because it may be created or removed meanwhile.
+    /// A handle for this folder. Unless the folder is held open, each call opens it again, because
+    /// it may be created or removed meanwhile.
     fn root(&self) -> io::Result<Arc<cap_std::fs::Dir>> {
         match &self.handle {
             Some(handle) => Ok(handle.clone()),

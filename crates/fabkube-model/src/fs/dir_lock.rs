@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 #[derive(Debug)]
 pub struct DirLock {
     dir: PathBuf,
-    /// Created for the lock, and removed again if it stays empty.
+    /// Whether the folder was created for the lock. It is then removed again if it stays empty.
     is_new: bool,
-    /// `None` if the system or the disk does not support such locks (folders on Windows, some
-    /// network disks).
+    /// The open folder that holds the lock; `None` if the system or the disk does not support such
+    /// locks (folders on Windows, some network disks).
     _lock: Option<fs::File>,
 }
 
@@ -25,8 +25,8 @@ impl Drop for DirLock {
 }
 
 impl Dir {
-    /// Locks it, and creates it if necessary. Returns `None` if another process has locked it.
-    /// The lock needs no file, so it always ends with the process.
+    /// Locks this folder, and creates it if necessary. Returns `None` if another process has locked
+    /// it. The lock needs no file, so it always ends with the process.
     pub fn lock_exclusive(&self) -> Result<Option<DirLock>> {
         let dir = self.real();
         loop {

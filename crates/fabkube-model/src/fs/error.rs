@@ -8,12 +8,15 @@ use std::path::{Path, PathBuf};
 /// A failed operation on a path.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
+    /// The operating system has reported an error.
     #[error("could not {action} `{}`", path.display())]
     Failed {
+        /// The verb for the message, such as `read`.
         action: &'static str,
         path: PathBuf,
         source: io::Error,
     },
+    /// fabkube refuses to use the path.
     #[error(transparent)]
     Refused(#[from] PathRefusal),
 }
@@ -29,26 +32,37 @@ pub struct PathRefusal {
 /// The rule that a path breaks. It is displayed as the rest of a sentence about that path.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum RefusalReason {
+    /// The path leads out of this folder, to which it is confined.
     #[error("leads out of `{}`", .0.display())]
     Leaves(PathBuf),
+    /// The path leads into this hidden folder, such as `.git`.
     #[error("leads into the hidden folder `{}`", .0.file_name().unwrap_or_default().display())]
     Hidden(PathBuf),
+    /// The path is a link that disguises another type of file, such as a key named `values.yaml`.
     #[error("is a link to another type of file")]
     OtherType,
+    /// The path is a link, and would be written through.
     #[error("is a link, and fabkube does not write through links")]
     Link,
+    /// The path is a pipe, a device or another special file.
     #[error("is not a regular file")]
     Special,
+    /// The content for a public file contains a private key.
     #[error("would contain a private key")]
     PrivateKey,
+    /// The path leads to a private key or a Secret, which the caller may not open.
     #[error("leads to a private key or a Secret")]
     KeyFile,
+    /// The path is a link in the folder of keys.
     #[error("is a link in the folder of keys")]
     LinkAmongKeys,
+    /// The file has git's conflict markers, which begin at this line.
     #[error("has a merge conflict")]
     Conflict { line: u32 },
+    /// A rendered manifest has git's conflict markers.
     #[error("has a merge conflict")]
     RenderedConflict,
+    /// A file such as `.gitignore` has an unsupported pattern at this line.
     #[error("has an unsupported pattern")]
     Pattern { line: u32 },
 }
@@ -63,7 +77,7 @@ impl RefusalReason {
 }
 
 impl Error {
-    /// Whether the path is a folder instead of a file.
+    /// Whether the operation failed on a path that is a folder, where a file was expected.
     pub fn is_of_folder(&self) -> bool {
         // Windows reports this as a denied permission.
         matches!(self, Self::Failed { path, .. } if path.is_dir())
@@ -101,6 +115,7 @@ pub(super) fn check_merged(path: &Path, bytes: &[u8]) -> Result<()> {
     Err(RefusalReason::Conflict { line }.at(path))
 }
 
+/// A function for `map_err` that adds the action and the path to an I/O error.
 pub(super) fn failed<'a>(
     action: &'static str,
     path: &'a Path,
@@ -120,7 +135,8 @@ pub(super) fn is_missing(error: &io::Error) -> bool {
     )
 }
 
-/// The result for a path, or `None` if it does not exist.
+/// Converts the result of an operation on `path`: `None` if the path does not exist. A broken link
+/// on the way is an error.
 pub(super) fn if_there<T>(
     path: &Path,
     action: &'static str,

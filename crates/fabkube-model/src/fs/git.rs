@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Neither git nor the files of the repository have answered.
+/// The error when git fails and the repository's files cannot be read directly either.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot tell which files git would commit: {reason}")]
 pub struct GitError {
@@ -29,7 +29,8 @@ enum Listing {
 }
 
 impl Dir {
-    /// The files in it that git tracks or does not ignore, sorted.
+    /// The files in this folder that git tracks or does not ignore, sorted and relative to it.
+    /// Empty outside of a work tree.
     pub fn committable(&self) -> Listed {
         self.listed(Listing::Committable)
     }
@@ -56,7 +57,8 @@ impl Dir {
         })
     }
 
-    /// Whether git tracks the file with this name. Counts as true if the repository is unreadable.
+    /// Whether git tracks the file `name` in this folder. Also true if the repository is
+    /// unreadable.
     pub fn tracks(&self, name: &Path) -> bool {
         self.below_work_tree().is_some_and(|folder| {
             let files = self.ls_files(Listing::Tracked, &[folder.join(name)]);
@@ -74,18 +76,20 @@ impl Dir {
         ignores.unwrap_or(false)
     }
 
-    /// The files in it that git tracks, sorted.
+    /// The files in this folder that git tracks, sorted and relative to it. Empty outside of a work
+    /// tree.
     pub fn tracked(&self) -> Listed {
         self.listed(Listing::Tracked)
     }
 
-    /// The files in it that git ignores, sorted.
+    /// The untracked files in this folder that git ignores, sorted and relative to it. Empty
+    /// outside of a work tree.
     pub fn ignored(&self) -> Listed {
         self.listed(Listing::Ignored)
     }
 
-    /// The files at or below these paths that git ignores, as absolute paths. The paths are not
-    /// relative to it, and those outside of its work tree are skipped.
+    /// The files at or below `paths` that git ignores, as absolute paths. `paths` are not relative
+    /// to this folder, and those outside of its work tree are skipped.
     pub fn ignored_among(&self, paths: &BTreeSet<PathBuf>) -> Listed {
         let Some(tree) = self.work_tree() else {
             return Ok(Vec::new());
@@ -118,7 +122,8 @@ impl Dir {
             .collect())
     }
 
-    /// The paths and the result are relative to the work tree.
+    /// Lists the files at or below `paths` with `git ls-files`, or without git if that fails. The
+    /// paths and the result are relative to the work tree.
     fn ls_files(&self, listing: Listing, paths: &[PathBuf]) -> Listed {
         if paths.is_empty() {
             return Ok(Vec::new());
@@ -139,7 +144,8 @@ impl Dir {
         Ok(files.into_iter().collect())
     }
 
-    /// `None` if anything cannot be read. This does not know the user's global rules.
+    /// Lists files as `git ls-files` does, from the index and the ignore rules, but without the
+    /// user's global rules. `None` if anything cannot be read.
     fn list_without_git(&self, listing: Listing, paths: &[PathBuf]) -> Option<BTreeSet<PathBuf>> {
         let tree = Dir::anywhere(self.work_tree()?).ok()?;
         let git_dir = Dir::anywhere(&self.git_dir()?).ok()?;
@@ -201,8 +207,8 @@ impl Dir {
         text.lines().next().map(str::to_owned)
     }
 
-    /// Adds patterns for file names anywhere in it to `.git/info/exclude`. Does nothing outside of a
-    /// work tree.
+    /// Makes this clone ignore files that match `patterns` anywhere below this folder, by adding
+    /// rules to `.git/info/exclude`. Does nothing outside of a work tree.
     pub fn exclude(&self, patterns: &[&str]) -> Result<()> {
         let Some((repository, below)) = self.repository().zip(self.below_work_tree()) else {
             return Ok(());
@@ -239,7 +245,7 @@ impl Dir {
         dir.canonicalize().ok()
     }
 
-    /// The part of it that all work trees share.
+    /// The part of `.git` that all work trees of the repository share.
     fn repository(&self) -> Option<Dir> {
         let mut dir = self.git_dir()?;
         dir.extend(read_line(&dir, "commondir"));
@@ -257,9 +263,9 @@ fn read_line(dir: &Path, name: &str) -> Option<String> {
     Some(str::from_utf8(&bytes).ok()?.trim_end().to_owned())
 }
 
-/// git runs at the root of the work tree. Anywhere below, a pull request could have added a bare
-/// repository, whose configuration starts programs. An archive can even contain a `.git`, so git
-/// may neither start a monitor nor fetch missing objects.
+/// Runs git and returns its output. git runs at the root of the work tree: anywhere below, a pull
+/// request could have added a bare repository, whose configuration starts programs. An archive can
+/// even contain a `.git`, so git may neither start a monitor nor fetch missing objects.
 fn git(tree: &Path, arguments: &str, paths: &[PathBuf]) -> std::result::Result<String, GitError> {
     let mut command = Command::new("git");
     command.arg("-C").arg(tree);

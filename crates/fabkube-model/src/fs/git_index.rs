@@ -3,16 +3,18 @@
 
 use std::path::PathBuf;
 
+/// The length of a SHA-1 hash, in bytes.
 const HASH: usize = 20;
 
-/// An entry starts with ten numbers and a hash.
+/// The offset of the flags in an entry, which starts with ten 32-bit numbers and a hash.
 const BEFORE_FLAGS: usize = 40 + HASH;
 
-/// The bits of an entry's flags.
+/// The bits of an entry's flags that hold the length of its name.
 const NAME_LENGTH: usize = 0xfff;
 const HAS_MORE_FLAGS: usize = 0x4000;
 
-/// `None` unless the index has git's default format: version 2 or 3, with SHA-1.
+/// The paths of the tracked files in the bytes of `.git/index`. `None` unless the index has git's
+/// default format: version 2 or 3, with SHA-1.
 pub(super) fn names(index: &[u8]) -> Option<Vec<PathBuf>> {
     let (header, mut rest) = index.split_at_checked(12)?;
     if !header.starts_with(b"DIRC") || !matches!(number(&header[4..8]), 2 | 3) {

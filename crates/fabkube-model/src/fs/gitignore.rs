@@ -10,10 +10,10 @@ use std::path::{Path, PathBuf};
 /// The `.gitignore` files in a folder and below it. Each is read when it is first needed.
 pub(crate) struct GitRules {
     top: Dir,
-    /// By folder, relative to `top`.
+    /// The parsed `.gitignore` of each folder, by the folder's path relative to `top`.
     files: BTreeMap<PathBuf, Gitignore>,
-    /// `.git/info/exclude`, which each `.gitignore` overrides.
-    of_clone: Gitignore,
+    /// The rules in `.git/info/exclude`, which each `.gitignore` overrides.
+    excludes: Gitignore,
 }
 
 impl GitRules {
@@ -21,7 +21,7 @@ impl GitRules {
         Ok(Self {
             top: Dir::anywhere(top)?,
             files: BTreeMap::new(),
-            of_clone: Gitignore::empty(),
+            excludes: Gitignore::empty(),
         })
     }
 
@@ -45,11 +45,11 @@ impl GitRules {
 
     /// Adds the rules that only this clone has.
     pub(super) fn add_excludes(&mut self, repository: &Dir) -> Result<()> {
-        self.of_clone = read(repository, Path::new("info/exclude"))?;
+        self.excludes = read(repository, Path::new("info/exclude"))?;
         Ok(())
     }
 
-    /// Whether they ignore a path, or one of its folders below `start`. Both are real paths.
+    /// Whether the rules ignore `path`, or one of its folders below `start`. Both are real paths.
     pub(crate) fn ignores(&mut self, path: &Path, start: &Path) -> Result<bool> {
         for entry in path.ancestors().take_while(|entry| *entry != start) {
             if self.ignores_entry(entry)? {
@@ -59,7 +59,8 @@ impl GitRules {
         Ok(false)
     }
 
-    /// The nearest file with a matching pattern decides.
+    /// Whether the rules ignore a file or folder itself. The nearest file with a matching pattern
+    /// decides.
     fn ignores_entry(&mut self, real: &Path) -> Result<bool> {
         let Ok(path) = real.strip_prefix(self.top.real()) else {
             return Ok(false);
@@ -76,7 +77,7 @@ impl GitRules {
                 return Ok(found.is_ignore());
             }
         }
-        Ok(self.of_clone.matched(path, is_dir).is_ignore())
+        Ok(self.excludes.matched(path, is_dir).is_ignore())
     }
 }
 
@@ -102,8 +103,8 @@ pub(crate) fn parse(text: &str) -> std::result::Result<Gitignore, u32> {
     builder.build().map_err(|_| 1)
 }
 
-/// Unlike git and Docker, the library reads `{a,b}` as a choice. Returns `None` for a line that
-/// ends with a lone backslash, which matches nothing in git.
+/// Escapes the braces in a pattern: unlike git and Docker, the library reads `{a,b}` as a choice.
+/// Returns `None` for a line that ends with a lone backslash, which matches nothing in git.
 fn escape_braces(line: &str) -> Option<String> {
     let mut escaped = String::new();
     let mut characters = line.chars();

@@ -12,12 +12,14 @@ use std::path::{Path, PathBuf};
 pub struct KeyDir(Dir);
 
 impl KeyDir {
-    /// Only for a command that uses keys, and never for a path from the project's files.
+    /// Allows opening the private keys in `dir`. Call it only for a command that uses keys, and
+    /// never for a path from the project's files.
     pub fn new(dir: &Dir) -> Self {
         Self(dir.clone())
     }
 
-    /// Like [`Dir::read`], for any file.
+    /// The bytes of a file, or `None` if it does not exist. Unlike [`Dir::read`], this also opens
+    /// private keys.
     pub fn read(&self, below: &Path) -> Result<Option<SecretBytes>> {
         let mut bytes = Vec::new();
         let read = self.0.read_into(below, &mut bytes, |_| false);
@@ -28,7 +30,8 @@ impl KeyDir {
     }
 }
 
-/// Whether a path is in a tree like cryptogen's.
+/// Whether a path has a component `ordererOrganizations` or `peerOrganizations`, as in cryptogen's
+/// tree.
 pub fn is_in_key_tree(path: &Path) -> bool {
     let mut names = path.iter();
     names.any(|name| name == "ordererOrganizations" || name == "peerOrganizations")
@@ -61,14 +64,18 @@ impl Dir {
             return Ok(());
         }
         let found = self.links_in(Path::new(""));
-        let first = found.iter().filter(|link| !self.is_of_mount(link)).min();
+        let first = found
+            .iter()
+            .filter(|link| !self.is_secret_mount_link(link))
+            .min();
         let Some(link) = first.map(|link| self.path(link)) else {
             return Ok(());
         };
         Err(dangling(&link).unwrap_or_else(|| RefusalReason::LinkAmongKeys.at(&link)))
     }
 
-    /// An unreadable folder is reported by the code that needs it.
+    /// All links below a folder. Unreadable folders are skipped: the code that needs them reports
+    /// them.
     fn links_in(&self, below: &Path) -> Vec<PathBuf> {
         let mut links = Vec::new();
         let mut folders = Vec::new();
@@ -91,9 +98,9 @@ impl Dir {
         links
     }
 
-    /// Kubernetes mounts a Secret as `NAME -> ..data/NAME` and `..data -> ..DATE`. These links give
-    /// no file another name.
-    fn is_of_mount(&self, link: &Path) -> bool {
+    /// Whether a link is one of those with which Kubernetes mounts a Secret: `NAME -> ..data/NAME`
+    /// and `..data -> ..DATE`. These links give no file another name.
+    fn is_secret_mount_link(&self, link: &Path) -> bool {
         let data = Path::new("..data");
         let target = self.link_text(link).unwrap_or_default();
         if link == data {

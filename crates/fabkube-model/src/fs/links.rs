@@ -5,7 +5,7 @@ use super::error::{RefusalReason, Result, dangling, failed};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-/// A folder with one of these is a project, or a part of one.
+/// The names of files and folders that mark their parent as a project, or a part of one.
 const PROJECT_FILES: [&str; 5] = [
     "fabkube.lock",
     "crypto-config.yaml",
@@ -44,7 +44,7 @@ fn has_same_owner(_: &fs::Metadata, _: &fs::Metadata) -> bool {
 
 /// Where a path leads.
 pub(super) struct Located {
-    /// Absolute, without links and `..`. It need not exist.
+    /// The absolute path, without links and `..`. It need not exist.
     pub real: PathBuf,
     /// The first link on the way that a repository or a project contains.
     pub link: Option<PathBuf>,
@@ -156,7 +156,8 @@ pub(super) fn check_inside(
     }
 }
 
-/// Names with two dots are not hidden: Kubernetes mounts Secrets and ConfigMaps through `..data`.
+/// Whether a path's last name begins with a single dot. Names with two dots are not hidden:
+/// Kubernetes mounts Secrets and ConfigMaps through `..data`.
 pub(super) fn is_hidden(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().as_encoded_bytes();
     name.starts_with(b".") && !name.starts_with(b"..")

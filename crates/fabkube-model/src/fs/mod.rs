@@ -37,7 +37,8 @@ pub use write::{Existing, FileMode, NewFile, Staging};
 
 use std::path::Path;
 
-/// The prefix of incomplete files and folders.
+/// The prefix of the names of temporary files and folders, which are renamed once they are
+/// complete.
 pub const TEMPORARY: &str = ".fabkube-";
 
 /// A path with `/` between its parts, on every system.
@@ -46,7 +47,7 @@ pub fn slashed(path: &Path) -> String {
         .replace(std::path::MAIN_SEPARATOR, "/")
 }
 
-/// The parent folder of a path.
+/// The parent folder of a path; `.` if the path names none.
 pub fn parent(path: &Path) -> &Path {
     path.parent()
         .filter(|dir| !dir.as_os_str().is_empty())

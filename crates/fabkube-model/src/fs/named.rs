@@ -17,7 +17,8 @@ pub struct NamedPath {
 }
 
 impl NamedPath {
-    /// The path need not be in the project, and is not relative to it.
+    /// A path that a command names for the project in the folder `project`. The path need not be in
+    /// the project, and is not relative to it.
     pub fn new(path: impl AsRef<Path>, project: &Path) -> Self {
         Self {
             path: path.as_ref().to_owned(),
@@ -25,7 +26,8 @@ impl NamedPath {
         }
     }
 
-    /// Only for temporary and mounted files, and while no project is selected.
+    /// A path that belongs to no project. Use it only for temporary and mounted files, and while no
+    /// project is selected.
     pub fn without_project(path: impl AsRef<Path>) -> Self {
         Self::default().with_path(path.as_ref().to_owned())
     }
@@ -36,12 +38,12 @@ impl NamedPath {
         Self { path, project }
     }
 
-    /// A path below it.
+    /// The path `below` within this one, for the same project.
     pub fn join(&self, below: impl AsRef<Path>) -> Self {
         self.with_path(self.path.join(below))
     }
 
-    /// The folder that contains it.
+    /// The parent folder of this path, for the same project.
     pub fn folder(&self) -> Self {
         self.with_path(parent(self).to_owned())
     }
@@ -117,7 +119,8 @@ pub fn write_new(path: &NamedPath, bytes: &[u8], mode: FileMode) -> Result<()> {
     Dir::named(&path.folder())?.write_new(file_name(path)?, bytes, mode)
 }
 
-/// Like [`Dir::write`].
+/// Writes or replaces a file atomically, like [`Dir::write`]. Fails if a link of a repository or a
+/// project is on the way.
 pub fn write(path: &NamedPath, bytes: &[u8], mode: FileMode) -> Result<()> {
     check_writable(path)?;
     // The user's own link stays a link.

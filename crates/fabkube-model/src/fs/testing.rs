@@ -26,7 +26,7 @@ pub fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::write(path, bytes)
 }
 
-/// See [`Dir::walk`].
+/// The files below `dir`, sorted and relative to it, as [`Dir::walk`] finds them.
 pub fn walk(dir: &Path) -> Result<Vec<PathBuf>, super::Error> {
     Dir::named(&plain_path(dir))?.walk(Path::new(""))
 }

@@ -11,11 +11,13 @@ use tempfile::NamedTempFile;
 /// Who may read a new file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileMode {
-    /// 0644: certificates, blocks, manifests.
+    /// Mode 0644, for certificates, blocks and manifests. Writing fails if the bytes contain a
+    /// private key.
     Public,
-    /// 0644, and not checked again: chaincode packages, which may contain test keys.
+    /// Mode 0644 without the check for private keys, for content that is not checked again, such as
+    /// chaincode packages, which may contain test keys.
     Checked,
-    /// 0600: private keys, and manifests of Secrets.
+    /// Mode 0600, for private keys and manifests of Secrets.
     Secret,
 }
 
@@ -40,23 +42,26 @@ impl FileMode {
 /// Where a file is written before it gets its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Staging {
+    /// In the folder of the final file.
     Beside,
-    /// In one folder of a store, so that a killed run leaves nothing incomplete anywhere else.
+    /// In the scratch folder of a store, so that a killed run leaves nothing incomplete anywhere
+    /// else.
     Scratch,
 }
 
 /// What happens if a file exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Existing {
+    /// The write fails, and the existing file stays.
     Fail,
-    /// Unless it already has these bytes.
+    /// The file is replaced, unless it already has the same bytes.
     Replace,
 }
 
 /// A file to write.
 #[derive(Clone, Copy)]
 pub struct NewFile<'a> {
-    /// Relative to its folder.
+    /// The file's path, relative to the folder that it is written into.
     pub path: &'a Path,
     pub bytes: &'a [u8],
     pub mode: FileMode,
@@ -143,8 +148,8 @@ impl Dir {
         }
     }
 
-    /// Checks that files can be created in it, or in its nearest existing parent. Leaves nothing
-    /// behind, even if it is killed.
+    /// Checks that files can be created in this folder, or in its nearest existing parent. Leaves
+    /// nothing behind, even if the process is killed.
     pub fn try_writing(&self) -> Result<()> {
         let dir = self.writable(Path::new(""))?;
         let nearest = dir.ancestors().find(|dir| dir.exists());
@@ -154,12 +159,13 @@ impl Dir {
             .map_err(failed("write to", nearest))
     }
 
-    /// Creates it and its parents, unless it exists.
+    /// Creates this folder and its parents, unless it exists.
     pub fn create(&self) -> Result<()> {
         make_dir(&self.writable(Path::new(""))?)
     }
 
-    /// Creates it so that other users cannot read it and git ignores it, unless it exists.
+    /// Creates this folder so that other users cannot read it and git ignores it. Does nothing if
+    /// it exists.
     pub fn make_private(&self) -> Result<()> {
         if self.exists(Path::new(""))? {
             return Ok(());
@@ -174,9 +180,9 @@ impl Dir {
         Ok(())
     }
 
-    /// Flushes everything written to it to the disk. Call it once for many files: `sync_all` for
-    /// each one takes ten times as long as generating the keys in them.
-    pub fn keep(&self) -> Result<()> {
+    /// Flushes everything written to this folder to the disk. Call it once for many files:
+    /// `sync_all` for each one takes ten times as long as generating the keys in them.
+    pub fn sync_to_disk(&self) -> Result<()> {
         // On other systems, each file was already flushed when it was written.
         #[cfg(target_os = "linux")]
         if let Ok(folder) = fs::File::open(self.real()) {

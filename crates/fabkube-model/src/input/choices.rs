@@ -1,5 +1,6 @@
-//! The enums of settings that are a choice. A field of the type [`crate::yaml::Choice`] reads one,
-//! the schema lists its names, and `network` reports unknown names.
+//! The enums of settings that have a fixed set of values. A field of the type
+//! [`crate::yaml::VariantName`] reads one, the schema lists its names, and `network` reports
+//! unknown names.
 
 use crate::yaml::Variants;
 use serde::{Deserialize, Serialize};
@@ -16,7 +17,7 @@ macro_rules! choices {
         }
 
         impl $name {
-            /// Its name in files and templates.
+            /// The variant's name in files and templates.
             pub fn as_str(self) -> &'static str {
                 match self {
                     $(Self::$variant => $text,)+
@@ -32,11 +33,11 @@ macro_rules! choices {
 }
 
 choices! {
-    /// How nodes are dialled.
+    /// Which host names nodes use to connect to each other.
     enum Addressing {
-        /// By the DNS names of their Services.
+        /// Nodes use the DNS names of their Services.
         Service = "service",
-        /// By the hosts in the user's files, which pods find in their hosts files.
+        /// Nodes use the hosts in the user's files, which pods find in their hosts files.
         Domain = "domain",
     }
 
@@ -61,7 +62,9 @@ choices! {
 
     /// How strictly pods of one kind avoid sharing a machine.
     enum PodAntiAffinity {
+        /// The pods run on different machines if possible.
         Soft = "soft",
+        /// The pods always run on different machines, even if one has to wait.
         Hard = "hard",
         None = "none",
     }
@@ -70,31 +73,38 @@ choices! {
     enum DatabaseKind {
         CouchDb = "couchdb",
         LevelDb = "leveldb",
+        /// A CouchDB that the user runs outside the peer's pod.
         External = "external",
     }
 
     /// Where a new peer gets a channel's ledger.
     enum JoinBy {
-        /// It fetches all blocks.
+        /// The peer joins with the genesis block, and fetches all blocks.
         Genesis = "genesis",
-        /// It copies the state of another peer of its org.
+        /// The peer joins with a snapshot of the state of another peer of its org.
         Snapshot = "snapshot",
     }
 
     /// How a changed StatefulSet restarts its pod.
     enum Rollout {
-        /// Only when the pod is deleted, so that nodes restart one by one.
+        /// The pod restarts only when it is deleted, so that nodes can restart one by one.
         Ordered = "ordered",
-        /// Immediately.
+        /// Kubernetes restarts the pod immediately.
         Rolling = "rolling",
     }
 
     /// Where chaincodes run.
     enum RuntimeKind {
+        /// Chaincode as a service: chaincodes run as servers in Kubernetes, and peers connect to
+        /// them.
         Ccaas = "ccaas",
+        /// Peers start chaincodes as Kubernetes Jobs, with fabric-builder-k8s.
         K8s = "k8s",
+        /// Docker in Docker: peers build and start chaincodes in a privileged container.
         Dind = "dind",
+        /// Peers build and start chaincodes with the Docker daemon of their machines.
         DockerSocket = "docker-socket",
+        /// Peers run no chaincodes.
         None = "none",
     }
 
@@ -138,7 +148,7 @@ choices! {
         SecretStore = "SecretStore",
     }
 
-    /// From Fabric (`core/operations/system.go`).
+    /// How a node publishes its metrics (fabric `core/operations/system.go`).
     enum MetricsProvider {
         Prometheus = "prometheus",
         Statsd = "statsd",
@@ -155,7 +165,7 @@ choices! {
         Critical = "critical",
     }
 
-    /// From CouchDB (`[log] level`, `src/couch_log/src/couch_log_util.erl`).
+    /// The log levels of CouchDB (`[log] level`, `src/couch_log/src/couch_log_util.erl`).
     enum CouchDbLogLevel {
         Debug = "debug",
         Info = "info",

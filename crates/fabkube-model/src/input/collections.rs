@@ -9,9 +9,9 @@ use crate::fs::{Dir, NamedPath};
 use crate::yaml::{Dialect, YamlContent, YamlNode};
 use std::path::Path;
 
-/// Replaces the path in the tree of a chaincode with the content of that file. It is relative to
-/// `dir`.
-pub(super) fn bring_in(
+/// If the `collections` of a chaincode is a path, relative to `dir`, replaces it with the list in
+/// that file. If the file is missing or invalid, reports that and uses an empty list.
+pub(super) fn inline_file(
     chaincode: &mut YamlNode,
     dir: &NamedPath,
     problems: &mut Problems,
@@ -29,7 +29,7 @@ pub(super) fn bring_in(
     Ok(())
 }
 
-/// The list in a file; `None` if a problem was reported.
+/// Reads the list of collections in a file; `None` if a problem was reported.
 fn read(
     project: &Dir,
     file: &Path,
@@ -48,7 +48,7 @@ fn read(
         Some(Some(tree)) if tree.is_null() || matches!(tree.content, YamlContent::Sequence(_)) => {
             return Ok(Some(tree.merged(Dialect::V2, problems)));
         }
-        // It can be any file of the repository, so the message does not quote it.
+        // This can be any file of the repository, so the message does not quote it.
         Some(Some(_)) => (Code::WrongType, "is not a list of collections"),
         None => (Code::FileNotFound, "was not found"),
     };

@@ -5,12 +5,13 @@
 use crate::yaml::{Ordered, Spanned};
 use serde::Deserialize;
 
-/// The whole file. Only `Profiles` has an effect; the other sections exist for YAML anchors, but
-/// configtxgen also rejects wrong keys there.
+/// The content of configtx.yaml. Only `Profiles` has an effect; the other sections exist for YAML
+/// anchors, but configtxgen also rejects wrong keys there.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct ConfigTx {
     pub organizations: Vec<Spanned<OrganizationEntry>>,
+    /// Sets of capabilities for YAML anchors, by section name, such as `Channel`.
     pub capabilities: Ordered<Ordered<bool>>,
     pub application: Option<Application>,
     pub orderer: Option<OrdererSection>,
@@ -19,7 +20,7 @@ pub struct ConfigTx {
     pub profiles: Ordered<Spanned<Profile>>,
 }
 
-/// A profile, or the `Channel` section.
+/// A profile of configtx.yaml, or its `Channel` section, which has the same keys.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct Profile {
@@ -31,9 +32,11 @@ pub struct Profile {
     pub policies: Option<Ordered<PolicySpec>>,
 }
 
+/// A policy in configtx.yaml.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct PolicySpec {
+    /// The policy's `Type`: `Signature` or `ImplicitMeta`.
     #[serde(rename = "Type")]
     pub kind: Spanned<String>,
     pub rule: Spanned<String>,
@@ -46,10 +49,12 @@ pub struct ConsortiumEntry {
     pub organizations: Vec<Spanned<OrganizationEntry>>,
 }
 
+/// An organization in configtx.yaml.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct OrganizationEntry {
     pub name: Spanned<String>,
+    /// The organization's MSP ID.
     #[serde(rename = "ID")]
     pub id: Spanned<String>,
     #[serde(rename = "MSPDir")]
@@ -70,18 +75,20 @@ pub struct AnchorPeerEntry {
     pub port: Spanned<i64>,
 }
 
+/// An `Application` section of configtx.yaml.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct Application {
     pub organizations: Vec<Spanned<OrganizationEntry>>,
     pub capabilities: Option<Ordered<bool>>,
     pub policies: Option<Ordered<PolicySpec>>,
+    /// The path of the policy that guards each resource, by resource name.
     #[serde(rename = "ACLs")]
     pub acls: Option<Ordered<Spanned<String>>>,
     pub resources: Option<Spanned<ResourcesSection>>,
 }
 
-/// Resources of Fabric 1.4; not encoded.
+/// The `Resources` section of Fabric 1.4. It is accepted, but never written to a block.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct ResourcesSection {

@@ -4,18 +4,19 @@
 use crate::yaml::Spanned;
 use serde::Deserialize;
 
-/// The whole file.
+/// The content of crypto-config.yaml.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct CryptoConfig {
     pub orderer_orgs: Vec<Spanned<OrgSpec>>,
     pub peer_orgs: Vec<Spanned<OrgSpec>>,
-    /// From PIVT: orgs whose nodes run in another cluster.
+    /// The peer orgs whose nodes run in another cluster. This key is from PIVT.
     pub external_peer_orgs: Vec<Spanned<ExternalOrg>>,
-    /// From PIVT: ordering orgs whose nodes run in another cluster.
+    /// The ordering orgs whose nodes run in another cluster. This key is from PIVT.
     pub external_orderer_orgs: Vec<Spanned<ExternalOrg>>,
 }
 
+/// A peer org or an ordering org in crypto-config.yaml.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct OrgSpec {
@@ -30,7 +31,7 @@ pub struct OrgSpec {
     pub users: Users,
 }
 
-/// A node, or the CA.
+/// An entry of an org's `Specs`, which describes one node, or the org's `CA` section.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct NodeSpec {
@@ -63,7 +64,7 @@ impl NodeSpec {
     }
 }
 
-/// Numbered nodes.
+/// An org's `Template` section, which describes `count` nodes, numbered from `start`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 pub struct NodeTemplate {

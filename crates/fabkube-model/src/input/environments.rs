@@ -8,11 +8,12 @@ use crate::fs::{Dir, NamedPath};
 use crate::project::{ENVIRONMENTS, Project};
 use std::path::Path;
 
-/// Other tools use `environments` too, so only a folder with one of these, or with certificates, counts.
+/// The files that mark a folder as an environment. Other tools use `environments` too, so a folder
+/// counts only if it has one of these files, or certificates.
 const MARKERS: [&str; 2] = ["values.yaml", "fabkube.lock"];
 
-/// What belongs to one network, and not to the whole project.
-const OF_NETWORK: [&str; 5] = [
+/// The files and folders that belong to one network, and not to the whole project.
+const NETWORK_PATHS: [&str; 5] = [
     "fabkube.lock",
     "crypto-config",
     "channel-artifacts",
@@ -20,7 +21,8 @@ const OF_NETWORK: [&str; 5] = [
     "backups",
 ];
 
-/// The environments of the project in a folder, sorted.
+/// The sorted names of the environments of the project in `dir`; empty if it has none. Fails if a
+/// name is invalid, or if an environment's folder is an unsafe link.
 pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
     let path = Project::in_dir(dir).at(ENVIRONMENTS);
     if !path.is_dir() {
@@ -51,7 +53,8 @@ pub fn names(dir: &Path) -> Result<Vec<String>, Stop> {
     Ok(names)
 }
 
-/// Private keys do not count, because another branch may have left them behind.
+/// Whether the environment `name` in the folder `all` has TLS certificates. Private keys do not
+/// count, because another branch may have left them behind.
 fn has_certificates(all: &Dir, name: &str) -> bool {
     let files = all
         .walk(&Path::new(name).join("crypto-config"))
@@ -65,7 +68,8 @@ fn has_any(dir: &Path, names: &[&str]) -> bool {
         .any(|name| dir.join(name).symlink_metadata().is_ok())
 }
 
-/// The project and the environment, if `dir` is the folder of an environment.
+/// If `dir` is the folder of an environment, the project above it with that environment selected;
+/// otherwise `None`.
 pub fn enclosing(dir: &Path) -> Option<Project> {
     let own = Dir::named(&NamedPath::without_project(dir)).ok()?;
     let all = own.real().parent()?;
@@ -91,7 +95,8 @@ pub fn enclosing(dir: &Path) -> Option<Project> {
     })
 }
 
-/// The environment that the user wants, or else all.
+/// The names of the environments to work on: only `wanted`, or all if that is `None`. Fails if
+/// `wanted` is unknown, or if the project has keys or a lock file outside its environments.
 pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
     let project = Project::in_dir(dir);
     let names = names(dir)?;
@@ -119,7 +124,9 @@ pub fn select(dir: &Path, wanted: Option<&str>) -> Result<Vec<String>, Stop> {
     Ok(vec![wanted.to_owned()])
 }
 
-/// The same for a command that works on one network; `None` if the project has no environments.
+/// The name of the environment for a command that works on one network: `wanted`, or else the only
+/// one. `None` if the project has no environments. Fails like [`select`], and if there are several
+/// to choose from.
 pub fn select_one(dir: &Path, wanted: Option<&str>) -> Result<Option<String>, Stop> {
     let mut names = select(dir, wanted)?;
     if names.len() > 1 {
@@ -136,12 +143,13 @@ fn options(names: &[String]) -> String {
     format!("`-e {}`", names.join("` or `-e "))
 }
 
-/// An environment could otherwise generate new keys for the namespace of the project's network.
+/// Fails if a project with environments still has keys or a lock file in its own folder. An
+/// environment could otherwise generate new keys for the namespace of that network.
 fn check_nothing_is_left(project: &Project) -> Result<(), Stop> {
     let target = project.at(ENVIRONMENTS).join("NAME");
     let target = quoted_path(target.display());
     let keys = project.crypto_store();
-    let paths = OF_NETWORK.iter().map(|name| project.at(name));
+    let paths = NETWORK_PATHS.iter().map(|name| project.at(name));
     let paths: Vec<_> = paths
         .filter(|path| path.exists())
         .map(|path| quoted_path(path.display()))

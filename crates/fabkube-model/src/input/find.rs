@@ -9,23 +9,24 @@ use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
 const MOST_LEVELS: usize = 3;
-/// Folders with generated files, which are not searched.
-const NOT_WRITTEN: &[&str] = &[
+/// The folders with generated files, which are not searched.
+const GENERATED_FOLDERS: &[&str] = &[
     "channel-artifacts",
     "crypto-config",
     "node_modules",
     "vendor",
 ];
 
-/// The way to the project above the current folder, unless this has Fabric's files itself or in
-/// its subfolders.
+/// The relative path to the project that contains the current folder, such as `../..`. `None` if
+/// there is none, or if the current folder or its subfolders have their own crypto-config files.
 pub fn enclosing_project() -> Option<PathBuf> {
     let here = Project::in_dir(Path::new("."));
     let above = fs::project_above()?;
     crypto_config_files(&here).is_empty().then_some(above)
 }
 
-/// The configtx.yaml in a subfolder; `None` if there is none, or more than one (which is reported).
+/// Searches the project's subfolders for configtx.yaml, and reports which file is used. `None` if
+/// there is none, or more than one (which is also reported).
 pub fn configtx(project: &Project, problems: &mut Problems) -> Option<PathBuf> {
     let found = configtx_files(project);
     let names = listed(project, &found);
@@ -64,14 +65,15 @@ fn configtx_files(project: &Project) -> Vec<PathBuf> {
     }
 }
 
-/// The folder with keys if the project folder has no `crypto-config`: the one in an `MSPDir` of
-/// configtx.yaml, such as `organizations` in Fabric's test-network. It must have keys, or contain
-/// the crypto-config files, as it does there before the first run.
+/// Guesses the folder of keys for a project without a `crypto-config` folder, from an `MSPDir` in
+/// configtx.yaml: `organizations` in Fabric's test-network. `None` unless that folder is inside the
+/// project, and contains keys or (before the first run) the crypto-config files.
 pub fn crypto_dir(project: &Project) -> Option<PathBuf> {
     named_crypto_dir(project).filter(|tree| is_below(project, tree))
 }
 
-/// Reports such a folder. Only the command line can choose one outside of the project.
+/// Tells the user if the folder of keys was guessed by [`crypto_dir`]. Reports a problem if
+/// `MSPDir` names a folder outside the project, because only the command line can choose one there.
 pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
     if project.is_crypto_dir_guessed {
         let message = format!(
@@ -165,8 +167,8 @@ fn crypto_config_files(project: &Project) -> Vec<PathBuf> {
     })
 }
 
-/// All values of a key, at any level of the file. Problems with the file are reported when it is
-/// loaded.
+/// The values of all lines with `key:` in a file, at any level, found without parsing YAML.
+/// Problems with the file are reported when it is loaded.
 fn values(file: &NamedPath, key: &str) -> Vec<String> {
     let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
     let text = String::from_utf8_lossy(&bytes);
@@ -178,7 +180,7 @@ fn values(file: &NamedPath, key: &str) -> Vec<String> {
     values.collect()
 }
 
-/// The path without `.` and `..`.
+/// The path with `.` and `..` resolved as text, without following links. A leading `..` stays.
 pub fn plain(path: &Path) -> PathBuf {
     let mut out = PathBuf::new();
     for part in path.components() {
@@ -193,8 +195,9 @@ pub fn plain(path: &Path) -> PathBuf {
     out
 }
 
-/// The crypto-config files. If the project folder has none, those of one subfolder, often one for
-/// each org.
+/// The paths of the project's crypto-config files. If the project folder has none, uses the files
+/// in one subfolder (often one for each org), and reports that. Fails if several subfolders have
+/// such files, or if the subfolder is a project of its own.
 pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<PathBuf>, Stop> {
     let files = project.crypto_config_files();
     if !project.crypto_config.is_empty() || files.iter().any(|file| file.exists()) {
@@ -274,7 +277,7 @@ fn nearest(project: &Project, is_wanted: fn(&str) -> bool) -> Vec<PathBuf> {
                     let is_of_others = project.environment.is_some() && name == ENVIRONMENTS;
                     if !is_of_others
                         && !name.starts_with('.')
-                        && !NOT_WRITTEN.contains(&name.as_str())
+                        && !GENERATED_FOLDERS.contains(&name.as_str())
                     {
                         below.push(path);
                     }

@@ -4,8 +4,8 @@ use crate::yaml::Value;
 use std::env;
 use std::path::PathBuf;
 
-/// The files that kubectl reads, in its order: those in `KUBECONFIG`, or else `~/.kube/config`.
-/// Missing ones are left out.
+/// The kubeconfig files that kubectl reads, in its order: the paths in `KUBECONFIG`, or else
+/// `~/.kube/config`. Missing files are left out.
 pub fn files() -> Vec<PathBuf> {
     let mut paths = Vec::new();
     match env::var_os("KUBECONFIG") {

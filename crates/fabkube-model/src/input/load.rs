@@ -1,4 +1,5 @@
-//! Loads the four files and applies the command line. Finds the problems of all files in one run.
+//! Loads crypto-config.yaml, configtx.yaml, network.yaml and values.yaml, and applies the command
+//! line. Finds the problems of all files in one run.
 
 use super::configtx::ConfigTx;
 use super::crypto_config::CryptoConfig;
@@ -15,14 +16,15 @@ use crate::yaml::{
 };
 use std::path::{Path, PathBuf};
 
-/// cryptogen ignores unknown keys, and network.yaml can contain any Helm value of PIVT.
+/// The rules for crypto-config.yaml and network.yaml, where an unknown key is only a warning:
+/// cryptogen ignores it, and network.yaml can contain any Helm value of PIVT.
 const LENIENT: Rules = Rules {
     unknown: Unknown::Warn,
     dialect: Dialect::V2,
     ..Rules::STRICT
 };
-/// configtxgen rejects unknown keys, ignores the case of keys, and converts between numbers and
-/// text.
+/// The rules for configtx.yaml. configtxgen rejects unknown keys, ignores the case of keys, and
+/// converts between numbers and text.
 const CONFIGTXGEN: Rules = Rules {
     keys: KeyMatching::AnyCase,
     unknown: Unknown::Error,
@@ -82,8 +84,8 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     })
 }
 
-/// Fabric 3 uses a newer version of Go's YAML library. Without a Fabric version, the capability
-/// `V3_0` indicates Fabric 3.
+/// The YAML dialect of Fabric's files: Fabric 3 uses a newer version of Go's YAML library. Without
+/// a Fabric version, the capability `V3_0` indicates Fabric 3.
 fn dialect(version: &str, configtx: Option<&YamlNode>) -> Dialect {
     let major = version
         .trim_start_matches('v')
@@ -176,16 +178,17 @@ fn load_configtx_tree(
     Ok(tree.map(|tree| ConfigtxTree { tree, file }))
 }
 
-/// Settings of network.yaml in values, as PIVT allows: network.yaml overrides those in files, and
-/// `--set` overrides network.yaml.
-struct OfNetwork {
+/// The keys of network.yaml that were given as values, as PIVT allows.
+struct NetworkOverrides {
+    /// The keys in values files, which network.yaml overrides.
     below: YamlNode,
+    /// The assignments of `--set` and similar options, which override network.yaml.
     above: Vec<yaml::Assignment>,
 }
 
 fn load_network(
     project: &Project,
-    values: OfNetwork,
+    values: NetworkOverrides,
     problems: &mut Problems,
 ) -> Result<Option<NetworkInput>, Stop> {
     let file = project.network_file();
@@ -197,7 +200,7 @@ fn load_network(
     let mut tree = values.below;
     if let Some(found) = found.and_then(|bytes| parse_shown(project, &file, bytes, problems)) {
         let mut found = found.merged(Dialect::V2, problems);
-        pivt::take_out(&mut found, problems);
+        pivt::remove_unsupported_keys(&mut found, problems);
         pivt::warn_of_difference(&tree, &found, problems);
         tree.overlay(found);
     }
@@ -207,13 +210,13 @@ fn load_network(
             Err(problem) => problems.push(problem.at(&value.place)),
         }
     }
-    pivt::take_out(&mut tree, problems);
+    pivt::remove_unsupported_keys(&mut tree, problems);
     let dir = project.named(project.base_of(&file));
     if let Some(network) = tree.get_mut("network") {
         expand_channels(network);
         for chaincode in items(network, "chaincodes") {
             expand_channels(chaincode);
-            collections::bring_in(chaincode, &dir, problems)?;
+            collections::inline_file(chaincode, &dir, problems)?;
         }
     }
     let mut content: NetworkFile = yaml::read(&tree, LENIENT, problems).unwrap_or_default();
@@ -302,14 +305,15 @@ fn has_value(tree: &YamlNode) -> bool {
     }
 }
 
-/// Only the values, for commands that need no network.
+/// Loads only the project's values, for commands that need no network. Reports wrong values, and
+/// fails if no settings can be read.
 pub fn values(project: &Project, problems: &mut Problems) -> Result<Values, Stop> {
     load_values(project, problems)?.values.ok_or(Stop::Reported)
 }
 
 struct LoadedValues {
     values: Option<Values>,
-    of_network: OfNetwork,
+    of_network: NetworkOverrides,
 }
 
 fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
@@ -332,7 +336,7 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
                 continue;
             }
             let mut one = one.merged(Dialect::Strict, problems);
-            pivt::take_out(&mut one, problems);
+            pivt::remove_unsupported_keys(&mut one, problems);
             match &one.content {
                 YamlContent::Mapping(_) => own.overlay(one),
                 YamlContent::Scalar(_) | YamlContent::Sequence(_) => values::check(&one, problems),
@@ -343,20 +347,20 @@ fn load_values(project: &Project, problems: &mut Problems) -> Result<LoadedValue
     let mut above = Vec::new();
     for option in &project.assignments {
         for assignment in assigned(project, option, problems)? {
-            if pivt::is_of_network(&assignment.path) {
+            if pivt::is_network_key(&assignment.path) {
                 above.push(assignment);
             } else {
                 own.set(&assignment.path, assignment.value);
             }
         }
     }
-    pivt::take_out(&mut own, problems);
-    values::take_back(&mut own).map_err(Stop::Internal)?;
+    pivt::remove_unsupported_keys(&mut own, problems);
+    values::reset_null_settings(&mut own).map_err(Stop::Internal)?;
     values::check(&own, problems);
     tree.overlay(own);
     Ok(LoadedValues {
         values: Values::read(tree),
-        of_network: OfNetwork { below, above },
+        of_network: NetworkOverrides { below, above },
     })
 }
 
@@ -379,7 +383,7 @@ fn fabric_file_as_values(file: &Path, tree: &YamlNode) -> Option<Problem> {
     Some(problem.help(help))
 }
 
-/// The values that an option sets; none if it is invalid, which is reported.
+/// The assignments of an option such as `--set`; none if it is invalid, which is reported.
 fn assigned(
     project: &Project,
     SetOption { kind, text }: &SetOption,
@@ -400,7 +404,7 @@ fn assigned(
     Ok(assignments)
 }
 
-/// Like [`parse`], for the files whose lines a problem shows.
+/// Parses a file like [`parse`], and lets problems quote its lines if that is safe.
 fn parse_shown(
     project: &Project,
     file: &Path,
@@ -415,8 +419,9 @@ fn parse_shown(
     parse(file, bytes, problems)
 }
 
-/// A pull request can link to any file. Values may hold passwords, so neither the values of this
-/// run are shown, nor the `values.yaml` of another environment.
+/// Whether problems may quote the lines of a file. Links are not quoted, because a pull request can
+/// link to any file. Neither are keys, nor the values files of any environment, which may hold
+/// passwords.
 fn can_be_shown(project: &Project, file: &Path) -> bool {
     let Some(real) = fs::named::real_unless_linked(&project.named(file)) else {
         return false;
@@ -428,7 +433,7 @@ fn can_be_shown(project: &Project, file: &Path) -> bool {
         && !values_files.any(|values| fs::named::leads_to(&project.named(values), &real))
 }
 
-/// The tree of a file's bytes; `None` if they are invalid, which is reported.
+/// Parses the bytes of a YAML file; `None` if they are not valid UTF-8 or YAML, which is reported.
 pub(super) fn parse(file: &Path, bytes: Vec<u8>, problems: &mut Problems) -> Option<YamlNode> {
     let Ok(text) = String::from_utf8(bytes) else {
         let message = "the file is not UTF-8 text";

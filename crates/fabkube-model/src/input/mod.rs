@@ -1,5 +1,5 @@
-//! The user's four files, loaded and merged into structs with the same keys. `network` interprets
-//! them.
+//! The user's crypto-config.yaml, configtx.yaml, network.yaml and values.yaml, loaded and merged
+//! into structs with the same keys. `network` interprets them.
 
 pub mod choices;
 mod collections;
@@ -33,21 +33,24 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use values::Values;
 
-/// Everything that the user wrote.
+/// The content of a project's files, and the command-line options that affect the network.
 #[derive(Debug)]
 pub struct Inputs {
-    /// One or more files, merged.
+    /// The orgs of all crypto-config files, merged.
     pub crypto_config: CryptoConfig,
-    /// The first of these files, for problems without a line.
+    /// The first crypto-config file, as the place of problems that have no line.
     pub crypto_config_place: Place,
+    /// The project's configtx.yaml; `None` if it has none.
     pub configtx: Option<ConfigTxFile>,
+    /// The project's network.yaml; `None` if it has none, and neither values nor options replace
+    /// it.
     pub network: Option<NetworkInput>,
     pub values: Values,
-    /// `-n`, which overrides values.yaml.
+    /// The namespace given with `-n`, which overrides values.yaml.
     pub namespace: Option<String>,
-    /// `--fabric-version`, which overrides values.yaml.
+    /// The version given with `--fabric-version`, which overrides values.yaml.
     pub fabric_version: Option<String>,
-    /// `--as-written`.
+    /// Whether channels get the addresses of nodes as deployed, or as written (`--as-written`).
     pub hosts: AddressForm,
 }
 
@@ -55,13 +58,16 @@ pub struct Inputs {
 #[derive(Clone, Debug)]
 pub struct ConfigTxFile {
     pub content: ConfigTx,
+    /// The path of configtx.yaml.
     pub file: PathBuf,
     dir: PathBuf,
     project: Project,
 }
 
 impl ConfigTxFile {
-    /// A path as Fabric reads it, except that each environment has its own `crypto-config`.
+    /// Resolves a path that is written in configtx.yaml, as Fabric does. If an environment is
+    /// selected, a path into the project's `crypto-config` leads to that environment's keys
+    /// instead.
     pub fn path(&self, text: &str) -> PathBuf {
         let path = self.dir.join(text);
         let keys = find::plain(&self.project.at("crypto-config"));
@@ -74,20 +80,22 @@ impl ConfigTxFile {
     }
 }
 
-/// network.yaml, or the channel on the command line.
+/// The content of network.yaml, with the overrides from values and the command line, and the
+/// sources of its chaincodes.
 #[derive(Clone, Debug)]
 pub struct NetworkInput {
     pub content: NetworkFile,
-    /// The folder that its paths are relative to.
+    /// The folder that the paths in network.yaml are relative to.
     pub dir: NamedPath,
     /// The `crypto-config` folder.
     keys: NamedPath,
-    /// The folders of chaincodes that have no `image`, by their `path`.
+    /// The sources of each chaincode that has a `path` and no `image`, or why no image can be built
+    /// from them. The key is the `path` as written.
     pub sources: BTreeMap<String, Result<Arc<BuildSources>, sources::Error>>,
 }
 
 impl NetworkInput {
-    /// Also reads the folders of its chaincodes.
+    /// Wraps the content of network.yaml, and reads the folders of its chaincodes into `sources`.
     pub fn new(content: NetworkFile, dir: NamedPath, project: &Project) -> Self {
         let mut input = Self {
             content,
@@ -130,13 +138,15 @@ impl NetworkInput {
     }
 }
 
-/// For files with settings, with examples in help texts.
+/// The rules for reading values files: unknown keys are errors, and help texts have examples of
+/// correct settings.
 pub const STRICT: Rules = Rules {
     forms: values::forms::FORMS,
     other_keys: values::forms::HELM_KEYS,
     ..Rules::STRICT
 };
-/// For a part of a file that was already read with [`STRICT`].
+/// The rules for reading some keys of a file that was already checked with [`STRICT`]. All other
+/// keys are ignored.
 pub(crate) const STRICT_BUT_PARTIAL: Rules = Rules {
     unknown: Unknown::Ignore,
     ..STRICT
@@ -147,18 +157,18 @@ pub fn given(value: &Spanned<String>) -> bool {
     !value.is_empty()
 }
 
-/// An optional value, if it is set.
+/// The text of an optional key; `None` if the key is absent or empty.
 #[expect(clippy::ref_option, reason = "callers pass fields")]
 pub(crate) fn given_text(value: &Option<Spanned<String>>) -> Option<&Spanned<String>> {
     value.as_ref().filter(|value| given(value))
 }
 
-/// A value, or a default if it is not set.
+/// The text of `value`, or `default` if it is empty.
 pub(crate) fn given_or<'a>(value: &'a Spanned<String>, default: &'a str) -> &'a str {
     if given(value) { value } else { default }
 }
 
-/// The place of a value, or another one if it is not set.
+/// The place of `value`, or `other` if the value is empty.
 pub(crate) fn place_or<'a>(value: &'a Spanned<String>, other: &'a Place) -> &'a Place {
     if given(value) { &value.place } else { other }
 }

@@ -1,5 +1,6 @@
-//! Keys of PIVT's Helm charts in network.yaml, values.yaml and `--set`. Those of PIVT's network.yaml
-//! work everywhere. Each other key is removed with a warning that names the replacement.
+//! Keys of PIVT's Helm charts in network.yaml, values.yaml and `--set`. The keys of PIVT's
+//! network.yaml work in all three. Each other key is removed with a warning that names the
+//! replacement.
 
 use crate::diag::{Code, Problems};
 use crate::yaml::{PathStep, YamlContent, YamlNode};
@@ -14,7 +15,7 @@ const OF_PASSWORDS: &str = "remove it: fabkube generates the password";
 const OF_OPERATIONS: &str =
     "remove it: the operations port is always on; `operations.tls.enabled` adds TLS";
 
-/// Keys of PIVT's values, and their replacements.
+/// The paths of PIVT's values that have no effect, each with the help that names its replacement.
 const KEYS: &[(&str, &str)] = &[
     (
         "hyperledgerVersion",
@@ -212,8 +213,8 @@ pub(super) fn take_network(values: &mut YamlNode) -> YamlNode {
     network
 }
 
-/// Whether a path of `--set` leads into network.yaml.
-pub(super) fn is_of_network(path: &[PathStep]) -> bool {
+/// Whether a path of `--set` leads to a key of network.yaml, and not of values.yaml.
+pub(super) fn is_network_key(path: &[PathStep]) -> bool {
     OF_NETWORK.iter().any(|keys| {
         let keys: Vec<_> = keys
             .split('.')
@@ -230,7 +231,7 @@ pub(super) fn warn_of_difference(values: &YamlNode, network: &YamlNode, problems
         let (Some(ours), Some(counting)) = (at(values), at(network)) else {
             continue;
         };
-        if !ours.is_null() && !counting.says_nothing() && !ours.same_as(counting) {
+        if !ours.is_null() && !counting.is_blank() && !ours.same_as(counting) {
             let message =
                 format!("`{path}` is ignored here, because network.yaml has a different value");
             let help =
@@ -241,12 +242,12 @@ pub(super) fn warn_of_difference(values: &YamlNode, network: &YamlNode, problems
     }
 }
 
-/// Removes PIVT's keys from a tree, with a warning for each.
-pub(super) fn take_out(tree: &mut YamlNode, problems: &mut Problems) {
+/// Removes the keys of PIVT's charts that have no effect from a tree, with a warning for each.
+pub(super) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Problems) {
     for &(path, instead) in KEYS {
         take(tree, path, &mut |key, value| {
             let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
-            // Most values can be used as they are.
+            // Most values also fit the new setting, so the help repeats the user's value.
             let instead = match value.text() {
                 Some(text) if !text.is_empty() => instead.replace('…', text),
                 _ => instead.to_owned(),

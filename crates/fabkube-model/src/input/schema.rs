@@ -8,7 +8,8 @@ use serde_json::{Map, Value, json};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-/// The schema. An error means a mistake in the embedded file, never in the user's.
+/// Generates the JSON Schema of values.yaml. An error means a mistake in the embedded defaults,
+/// never in the user's file.
 pub fn schema() -> Result<Value, String> {
     let mut problems = Problems::new();
     let tree = values::defaults(&mut problems).ok_or("the defaults are not valid YAML")?;
@@ -75,10 +76,10 @@ impl Writer {
             Shape::Truth => json!({"type": ["boolean", "null"]}),
             Shape::Number => json!({"type": ["integer", "null"]}),
             Shape::List(item) => {
-                json!({"type": ["array", "null"], "items": self.schema(item, path, &self.of_items(path))})
+                json!({"type": ["array", "null"], "items": self.schema(item, path, &self.item_levels(path))})
             }
             Shape::Map(value) => {
-                json!({"type": ["object", "null"], "additionalProperties": self.schema(value, path, &self.of_items(path))})
+                json!({"type": ["object", "null"], "additionalProperties": self.schema(value, path, &self.item_levels(path))})
             }
             Shape::Struct(fields) => {
                 let properties = fields.iter().map(|(key, shape)| {
@@ -113,7 +114,7 @@ impl Writer {
         if let Some(text) = comment
             .or_else(|| self.comments.left_out.get(key))
             .map(String::as_str)
-            .or_else(|| of_orgs(&path))
+            .or_else(|| org_setting_description(&path))
         {
             schema["description"] = json!(text);
         }
@@ -135,8 +136,9 @@ impl Writer {
         schema
     }
 
-    /// An org has the settings of the whole file, and a node those of its component.
-    fn of_items(&self, path: &str) -> Levels<'_> {
+    /// The levels that describe the items of the list or map at `path`. An org has the settings of
+    /// the whole file, and a node has the settings of its component.
+    fn item_levels(&self, path: &str) -> Levels<'_> {
         let others = match path {
             "orgs" => vec![&self.tree],
             "orgs.nodes" => {
@@ -150,7 +152,8 @@ impl Writer {
         Levels { own: None, others }
     }
 
-    /// The value in the embedded file. Structs have no default, but their fields do.
+    /// The default of a setting: its value in the embedded file. `None` for a struct, because only
+    /// its fields have defaults.
     fn default(&self, shape: &Shape, node: &YamlNode) -> Option<Value> {
         match shape {
             Shape::Struct(_) => None,
@@ -164,8 +167,9 @@ impl Writer {
     }
 }
 
-/// Comments of settings that only orgs have, because the embedded file has no org.
-fn of_orgs(path: &str) -> Option<&'static str> {
+/// The description of a setting that only orgs have. The embedded file has no org, and so no
+/// comment for it.
+fn org_setting_description(path: &str) -> Option<&'static str> {
     match path {
         "orgs.name" => Some(
             "The prefix for the names of the org's objects. Empty: its Name in \
@@ -188,9 +192,9 @@ fn of_orgs(path: &str) -> Option<&'static str> {
 /// The comments of the embedded file.
 #[derive(Default)]
 struct Comments {
-    /// By the line below the comment and the key in that line.
+    /// The comment above each key, by the key's line number and name.
     above: BTreeMap<(u32, String), String>,
-    /// Comments of keys that are commented out.
+    /// The comment above each key that is commented out, by the key's name.
     left_out: BTreeMap<String, String>,
 }
 
@@ -233,7 +237,7 @@ impl Comments {
     }
 }
 
-/// The key of a setting that is commented out.
+/// The key in a comment that is a commented-out setting, such as `# tolerations: []`.
 fn left_out(comment: &str) -> Option<&str> {
     let (key, value) = comment.strip_prefix(' ')?.split_once(": ")?;
     let is_key = key.starts_with(|c: char| c.is_ascii_lowercase())
@@ -241,7 +245,8 @@ fn left_out(comment: &str) -> Option<&str> {
     (is_key && value.starts_with(['[', '{'])).then_some(key)
 }
 
-/// Joins lines of text, and keeps the line breaks of examples.
+/// Appends a line of a comment to `text`: after a space, or on a new line if it is an indented
+/// example.
 fn push(text: &mut String, line: &str) {
     let is_example = line.starts_with("   ");
     if !text.is_empty() {

@@ -6,7 +6,8 @@ use crate::fs::Dir;
 use crate::project::{ENVIRONMENTS, Project};
 use std::path::{Path, PathBuf};
 
-/// Warns of each of them. `crypto_config` has the crypto-config files that are read.
+/// Warns of each file or folder that seems to be meant for fabkube, but is not read because of its
+/// name or place. `crypto_config` lists the crypto-config files that are read.
 pub(super) fn warn(project: &Project, crypto_config: &[PathBuf], problems: &mut Problems) {
     let mut read = [crypto_config, project.values.as_slice()].concat();
     read.extend(project.configtx.clone());
@@ -33,7 +34,7 @@ impl Search<'_> {
     fn files(&mut self, folder: &Path) {
         let names = self.list(folder);
         for name in &names {
-            let Some(right) = meant(name).filter(|right| right != name) else {
+            let Some(right) = intended_name(name).filter(|right| right != name) else {
                 continue;
             };
             let path = folder.join(name);
@@ -92,7 +93,7 @@ impl Search<'_> {
         let mut files: Vec<_> = self
             .list(path)
             .into_iter()
-            .filter(|name| meant(name).is_some())
+            .filter(|name| intended_name(name).is_some())
             .map(|name| path.join(name))
             .collect();
         if path
@@ -129,9 +130,9 @@ fn absolute(path: &Path) -> PathBuf {
     find::plain(&std::path::absolute(path).unwrap_or_default())
 }
 
-/// The file of a project that has this name, or almost. Variants and copies, such as
-/// `values2.yaml` and `values.yaml~`, are named so on purpose.
-fn meant(name: &str) -> Option<String> {
+/// The name of the project file that `name` equals or misspells, if any. Variants and copies, such
+/// as `values2.yaml` and `values.yaml~`, give `None`, because they are named so on purpose.
+fn intended_name(name: &str) -> Option<String> {
     // Editors on Windows add this ending, and hide it.
     let name = name.strip_suffix(".txt").unwrap_or(name);
     // Other tools have a `network.json`, or a script called `network`.
@@ -159,12 +160,12 @@ mod tests {
         let typos = "values.yml Values.YAML value.yml valeus.yaml values.ymal values.yaml.txt \
                      values.yaml.yaml values.json networks.yaml crypto_config.yaml config-tx.yaml";
         for name in typos.split(' ') {
-            assert!(meant(name).is_some(), "{name}");
+            assert!(intended_name(name).is_some(), "{name}");
         }
         let others = "values2.yaml values-a.yaml values.prod.yaml values.yaml~ values.yaml.bak \
                       values.schema.json network.sh network.json config.yaml crypto-config";
         for name in others.split(' ') {
-            assert_eq!(meant(name), None, "{name}");
+            assert_eq!(intended_name(name), None, "{name}");
         }
     }
 }

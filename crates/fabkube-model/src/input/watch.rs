@@ -12,7 +12,8 @@ use std::time::SystemTime;
 /// When a file was last changed, and its size; `None` if it does not exist.
 type Stamp = Option<(SystemTime, u64)>;
 
-/// A project's files and chaincode folders, as they were at one time.
+/// Detects changes to a project's files and chaincode folders, by comparing their modification
+/// times and sizes with those at the last [`Watch::restart`].
 #[derive(Default)]
 pub struct Watch {
     files: BTreeSet<PathBuf>,
@@ -22,7 +23,7 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Also watches a folder of templates, which need not exist yet.
+    /// A watch that also covers the templates in `dir`, which need not exist yet.
     pub fn with_templates(dir: NamedPath) -> Self {
         Self {
             templates: Some(dir),
@@ -30,8 +31,8 @@ impl Watch {
         }
     }
 
-    /// Starts again now. While the project has errors, the files of its last good state stay
-    /// watched.
+    /// Finds the project's files and records their current state, so that only later changes count.
+    /// While the project has errors, the files of its last good state stay watched.
     pub fn restart(&mut self, project: &Project) {
         let ignored = &mut Problems::new();
         let files = &mut self.files;
@@ -55,8 +56,9 @@ impl Watch {
         self.stamps = self.stamps();
     }
 
-    /// A file that was changed, added or removed since the start.
-    pub fn change(&self) -> Option<PathBuf> {
+    /// A file that was changed, added or removed since the last [`Self::restart`]; `None` if there
+    /// is none.
+    pub fn changed_file(&self) -> Option<PathBuf> {
         let now = self.stamps();
         let mut files = now.keys().chain(self.stamps.keys());
         files

@@ -58,14 +58,16 @@ impl Facts {
 
 /// A lock file that git has not merged properly.
 pub(super) struct Merge {
-    /// Ours and theirs; only one if the file has no markers.
+    /// Our side and their side of the conflict; only one if the file has no markers.
     sides: Vec<Facts>,
     base: Option<Facts>,
+    /// The lock file, at its first conflict marker if it has one.
     pub place: Place,
 }
 
 impl Merge {
-    /// `None` if a merge does not explain what is wrong with the text, or if a side is damaged.
+    /// Finds the traces of a merge in the text of a lock file: conflict markers, repeated keys or
+    /// repeated node ports. `None` if there are none, or if a side is damaged.
     pub(super) fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
         let Some(conflict) = Conflict::find(text.as_bytes()) else {
             let facts = Facts::parse("", text)?;
@@ -86,8 +88,9 @@ impl Merge {
         })
     }
 
-    /// Everything that the sides have recorded; `None` if that is not a lock file. What one side has
-    /// removed from the network stays, and the run removes it as after any edit.
+    /// Combines everything that the sides have recorded, and reports where they disagree; `None` if
+    /// the result is not a lock file. What one side has removed from the network stays, and the run
+    /// removes it as after any edit.
     pub(super) fn resolve(&self, problems: &mut Problems) -> Option<Lock> {
         let paths: BTreeSet<_> = self
             .sides
@@ -158,7 +161,8 @@ impl Merge {
         values.first().copied().cloned()
     }
 
-    /// Whether another value, if there is one, is the successor of this one.
+    /// Whether a value is an old one, so that a different value from the other side wins: it is a
+    /// replaced key, or the merge base has it.
     fn is_outdated(&self, path: &[&str], value: &Value) -> bool {
         if let ["orgs", org, ..] = path {
             let lists = [["orgs", org, "replaced"], ["replacing", org, "former"]];

@@ -15,33 +15,38 @@ use std::path::Path;
 /// Whether the existing lock file is used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LockPolicy {
+    /// The lock file is used, and a merge conflict in it is an error.
     #[default]
     Use,
-    /// It is used, and its merge conflicts are resolved. Otherwise, they are errors.
+    /// The lock file is used, and its merge conflicts are resolved where possible.
     Merge,
     /// A new network starts (`--new-network`), and the lock file is replaced.
     Replace,
 }
 
-/// The recorded data of one network.
+/// The content of `fabkube.lock`: public data about the keys, blocks, ports and nodes of one
+/// network.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Lock {
-    /// Whether the file still has the merge conflicts that are resolved here.
+    /// Whether this value was merged from a file that still has its merge conflicts on disk.
     #[serde(skip)]
     pub is_merged: bool,
-    /// Ignored: lock files of existing projects have it.
+    /// An obsolete key. It is accepted because existing lock files have it, but never used or
+    /// written.
     #[serde(rename = "jobsByDefault", skip_serializing)]
     pub jobs_by_default: bool,
     /// The YAML files and templates that the project had at its last render, relative to its folder.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub files: BTreeSet<String>,
-    /// By folder in `crypto-config`: `peerOrganizations/org1.example.com`.
+    /// The key fingerprints of each org, by its folder in `crypto-config`:
+    /// `peerOrganizations/org1.example.com`.
     pub orgs: BTreeMap<String, OrgLock>,
-    /// The orgs whose running network still has a CA that the files have replaced.
+    /// The unfinished CA replacements, by the org's folder in `crypto-config`. The running network
+    /// still has a CA of these orgs that the files have replaced.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub replacing: Replacements,
-    /// By channel name.
+    /// The fingerprint of each channel's genesis block, by channel name.
     pub channels: BTreeMap<String, ChannelLock>,
     /// The channels whose genesis blocks other companies have sent, by name.
     #[serde(
@@ -49,11 +54,13 @@ pub struct Lock {
         skip_serializing_if = "BTreeMap::is_empty"
     )]
     pub imported_channels: BTreeMap<String, ImportedChannel>,
-    /// The blocks that `channel genesis --replace` has replaced. Volumes are marked before their
-    /// nodes join a channel, so they may know the network only by these.
+    /// The fingerprints of the genesis blocks that `channel genesis --replace` has replaced.
+    /// Volumes are marked before their nodes join a channel, so they may know the network only by
+    /// these.
     #[serde(rename = "replacedBlocks", skip_serializing_if = "BTreeSet::is_empty")]
     pub replaced_blocks: BTreeSet<String>,
-    /// By channel, if its orderers have changed since the genesis block.
+    /// How the orderers of a channel have changed since its genesis block, by channel name.
+    /// Channels without such changes have no entry.
     #[serde(rename = "ordererHistory", skip_serializing_if = "BTreeMap::is_empty")]
     pub orderer_history: BTreeMap<String, OrdererStates>,
     /// The edits since each genesis block that the Job's scripts cannot make, by channel name.
@@ -66,7 +73,8 @@ pub struct Lock {
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
-    /// Ignored: lock files of existing projects have it.
+    /// An obsolete key. It is accepted because existing lock files have it, but never used or
+    /// written.
     #[serde(skip_serializing)]
     pub immutable: BTreeMap<String, String>,
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
@@ -79,10 +87,11 @@ pub struct Lock {
     /// The name of the current or former system channel, which no file contains.
     #[serde(rename = "systemChannel", skip_serializing_if = "String::is_empty")]
     pub system_channel: String,
-    /// The profiles of channels that fabkube has named, and that have no genesis block. A new guess
-    /// thus changes this file, and so `render` reports it.
+    /// The profile of each channel that fabkube has named and that has no genesis block, by channel
+    /// name. A new guess thus changes the lock file, and so `render` reports it.
     #[serde(rename = "guessedChannels", skip_serializing_if = "BTreeMap::is_empty")]
     pub guessed_channels: BTreeMap<String, String>,
+    /// The allocated node ports, by the owner's folder in `crypto-config`, then by listener.
     #[serde(rename = "nodePorts", skip_serializing_if = "BTreeMap::is_empty")]
     pub node_ports: NodePorts,
     /// Nodes of other companies (`fabkube import`), by the org's folder in `crypto-config`, then
@@ -99,16 +108,16 @@ pub type OrdererStates = BTreeMap<String, BTreeSet<String>>;
 /// value in the files.
 pub type ChannelEdits = BTreeMap<String, String>;
 
-/// By the folder of an org in `crypto-config`.
+/// The unfinished CA replacement of each org that has one, by its folder in `crypto-config`.
 pub type Replacements = BTreeMap<String, CaRotation>;
 
 /// The unfinished replacement of an org's CAs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CaRotation {
-    /// The fingerprints of the old keys.
+    /// The fingerprints of the keys of the CAs that are being replaced.
     pub former: BTreeSet<String>,
-    /// Those of them whose successors are not completely written yet.
+    /// The fingerprints in `former` whose new CAs are not completely written yet.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unfinished: BTreeSet<String>,
     pub stage: RotationStage,
@@ -130,11 +139,12 @@ pub enum RotationStage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerLock {
-    /// The folder in `crypto-config` of the org that runs it.
+    /// The folder in `crypto-config` of the org that runs the server.
     pub org: String,
     pub chaincode: String,
     pub version: String,
-    /// The suffix of its name, if the package has changed within this version.
+    /// The suffix of the server's name if the package has changed within this version; otherwise
+    /// empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub revision: String,
     /// The image of its container.
@@ -164,7 +174,8 @@ impl ServerLock {
 pub struct ExternalNodeLock {
     /// `host:port`, as in channels and in its certificate.
     pub address: String,
-    /// The real address, if DNS cannot resolve the host.
+    /// The `host:port` at which the node is really reached, if DNS cannot resolve the host in
+    /// `address`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
 }
@@ -181,15 +192,17 @@ pub type DeployedOrgs = BTreeMap<String, DeployedOrg>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct DeployedOrg {
-    /// Its folder in `crypto-config`.
+    /// The org's folder in `crypto-config`.
     pub org: String,
+    /// The org's short name: its `Name` in crypto-config.yaml, or the first label of its domain.
     pub name: String,
-    /// The hostnames of its nodes, by common name. They are not last, so that git can merge a new
-    /// node with a new org.
+    /// The hostnames of the org's nodes, by common name. This field is not last, so that git can
+    /// merge a new node with a new org.
     pub nodes: BTreeMap<String, String>,
+    /// Whether the org's certificates carry roles (NodeOUs).
     #[serde(rename = "enableNodeOUs")]
     pub node_ous: bool,
-    /// The common name of its CA, if it is not `ca.<domain>`.
+    /// The common name of the org's CA; empty if it is `ca.<domain>`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub ca: String,
     /// The common name of the peer that starts gossip. It is in the settings of all peers, so a
@@ -203,21 +216,25 @@ pub struct DeployedOrg {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OrgLock {
-    /// With this, its administrator can still sign when the files no longer have the org.
+    /// The org's MSP ID, recorded so that its administrator can still sign when the files no longer
+    /// have the org.
     #[serde(rename = "mspId", skip_serializing_if = "String::is_empty")]
     pub msp_id: String,
+    /// The fingerprint of the key of the org's signing CA.
     pub ca: String,
+    /// The fingerprint of the key of the org's TLS CA.
     pub tlsca: String,
-    /// The signing key of its `Admin`.
+    /// The fingerprint of the signing key of the org's `Admin`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub admin: String,
-    /// The TLS keys of the org's consenters, by common name.
+    /// The fingerprints of the TLS keys of the org's consenters, by common name.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub consenters: BTreeMap<String, String>,
-    /// The signing keys of BFT consenters, by common name, which identify them in channels, too.
+    /// The fingerprints of the signing keys of the org's BFT consenters, by common name. Channels
+    /// identify consenters by these keys, too.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
-    /// The former keys of its orderers, which genesis blocks can still name.
+    /// The fingerprints of former keys of the org's orderers, which genesis blocks can still name.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub replaced: Vec<String>,
 }
@@ -228,7 +245,7 @@ pub struct OrgLock {
 pub struct ChannelLock {
     /// `sha256:` and the hex SHA-256 of the block file.
     pub block: String,
-    /// Whether it was imported, and still has to be compared with configtx.yaml.
+    /// Whether the block was imported, and still has to be compared with configtx.yaml.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub unchecked: bool,
 }
@@ -237,13 +254,15 @@ pub struct ChannelLock {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ImportedChannel {
-    /// See [`ChannelLock::block`].
+    /// The fingerprint of the genesis block: `sha256:` and the hex SHA-256 of the block file.
     pub block: String,
-    /// The same for its newest configuration block; empty if that is the genesis block.
+    /// The fingerprint of the newest imported configuration block; empty if that is the genesis
+    /// block.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub newest: String,
     /// The MSP IDs in the newest block. The running channel can have others.
     pub members: BTreeSet<String>,
+    /// Whether the channel's consensus is BFT.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub bft: bool,
 }
@@ -253,7 +272,7 @@ pub fn key(dir: &Path) -> String {
     fs::slashed(dir)
 }
 
-/// The place of problems about recorded data.
+/// The lock file as the place of a problem, for problems about recorded data.
 pub fn place() -> Place {
     Place::option("fabkube.lock")
 }
@@ -271,7 +290,8 @@ const PROMISE: &str = "# The last line says that the file is whole.";
 const END: &str = "# The end.";
 
 impl Lock {
-    /// Whether it records no network. No run writes such a file.
+    /// Whether no org, node port, external node or imported channel is recorded. No run writes such
+    /// a file.
     pub fn is_empty(&self) -> bool {
         self.orgs.is_empty()
             && self.node_ports.is_empty()
@@ -288,8 +308,9 @@ impl Lock {
             .then_some(imported)
     }
 
-    /// The first server of an org for one version of a chaincode, with its key. `org` is the org's
-    /// folder. All these servers have the same package.
+    /// The first recorded server of an org for one version of a chaincode, with its key in
+    /// `chaincodes`. `org` is the org's folder in `crypto-config`. All servers of that org and
+    /// version have the same package.
     pub fn server(
         &self,
         namespace: &str,
@@ -304,8 +325,9 @@ impl Lock {
         })
     }
 
-    /// See [`ChannelLock::block`]. Channels stay in the lock file when they leave the other files.
-    pub fn first_blocks(&self) -> BTreeSet<String> {
+    /// The fingerprints of all recorded genesis blocks, including replaced ones and those of
+    /// channels that the user's files no longer have.
+    pub fn genesis_fingerprints(&self) -> BTreeSet<String> {
         let current = self.channels.values().map(|channel| &channel.block);
         current.chain(&self.replaced_blocks).cloned().collect()
     }
@@ -315,7 +337,7 @@ impl Lock {
         self.deployed.keys().filter_map(|key| key.split('/').next())
     }
 
-    /// The key of a chaincode server or a deployed org.
+    /// The key of a chaincode server or a deployed org in the lock file: `<namespace>/<name>`.
     pub fn deployed_key(namespace: &str, name: &str) -> String {
         format!("{namespace}/{name}")
     }
@@ -439,6 +461,6 @@ impl Lock {
         let value = yaml::value_of(self).map_err(Stop::Internal)?;
         let text = format!("{HEADER}{PROMISE}\n{}{END}\n", yaml::to_text(&value));
         fs::named::write(file, text.as_bytes(), FileMode::Public)?;
-        Ok(Dir::named(&file.folder())?.keep()?)
+        Ok(Dir::named(&file.folder())?.sync_to_disk()?)
     }
 }

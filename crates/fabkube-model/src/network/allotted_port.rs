@@ -8,8 +8,8 @@ use crate::{advice, command};
 use std::fmt;
 use std::path::Path;
 
-/// A port that was free when the network was resolved. It belongs to its owner once it is in the
-/// lock file.
+/// A new node port that was free when the network was resolved. It belongs to its owner once it is
+/// in the lock file.
 #[derive(Clone, Debug)]
 pub struct AllottedPort {
     /// The folder of the node, or of the gateway's org, in cryptogen's tree.
@@ -44,16 +44,17 @@ impl AllottedPort {
 }
 
 impl Network {
-    /// The ports that the lock file does not have yet. Another run may have written the same ones
-    /// in the meantime.
-    pub fn allotted_now(&self, known: &NodePorts) -> Vec<&AllottedPort> {
+    /// The newly allocated node ports that `known`, the ports in the lock file, does not have yet.
+    /// Another run may have written the same ones in the meantime.
+    pub fn unrecorded_ports(&self, known: &NodePorts) -> Vec<&AllottedPort> {
         self.allotted_ports
             .iter()
             .filter(|new| new.known(known) != Some(new.port))
             .collect()
     }
 
-    /// Whether a port of an exposure is not yet in the lock file.
+    /// Whether the node port of an exposure was allocated in this run, and so was not in the lock
+    /// file.
     pub fn is_allotted_now(&self, exposure: &Exposure, port: &ExposedPort) -> bool {
         self.allotted_ports
             .iter()
@@ -72,7 +73,7 @@ impl Network {
 
     /// Reports new ports that another run has taken in the meantime.
     pub fn check_ports(&self, known: &NodePorts, lock: &Path, problems: &mut Problems) {
-        for new in self.allotted_now(known) {
+        for new in self.unrecorded_ports(known) {
             let is_taken = known
                 .values()
                 .flat_map(|ports| ports.values())
@@ -158,6 +159,6 @@ mod tests {
             lock.node_ports,
             ports(&[("a", 30000), ("b", 30001), ("gone", 30002)])
         );
-        assert!(network.allotted_now(&lock.node_ports).is_empty());
+        assert!(network.unrecorded_ports(&lock.node_ports).is_empty());
     }
 }

@@ -18,7 +18,8 @@ impl ApplicationConfig {
             .map(|(_, policy)| policy)
     }
 
-    /// The endorsement policy of a chaincode with this definition; `None` if it is not in this
+    /// The endorsement policy of a chaincode whose definition has `defined`, or the channel's
+    /// default policy if it has none. `None` if the definition names a policy that is not in this
     /// section.
     pub fn endorsement<'a>(&'a self, defined: Option<&'a Endorsement>) -> Option<&'a Policy> {
         match defined {
@@ -60,7 +61,9 @@ impl ApplicationConfig {
 }
 
 impl MemberOrg {
-    /// The signatures that satisfy one of its policies; a guess if others define the org.
+    /// The signatures that satisfy the org's policy `name`; `None` if it has no such policy. If
+    /// others define the org, or the policy has no signature rule, this guesses that any member can
+    /// sign.
     pub fn rule(&self, name: &str) -> Option<Rule> {
         match self.policies.iter().find(|(known, _)| known == name) {
             Some((_, Policy::Signature(rule))) => Some(rule.clone()),

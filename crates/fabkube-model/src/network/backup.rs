@@ -5,8 +5,9 @@ use crate::diag::{Code, Problems};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-/// The keys in the Secret of scheduled backups. See `crypto::BackupSecret`.
+/// The key of the age recipient (the public key) in the Secret of scheduled backups.
 pub const RECIPIENT: &str = "recipient";
+/// The key of the HMAC key in the Secret of scheduled backups.
 pub const HMAC_KEY: &str = "hmacKey";
 
 /// The section `backup` of values.yaml.
@@ -16,29 +17,30 @@ pub struct BackupConfig {
     pub schedule: Option<Schedule>,
 }
 
-/// Claims and Secrets are in the network's first namespace.
+/// Where backups are stored. Claims and Secrets are in the network's first namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
 pub enum BackupLocation {
-    /// Relative to the project, or to its environment.
+    /// A folder, relative to the project or to its environment.
     Folder { path: PathBuf },
     /// A PersistentVolumeClaim.
     Claim { name: String },
-    /// `url` has the bucket; the Secret has `accessKeyId` and `secretAccessKey`.
+    /// An S3 bucket. `url` includes the bucket; the Secret has `accessKeyId` and `secretAccessKey`.
     S3 {
         url: String,
         region: String,
         secret: Option<String>,
     },
-    /// `url` has the container; the Secret has `sas`, a token of a shared access signature.
+    /// A container in Azure Blob Storage. `url` includes the container; the Secret has `sas`, a
+    /// token of a shared access signature.
     Azure { url: String, secret: Option<String> },
 }
 
-/// The settings of the CronJob.
+/// The settings of the backup CronJob.
 #[derive(Clone, Debug)]
 pub struct Schedule {
     pub cron: String,
-    /// How many of its backups stay.
+    /// How many scheduled backups are kept.
     pub keep: u64,
 }
 
@@ -46,7 +48,7 @@ impl Network {
     /// Warns about external state databases, which would be ahead of a restored peer.
     pub fn warn_of_external_databases(&self, problems: &mut Problems) {
         for peer in self.nodes() {
-            // Later versions empty it after a restore.
+            // Since Fabric 2.2, the peer empties its database itself after a restore.
             if let Some(StateDatabase::External(_)) = peer.state_database
                 && !self.fabric_version.features().empties_couchdb
             {

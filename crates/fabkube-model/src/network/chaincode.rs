@@ -14,20 +14,20 @@ use std::sync::Arc;
 pub struct Chaincode {
     pub name: String,
     pub version: String,
-    /// `None`: the next one in each channel.
+    /// The sequence number of the definition; `None` for the next one in each channel.
     pub sequence: Option<u64>,
     pub lifecycle: Lifecycle,
     /// Whether its `Init` must be called first; Fabric 1.4 always calls it.
     pub init_required: bool,
-    /// The arguments of its `Init` while it has no data.
+    /// The arguments of `Init` for the first deployment, while the chaincode has no data.
     pub init_arguments: Vec<String>,
-    /// Those for each later version. `None` if the user has only said how to start without data, so
-    /// that no upgrade may call `Init`.
+    /// The arguments of `Init` for each later version. `None` if the user has only said how to
+    /// start without data, so that no upgrade may call `Init`.
     pub upgrade_arguments: Option<Vec<String>>,
     pub channels: Vec<ChaincodeChannel>,
     pub collections: Vec<Collection>,
     pub plugins: ChaincodePlugins,
-    /// One for each org that installs it, in the user's order.
+    /// The package of each org that installs the chaincode, in the user's order.
     pub installs: Vec<Install>,
     /// Where the user wrote it.
     #[serde(skip)]
@@ -35,8 +35,8 @@ pub struct Chaincode {
 }
 
 impl Chaincode {
-    /// Whether peers install it. Channels that only run chaincodes of Fabric 1.4 cannot define it
-    /// yet.
+    /// Whether peers install the chaincode. They do not if it needs a definition, and all its
+    /// channels can only run chaincodes of Fabric 1.4.
     pub fn is_installed(&self, channels: &[Channel]) -> bool {
         self.lifecycle == Lifecycle::Instantiation
             || self.channels.is_empty()
@@ -51,27 +51,27 @@ impl Chaincode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Lifecycle {
-    /// Its orgs approve a definition, and one commits it.
+    /// The lifecycle since Fabric 2.0: the orgs approve a definition, and one commits it.
     Definition,
-    /// One org instantiates it, in Fabric 1.4.
+    /// The lifecycle of Fabric 1.4: one org instantiates the chaincode.
     Instantiation,
 }
 
-/// A channel that it is defined in.
+/// A channel that a chaincode is defined in, with the chaincode's orgs and policy there.
 #[derive(Clone, Debug, Serialize)]
 pub struct ChaincodeChannel {
     pub name: String,
-    /// The local orgs whose peers run it there.
+    /// The local orgs whose peers run the chaincode in this channel.
     pub orgs: Vec<OrgId>,
-    /// `None`: the default policy of the channel.
+    /// The chaincode's endorsement policy in this channel; `None` for the channel's default policy.
     pub endorsement: Option<Endorsement>,
 }
 
-/// Who has to endorse.
+/// The endorsement policy of a chaincode or a collection.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Endorsement {
-    /// `AND('Org1MSP.peer', 'Org2MSP.peer')`.
+    /// A signature policy: `AND('Org1MSP.peer', 'Org2MSP.peer')`.
     Signature(Policy),
     /// A policy of the channel's configuration: `/Channel/Application/Endorsement`.
     Channel(String),
@@ -90,13 +90,13 @@ pub struct Collection {
     pub name: String,
     /// The entry for Fabric's collections file.
     pub definition: Value,
-    /// Its members.
+    /// The policy that says which orgs are members of the collection.
     #[serde(skip)]
     pub policy: Policy,
     /// How many other peers must have the data before a peer endorses a write.
     #[serde(skip)]
     pub required_peers: Spanned<usize>,
-    /// `None` if the user did not decide.
+    /// Whether only clients of member orgs may read the data; `None` if the user did not decide.
     #[serde(skip)]
     pub member_only_read: Option<bool>,
     pub member_only_write: bool,
@@ -104,14 +104,14 @@ pub struct Collection {
     pub max_peers: i32,
     /// After how many blocks the data is deleted; 0 keeps it.
     pub block_to_live: u64,
-    /// `None`: the policy of the chaincode.
+    /// The endorsement policy for writes to the collection; `None` for the policy of the chaincode.
     pub endorsement: Option<Endorsement>,
     /// Where the user wrote it.
     #[serde(skip)]
     pub place: Place,
 }
 
-/// What one org installs.
+/// The chaincode package that one org installs on its peers.
 #[derive(Clone, Debug, Serialize)]
 pub struct Install {
     pub org: OrgId,
@@ -124,22 +124,22 @@ pub struct Install {
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum PackageContent {
-    /// Kubernetes runs it as a server, and peers connect to it.
+    /// Kubernetes runs the chaincode as a server, and peers connect to it.
     Service {
-        /// `host:port`, or a Go template that each peer fills in.
+        /// The server's `host:port`, or a Go template that each peer fills in.
         address: String,
         tls: ServerTls,
         indexes: Indexes,
     },
-    /// Peers start it as a Kubernetes Job, and it connects to them.
+    /// Peers start the chaincode as a Kubernetes Job, and it connects to them.
     Job {
-        /// Without tag and digest.
+        /// The name of the chaincode's image, without tag and digest.
         image: String,
-        /// `sha256:` and its digits.
+        /// The image's digest: `sha256:` and its digits.
         digest: String,
         indexes: Indexes,
     },
-    /// Peers build it with Docker.
+    /// Peers build the chaincode from its sources with Docker.
     Source {
         language: Language,
         path: SourceFolder,
@@ -152,7 +152,8 @@ impl PackageContent {
         matches!(self, Self::Service { tls, .. } if *tls == ServerTls::On)
     }
 
-    /// The folder with its CouchDB indexes, if it runs from an image.
+    /// The folder with the chaincode's CouchDB indexes; `None` if there is none, or if peers build
+    /// the chaincode from its sources.
     pub fn indexes(&self) -> Option<&SourceFolder> {
         match self {
             Self::Service { indexes, .. } | Self::Job { indexes, .. } => indexes.as_ref(),
@@ -175,7 +176,7 @@ pub(super) type Indexes = Option<SourceFolder>;
 /// The server of a chaincode that an org runs for its peers.
 #[derive(Clone, Debug, Serialize)]
 pub struct ChaincodeServer {
-    /// Called `<org>-cc-<name>-<version>`.
+    /// The server's pods, named `<org>-cc-<name>-<version>`.
     #[serde(flatten)]
     pub workload: Workload,
     pub chaincode: String,
@@ -185,10 +186,10 @@ pub struct ChaincodeServer {
     pub revision: String,
     pub port: u16,
     pub tls: Option<ChaincodeTls>,
-    /// Its variables, except the package ID.
+    /// The server's environment variables, except those with the package ID.
     pub env: Vec<EnvVar>,
     pub replicas: u32,
-    /// `None` if the user provides its image.
+    /// How fabkube builds the server's image; `None` if the user provides the image.
     #[serde(skip)]
     pub build: Option<ImageBuild>,
 }
@@ -207,13 +208,13 @@ impl ChaincodeServer {
 #[derive(Clone, Debug)]
 pub struct ImageBuild {
     pub sources: Arc<BuildSources>,
-    /// Such as `linux/amd64`; `None` for that of the builder.
+    /// The platform to build for, such as `linux/amd64`; `None` for that of the builder.
     pub platform: Option<String>,
     /// Whether the image goes to a registry. Otherwise, it is loaded into a local cluster.
     pub is_pushed: bool,
     /// The builder's `--build-arg`s. They are public.
     pub arguments: BTreeMap<String, String>,
-    /// `image.registry` with a final slash, or empty.
+    /// The prefix of the names of base images: `image.registry` with a final slash, or empty.
     pub base_prefix: String,
 }
 
@@ -247,9 +248,9 @@ pub struct ChaincodeTls {
     /// The common name of its certificate and its folder in the store.
     pub common_name: String,
     pub secret: String,
-    /// Where it is mounted.
+    /// Where the key pair is mounted in the server's container.
     pub path: &'static str,
-    /// Every host that it is dialled by.
+    /// Every host name by which peers reach the server.
     pub dialled: Vec<String>,
     /// The names in a generated certificate.
     pub sans: Vec<String>,
@@ -259,11 +260,13 @@ pub struct ChaincodeTls {
 #[derive(Clone, Copy, Debug)]
 pub struct Defined<'n> {
     pub chaincode: &'n Chaincode,
-    pub of: &'n ChaincodeChannel,
+    /// The channel, with the chaincode's orgs and endorsement policy there.
+    pub channel: &'n ChaincodeChannel,
 }
 
-/// The definitions of the chosen chaincodes that are installed here. Each channel gets only the
-/// last version in the list.
+/// Each pair of a `chosen` chaincode and one of its channels, or only `channel` if that is given.
+/// Chaincodes that no local org installs are left out, and each channel gets only the last version
+/// in the list.
 pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defined<'n>> {
     let mut defined: Vec<Defined<'n>> = Vec::new();
     for &chaincode in chosen {
@@ -273,9 +276,12 @@ pub fn defined<'n>(chosen: &[&'n Chaincode], channel: Option<&str>) -> Vec<Defin
         for of in &chaincode.channels {
             if channel.is_none_or(|name| of.name == name) {
                 defined.retain(|earlier| {
-                    earlier.chaincode.name != chaincode.name || earlier.of.name != of.name
+                    earlier.chaincode.name != chaincode.name || earlier.channel.name != of.name
                 });
-                defined.push(Defined { chaincode, of });
+                defined.push(Defined {
+                    chaincode,
+                    channel: of,
+                });
             }
         }
     }

@@ -52,13 +52,14 @@ impl ChaincodeRuntime {
 pub struct K8sBuilder {
     /// The image that its programs are taken from.
     pub image: Image,
-    /// A separate namespace for chaincodes, because a peer that can start pods can read every
-    /// Secret next to them.
+    /// The namespace of the chaincodes' Jobs. It is separate, because a peer that can start pods
+    /// can read every Secret next to them.
     pub namespace: String,
-    /// `<org>-chaincode`: the Role that peers have there, and the ServiceAccount of chaincodes.
+    /// The name of the peers' Role in `namespace`, and of the chaincodes' ServiceAccount:
+    /// `<org>-chaincode`.
     pub name: String,
     pub labels: Labels,
-    /// For the ServiceAccount.
+    /// The image pull Secrets of the chaincodes' ServiceAccount.
     pub pull_secrets: Vec<String>,
     /// The prefix of the Jobs' names.
     pub prefix: String,

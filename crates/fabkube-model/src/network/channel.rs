@@ -1,4 +1,5 @@
-//! A channel with the checked configuration for its genesis block. `fabkube_generate::channel` encodes it.
+//! A channel with the checked configuration for its genesis block. `fabkube_generate::channel`
+//! encodes it.
 
 use super::{
     Consensus, Consenter, HostPort, Listener, Node, NodeId, OrgId, Policy, take_definitions,
@@ -24,8 +25,9 @@ pub struct Channel {
     /// The local peer orgs whose peers join.
     pub members: Vec<OrgId>,
     pub config: ChannelConfig,
-    /// Set if the channel belongs to other companies. It then has no profile, and its `config` has
-    /// only the orgs of this network.
+    /// The imported data of a channel that belongs to other companies; `None` if the files define
+    /// the channel. A followed channel has no profile, and its `config` has only the orgs of this
+    /// network.
     #[serde(skip)]
     pub followed: Option<ImportedChannel>,
     /// Where the user wrote it.
@@ -34,8 +36,9 @@ pub struct Channel {
 }
 
 impl Channel {
-    /// Whether it contains an external org with the folder `dir` in cryptogen's tree.
-    pub fn has_elsewhere(&self, dir: &Path) -> bool {
+    /// Whether the channel has an external org whose MSP is in the org folder `dir` of cryptogen's
+    /// tree.
+    pub fn has_external_org(&self, dir: &Path) -> bool {
         let msp_dir = dir.join("msp");
         self.config
             .orgs()
@@ -43,7 +46,7 @@ impl Channel {
     }
 
     /// The MSP IDs of the members that other companies run.
-    pub fn others(&self) -> BTreeSet<String> {
+    pub fn external_msp_ids(&self) -> BTreeSet<String> {
         let mut all = self
             .followed
             .as_ref()
@@ -58,19 +61,22 @@ impl Channel {
         all
     }
 
-    /// Whether fabkube has chosen its name, because only configtx.yaml defines the channel.
+    /// Whether fabkube has chosen the channel's name, because only configtx.yaml defines the
+    /// channel.
     pub fn has_guessed_name(&self) -> bool {
         let mut orgs = self.config.orgs();
         self.name != self.profile && orgs.any(|(_, org)| org.place.name() == self.place.name())
     }
 
-    /// Whether peers accept chaincode definitions for it.
+    /// Whether the channel's capabilities let peers accept chaincode definitions (the lifecycle of
+    /// Fabric 2.0). Also true without an Application section.
     pub fn takes_definitions(&self) -> bool {
         let application = self.config.application.as_ref();
         application.is_none_or(|application| take_definitions(&application.capabilities))
     }
 
-    /// The file with its genesis block or its transaction, in the folder of artifacts.
+    /// The name of the file with the channel's genesis block or creation transaction, in the folder
+    /// of artifacts.
     pub fn file(&self) -> String {
         match self.created_by {
             CreatedBy::SystemBlock => SYSTEM_BLOCK.to_owned(),
@@ -79,8 +85,8 @@ impl Channel {
         }
     }
 
-    /// The file of the transaction that creates it. Some channels with a genesis block could also
-    /// be created by one.
+    /// The name of the file with the transaction that creates the channel: `<name>.tx`. Some
+    /// channels with a genesis block could also be created by one.
     pub fn transaction_file(&self) -> String {
         format!("{}.tx", self.name)
     }
@@ -108,7 +114,7 @@ pub struct ChannelConfig {
     pub policies: Vec<(String, Policy)>,
     pub orderer: Option<OrdererConfig>,
     pub application: Option<ApplicationConfig>,
-    /// Only in a system channel.
+    /// The `/Channel/Consortiums` group, which only a system channel has.
     pub consortiums: Option<Vec<Consortium>>,
 }
 
@@ -144,7 +150,7 @@ impl ChannelConfig {
             .map_or(&[], |application| &application.orgs)
     }
 
-    /// All its addresses.
+    /// All addresses in the configuration: of consenters, orderer endpoints and anchor peers.
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
         self.consenters()
             .into_iter()
@@ -217,7 +223,7 @@ pub struct OrdererConfig {
     pub consensus: Consensus,
     /// The channel-wide `Addresses`.
     pub addresses: Vec<Address>,
-    /// As Go prints it: `2s`, `2m0s`.
+    /// How long orderers wait before they cut a block, as Go prints it: `2s`, `2m0s`.
     pub batch_timeout: String,
     pub batch_size: BatchSize,
     pub max_channels: u64,
@@ -226,7 +232,7 @@ pub struct OrdererConfig {
     pub orgs: Vec<MemberOrg>,
 }
 
-/// Sizes in bytes.
+/// The limits of a block: `BatchSize` in configtx.yaml.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct BatchSize {
     pub max_message_count: u32,
@@ -253,7 +259,7 @@ pub struct Acl {
 /// An org in a channel's configuration.
 #[derive(Clone, Debug, Serialize)]
 pub struct MemberOrg {
-    /// `Name` of configtx.yaml: the group's key.
+    /// The org's `Name` in configtx.yaml, which is the key of its group.
     pub name: String,
     pub msp_id: String,
     pub msp: MspSource,
@@ -261,9 +267,9 @@ pub struct MemberOrg {
     #[serde(skip)]
     pub msp_dir: PathBuf,
     pub policies: Vec<(String, Policy)>,
-    /// Encoded in the Orderer group only.
+    /// The addresses of the org's orderers. They are encoded only in the Orderer group.
     pub orderer_endpoints: Vec<Address>,
-    /// Encoded in the Application group only.
+    /// The org's anchor peers. They are encoded only in the Application group.
     pub anchor_peers: Vec<AnchorPeer>,
     /// The place of `SkipAsForeign`, if it is set: then others define the org, and the files only
     /// name it.
@@ -274,7 +280,7 @@ pub struct MemberOrg {
 }
 
 impl MemberOrg {
-    /// The org of this network, if it is one.
+    /// The member's ID among the orgs of this network; `None` if its MSP comes from elsewhere.
     pub fn org(&self) -> Option<OrgId> {
         match &self.msp {
             MspSource::Org(id) => Some(*id),
@@ -286,11 +292,11 @@ impl MemberOrg {
 /// A single org, which can be added to a channel.
 #[derive(Clone, Debug)]
 pub enum StandaloneOrg {
-    /// Marked `SkipAsForeign`: only its group.
+    /// An org that is marked `SkipAsForeign`, so that only its group is encoded.
     Foreign,
-    /// For the Orderer group, with its endpoints.
+    /// An org for the Orderer group, with its endpoints.
     Orderer(MemberOrg),
-    /// For the Application group, with its anchor peers.
+    /// An org for the Application group, with its anchor peers.
     Application(MemberOrg),
 }
 
@@ -329,18 +335,18 @@ impl AnchorPeer {
 /// An address in the channel's configuration, in all its forms.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Address {
-    /// As the user wrote it.
+    /// The address as the user wrote it in configtx.yaml.
     pub written: HostPort,
     /// The address inside the cluster.
     pub inside: HostPort,
     /// The external address of the node, if it is declared.
     pub outside: Option<HostPort>,
-    /// Its node, if it belongs to this network.
+    /// The node at this address; `None` if it does not belong to this network.
     pub node: Option<NodeId>,
 }
 
 impl AddressForm {
-    /// An address in this form.
+    /// The host and port of `address` in this form: as deployed, or as written.
     pub fn of(self, address: &Address) -> &HostPort {
         match self {
             AddressForm::Deployed => address.deployed(),
@@ -350,8 +356,8 @@ impl AddressForm {
 }
 
 impl Address {
-    /// The address in the configuration of a deployed channel: for everybody the external one, if
-    /// there is one.
+    /// The address in the configuration of a deployed channel: the external one if there is one,
+    /// and otherwise the one inside the cluster.
     pub fn deployed(&self) -> &HostPort {
         self.outside.as_ref().unwrap_or(&self.inside)
     }

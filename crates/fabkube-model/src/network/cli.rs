@@ -4,15 +4,15 @@
 use super::{EnvVar, OrgRoot, Tls, Workload, workload::embeds};
 use serde::Serialize;
 
-/// A pod that waits for commands.
+/// An org's pod with Fabric's command line, in which users run commands as the org's administrator.
 #[derive(Clone, Debug, Serialize)]
 pub struct CliPod {
-    /// Called `<org>-cli`.
+    /// The pod, named `<org>-cli`.
     #[serde(flatten)]
     pub workload: Workload,
     /// The Secret with the TLS root certificates of all orgs.
     pub roots_secret: String,
-    /// The file of each org in it.
+    /// The file of each org in `roots_secret`.
     pub roots: Vec<OrgRoot>,
     /// Variables that do not depend on the nodes of the network.
     pub env: Vec<EnvVar>,
@@ -24,14 +24,14 @@ pub struct CliPod {
 
 embeds!(CliPod, workload: Workload);
 
-/// Where things are mounted in its container.
+/// The mount paths in the container of a CLI pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct CliPaths {
-    /// core.yaml.
+    /// The folder with core.yaml.
     pub config: &'static str,
     pub msp: &'static str,
     pub tls: &'static str,
-    /// The root certificates, and `endpoints.sh`.
+    /// The folder with the TLS root certificates of all orgs, and with `endpoints.sh`.
     pub roots: &'static str,
     /// The working directory. It is writable, and lost with the pod.
     pub work: &'static str,
@@ -59,7 +59,7 @@ impl CliPaths {
         .into()
     }
 
-    /// The same paths as in nodes, if nodes have them.
+    /// The mount paths of every CLI pod. Those that nodes also have are the same as there.
     pub const STANDARD: CliPaths = CliPaths {
         config: "/etc/hyperledger/config",
         msp: "/etc/hyperledger/msp",

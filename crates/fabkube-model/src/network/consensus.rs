@@ -6,7 +6,7 @@ use crate::yaml::Spanned;
 use serde::Serialize;
 use std::path::PathBuf;
 
-/// The type of an ordering service.
+/// The consensus of an ordering service: its type, with its consenters or brokers and its options.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Consensus {
@@ -37,7 +37,7 @@ impl Consensus {
         }
     }
 
-    /// Whether a node of this network is one of them.
+    /// Whether a node of this network is one of the consenters.
     pub fn has_consenter(&self, node: NodeId) -> bool {
         self.consenters()
             .into_iter()
@@ -78,13 +78,14 @@ impl Consensus {
     }
 }
 
-/// `EtcdRaft.Options`; `tick_interval` is stored as written.
+/// `EtcdRaft.Options` of configtx.yaml; `tick_interval` is stored as written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RaftOptions {
     pub tick_interval: String,
     pub election_tick: u32,
     pub heartbeat_tick: u32,
     pub max_inflight_blocks: u32,
+    /// The number of bytes after which a consenter takes a snapshot.
     pub snapshot_interval_size: u32,
 }
 
@@ -112,7 +113,8 @@ pub struct BftOptions {
     pub decisions_per_leader: u64,
 }
 
-/// `LeaderRotation`. The numbers are those of `smartbft.Options.Rotation`.
+/// Whether the leader of BFT rotates: `LeaderRotation` in configtx.yaml. The numbers are those of
+/// `smartbft.Options.Rotation`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LeaderRotation {
@@ -142,7 +144,7 @@ pub struct Consenter {
 }
 
 impl Consenter {
-    /// Its node, if it belongs to this network.
+    /// The consenter's node; `None` if it does not belong to this network.
     pub fn node(&self) -> Option<NodeId> {
         match &self.server_tls_cert {
             CertificateSource::NodeTls(node) => Some(*node),

@@ -6,12 +6,12 @@ use serde::Serialize;
 /// The connection of a peer to its Docker.
 #[derive(Clone, Debug, Serialize)]
 pub struct Docker {
-    /// `unix://` and a path, or `tcp://` and a host with its port.
+    /// The Docker daemon's address: `unix://` and a path, or `tcp://` and a host with its port.
     pub endpoint: String,
     pub host: DockerHost,
 }
 
-/// Where it runs; templates read `kind`.
+/// Where a peer's Docker daemon runs; templates read `kind`.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum DockerHost {
@@ -28,14 +28,14 @@ pub enum DockerHost {
 pub struct Dind {
     pub image: Image,
     pub resources: Resources,
-    /// The volume for what it builds; `None`: it is lost with the pod.
+    /// The volume for the images that Docker builds; `None` if they are lost with the pod.
     pub storage: Option<Storage>,
 }
 
-/// The Docker of a machine.
+/// The Docker daemon of the machine on which a peer runs.
 #[derive(Clone, Debug, Serialize)]
 pub struct MachineDocker {
-    /// Its socket there.
+    /// The path of Docker's socket on the machine.
     pub socket: String,
     /// The ID of the group that owns the socket.
     pub group: u32,
@@ -44,11 +44,11 @@ pub struct MachineDocker {
 /// The Docker that an org's peers share.
 #[derive(Clone, Debug, Serialize)]
 pub struct DockerServer {
-    /// Called `<org>-docker`, as its PersistentVolumeClaim is.
+    /// The pod of the Docker daemon. It is named `<org>-docker`, as is its PersistentVolumeClaim.
     #[serde(flatten)]
     pub workload: Workload,
     pub port: u16,
-    /// The volume for what it builds.
+    /// The volume for the images that Docker builds.
     pub storage: Storage,
 }
 

@@ -6,7 +6,7 @@ use crate::input::choices::TrafficPolicy;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The exposure of one node or gateway.
+/// How a node, a gateway or a Fabric CA is reached from outside the cluster.
 #[derive(Clone, Debug, Serialize)]
 pub struct Exposure {
     /// The name of its Service, Ingress or TLSRoute: `<node>-external`.
@@ -15,6 +15,7 @@ pub struct Exposure {
     pub labels: Labels,
     /// Selects the pods of its own Service.
     pub selector: Labels,
+    /// The kind of object that exposes it, with the settings of that kind.
     pub by: ExposedBy,
     /// The external host; `None` if it is not declared.
     pub host: Option<String>,
@@ -50,7 +51,7 @@ pub enum ExposedBy {
         class: Option<String>,
         backend: Backend,
     },
-    /// A Gateway of the Gateway API, which does the same.
+    /// A TLSRoute, whose Gateway (of the Gateway API) forwards TLS by host name.
     TlsRoute {
         parent: RouteParent,
         backend: Backend,
@@ -61,9 +62,9 @@ pub enum ExposedBy {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SelectedPods {
-    /// All, ready or not: a peer becomes ready only after it has joined a channel.
+    /// All pods, ready or not: a peer becomes ready only after it has joined a channel.
     All,
-    /// Only ready ones.
+    /// Only pods that are ready.
     Ready,
 }
 
@@ -74,11 +75,12 @@ pub struct Backend {
     pub port: u16,
 }
 
-/// A Gateway of the Gateway API.
+/// The Gateway (of the Gateway API) that a TLSRoute attaches to.
 #[derive(Clone, Debug, Serialize)]
 pub struct RouteParent {
     pub name: String,
     pub namespace: Option<String>,
+    /// The name of the Gateway's listener (`sectionName`); `None` for all listeners.
     pub section: Option<String>,
 }
 
@@ -88,8 +90,9 @@ pub struct ExposedPort {
     pub name: Listener,
     /// The port of the Service in the cluster.
     pub service_port: u16,
+    /// The port on the cluster's machines, if one is declared or allocated.
     pub node_port: Option<u16>,
-    /// The external port.
+    /// The port that clients outside the cluster dial.
     pub port: u16,
 }
 
@@ -100,7 +103,7 @@ impl Exposure {
         Some(HostPort::new(self.host.clone()?, port.port))
     }
 
-    /// Whether it has this external host.
+    /// Whether `host` is the external host, ignoring case and a final dot.
     pub fn is_at(&self, host: &str) -> bool {
         self.host
             .as_deref()

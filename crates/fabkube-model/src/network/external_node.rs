@@ -4,19 +4,19 @@ use super::{HostPort, Labels, addresses, names};
 use serde::Serialize;
 use std::net::IpAddr;
 
-/// An external node.
+/// A node of another company whose host name the cluster's DNS does not resolve.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExternalNode {
     /// The address in channels and in its certificate.
     pub address: HostPort,
-    /// Where it is reached from here.
+    /// The address at which this cluster really reaches the node.
     pub at: HostPort,
 }
 
-/// How pods get from the first address to the second.
+/// How pods that dial an external node's address in channels get to its real address.
 #[derive(Clone, Debug)]
 pub enum Redirect {
-    /// A Service with that name, for all pods of the cluster.
+    /// A Service with the name in the node's host, which works for all pods of the cluster.
     Service {
         namespace: String,
         service: ExternalService,
@@ -25,7 +25,7 @@ pub enum Redirect {
     HostsFile { ip: IpAddr, host: String },
 }
 
-/// A Service without pods of its own.
+/// A Service without pods of its own, which leads to an external node.
 #[derive(Clone, Debug, Serialize)]
 pub struct ExternalService {
     pub name: String,
@@ -49,8 +49,9 @@ pub enum ServiceTarget {
 }
 
 impl ExternalNode {
-    /// How pods reach it; the error says why they cannot.
-    pub fn way(&self, network: &str, cluster_domain: &str) -> Result<Redirect, String> {
+    /// How pods are redirected from the node's `address` to `at`; the error says why they cannot
+    /// be. `network` is the network's name, for labels.
+    pub fn redirect(&self, network: &str, cluster_domain: &str) -> Result<Redirect, String> {
         let Self { address, at } = self;
         let ip = at.host.parse::<IpAddr>().ok();
         match ip {
@@ -143,8 +144,8 @@ fn check_name(host: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether a host is only valid inside one cluster.
-pub fn is_inner(host: &str, cluster_domain: &str) -> bool {
+/// Whether a host is only valid inside one cluster: a Service's full name, or a name without dots.
+pub fn is_cluster_internal(host: &str, cluster_domain: &str) -> bool {
     addresses::plain(host).ends_with(&format!(".svc.{cluster_domain}"))
         || !host.contains(['.', ':'])
 }
@@ -158,7 +159,7 @@ mod tests {
             address: address.parse().unwrap(),
             at: at.parse().unwrap(),
         })
-        .way("fabric", "cluster.local")
+        .redirect("fabric", "cluster.local")
         {
             Ok(Redirect::Service { namespace, service }) => {
                 let leads_to = match service.leads_to {

@@ -5,9 +5,10 @@ use crate::input::choices::SecretStoreKind;
 /// A store that the External Secrets Operator reads.
 #[derive(Clone, Debug)]
 pub struct ExternalSecrets {
-    /// Empty if the user named no store.
+    /// The name of the SecretStore or ClusterSecretStore; empty if the user named none.
     pub store: String,
     pub kind: SecretStoreKind,
+    /// The prefix of all keys in the store, such as `fabric/`.
     pub prefix: String,
 }
 

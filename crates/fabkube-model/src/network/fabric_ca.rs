@@ -9,7 +9,7 @@ use serde::Serialize;
 /// One server for both CAs of an org.
 #[derive(Clone, Debug, Serialize)]
 pub struct FabricCa {
-    /// Called `<org>-ca`.
+    /// The server's pod, named `<org>-ca`.
     #[serde(flatten)]
     pub workload: Workload,
     /// The common name of its TLS certificate and its folder in the store.
@@ -18,17 +18,17 @@ pub struct FabricCa {
     pub address: String,
     /// How it is reached from outside the cluster.
     pub exposure: Option<Exposure>,
-    /// Every host that it is dialled by.
+    /// Every host name that clients use to reach the server.
     pub dialled: Vec<String>,
     /// The names in a generated TLS certificate.
     pub sans: Vec<String>,
     pub secrets: FabricCaSecrets,
-    /// The first user, who may register others.
+    /// The name of the bootstrap user, who may register others.
     pub user: String,
-    /// That user's password in values.yaml; `None` if it is generated.
+    /// The bootstrap user's password from values.yaml; `None` if it is generated.
     #[serde(skip)]
     pub password: Option<String>,
-    /// The first affiliation.
+    /// The affiliation that the server starts with: the org's name.
     pub affiliation: String,
     pub log_level: CaLogLevel,
     /// The user's additions to fabric-ca-server-config.yaml.
@@ -36,7 +36,7 @@ pub struct FabricCa {
     pub ports: Vec<Port>,
     pub service_ports: Vec<ServicePort>,
     pub storage: Storage,
-    /// Makes Prometheus scrape it.
+    /// The ServiceMonitor that makes Prometheus scrape the server, if there is one.
     pub service_monitor: Option<ServiceMonitor>,
     pub paths: FabricCaPaths,
 }
@@ -46,17 +46,18 @@ embeds!(FabricCa, workload: Workload);
 /// The names of a Fabric CA's Secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FabricCaSecrets {
-    /// The certificates and private keys of both CAs. No other Secret has these keys.
+    /// The Secret with the certificates and private keys of both CAs. No other Secret has these
+    /// keys.
     pub keys: String,
-    /// Its TLS key pair.
+    /// The Secret with the server's TLS key pair.
     pub tls: String,
-    /// Its first user's name and password.
+    /// The Secret with the bootstrap user's name and password.
     pub bootstrap: String,
-    /// Its configuration, which contains that password.
+    /// The Secret with the server's configuration, which contains the bootstrap user's password.
     pub config: String,
 }
 
-/// Where things are mounted in its container.
+/// The mount paths in a Fabric CA's container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct FabricCaPaths {
     pub config: &'static str,
@@ -64,13 +65,14 @@ pub struct FabricCaPaths {
     pub tls: &'static str,
     /// Its volume: a folder for each CA, with its database and its own keys for Idemix.
     pub data: &'static str,
-    /// In memory: Fabric's crypto library copies the CAs' keys into its keystore (`util/csp.go`,
-    /// ImportBCCSPKeyFromPEM).
+    /// The keystore, a volume in memory, because Fabric's crypto library copies the CAs' keys into
+    /// it (`util/csp.go`, ImportBCCSPKeyFromPEM).
     pub keystore: &'static str,
 }
 
 impl FabricCaPaths {
-    /// Not in the image's own `/etc/hyperledger/fabric-ca-server`.
+    /// The mount paths of every Fabric CA. They avoid the image's own
+    /// `/etc/hyperledger/fabric-ca-server`.
     pub const STANDARD: FabricCaPaths = FabricCaPaths {
         config: "/etc/hyperledger/config",
         keys: "/etc/hyperledger/ca",

@@ -6,32 +6,33 @@ use super::{Listener, Network, Node, OrgId, OrgKind, Port, Role, Workload};
 /// The host of all forwarded ports. Every generated TLS certificate contains it.
 pub const LOCALHOST: &str = "localhost";
 
-/// A port of a pod.
+/// The port of a pod to which `fabkube connect` forwards a local port.
 #[derive(Clone, Debug)]
 pub struct Upstream {
     pub namespace: String,
     pub pod: String,
     pub port: u16,
-    /// Clients that ask for one of these hosts in their TLS handshake mean this pod.
+    /// The host names that select this pod when a client asks for one in its TLS handshake.
     pub hosts: Vec<String>,
 }
 
-/// A port on localhost.
+/// A port on localhost that `fabkube connect` forwards to a gateway, an orderer or a Fabric CA.
 #[derive(Clone, Debug)]
 pub struct LocalPort {
-    /// The Service or the node that it stands for.
+    /// The name of the Service or the node that the port leads to.
     pub name: String,
     pub org: OrgId,
-    /// `None` for a Fabric CA.
+    /// Whether the port leads to peers or to an orderer; `None` for a Fabric CA.
     pub role: Option<Role>,
-    /// 0 if the network is so large that no number is left.
+    /// The port number on localhost; 0 if the network is so large that no number is left.
     pub port: u16,
-    /// The first of these that is ready gets a connection.
+    /// The pods behind the port. The first one that is ready gets a connection.
     pub upstreams: Vec<Upstream>,
 }
 
 impl Network {
-    /// The gateways (7051, 9051, …), the orderers (7050, 8050, …) and the CAs (7054, 8054, …).
+    /// The local ports that `fabkube connect` forwards: to the gateways (7051, 9051, …), the
+    /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwards(&self) -> Vec<LocalPort> {
         let mut orgs: Vec<_> = self.orgs.iter().collect();
         orgs.sort_by_key(|org| org.kind != OrgKind::Peer);

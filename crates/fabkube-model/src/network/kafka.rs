@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Serialize)]
 pub struct Kafka {
     pub pods: PodSet,
-    /// The Service for all of them, if channels name it instead of the brokers.
+    /// The name of the Service for all brokers, if channels name it instead of the brokers.
     pub service: Option<String>,
     /// A Service for each broker, if channels name the brokers.
     pub services: Vec<BrokerService>,
-    /// What the brokers listen on, and what channels dial.
+    /// The port that the brokers listen on, and that channels name.
     pub port: u16,
-    /// The host of each broker after `<pod>.`, as in the channels, so that clients see no other
-    /// names.
+    /// The part of each broker's host after `<pod>.`. It is the same as in the channels, so that
+    /// clients see no other names.
     pub domain: String,
     /// How many brokers store the messages of a channel.
     pub replication_factor: usize,
@@ -29,7 +29,7 @@ pub struct Kafka {
 #[derive(Clone, Debug, Serialize)]
 pub struct BrokerService {
     pub name: String,
-    /// The pod behind it.
+    /// The name of the broker's pod.
     pub pod: String,
 }
 
@@ -46,11 +46,11 @@ pub struct ZooKeeper {
 /// What servers of ZooKeeper listen on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct ZooKeeperPorts {
-    /// For brokers.
+    /// The port for Kafka's brokers.
     pub client: u16,
-    /// For the other servers: data from the leader.
+    /// The port on which the other ZooKeeper servers get data from the leader.
     pub peer: u16,
-    /// For the other servers: the election of the leader.
+    /// The port on which the ZooKeeper servers elect their leader.
     pub election: u16,
 }
 
@@ -65,26 +65,27 @@ pub struct PodSet {
     /// The heap size of the JVM, as in `-Xmx`.
     pub heap: String,
     pub storage: Storage,
-    /// `None` for a single pod, which may be evicted at any time.
+    /// The PodDisruptionBudget; `None` for a single pod, which may be evicted at any time.
     pub budget: Option<Budget>,
 }
 
 embeds!(PodSet, workload: Workload);
 
-/// Where things are mounted in a container.
+/// The mount paths in a container of Kafka or ZooKeeper.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct DataPaths {
     pub config: &'static str,
-    /// The volume.
+    /// Where the persistent volume is mounted.
     pub volume: &'static str,
-    /// A folder in it: Kafka refuses the `lost+found` that a new file system has.
+    /// The data folder, below `volume`: Kafka refuses the `lost+found` that a new file system has.
     pub data: &'static str,
 }
 
 impl DataPaths {
-    /// The volume is mounted exactly where the image `apache/kafka` declares one
-    /// (docker/jvm/Dockerfile). Under a parent folder, each new pod would hide it with an empty
-    /// volume; and a read-only parent folder could not contain the image's other volumes.
+    /// The mount paths of Kafka's brokers. The volume is mounted exactly where the image
+    /// `apache/kafka` declares one (docker/jvm/Dockerfile). Under a parent folder, each new pod
+    /// would hide it with an empty volume; and a read-only parent folder could not contain the
+    /// image's other volumes.
     pub const KAFKA: DataPaths = DataPaths {
         config: "/etc/kafka-config",
         volume: "/var/lib/kafka/data",

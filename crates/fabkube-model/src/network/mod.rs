@@ -1,5 +1,5 @@
 //! The network model: every name, address, port, label, image and setting, decided once. It
-//! contains no secrets and is always valid; only [`resolve`] creates it. The crate
+//! contains no secrets and is always valid; only [`resolve()`] creates it. The crate
 //! `fabkube-generate` makes its keys, blocks and manifests.
 
 pub mod agent;
@@ -62,7 +62,7 @@ pub use consensus::{
 pub(crate) use docker::{Dind, Docker, DockerHost, DockerServer, MachineDocker};
 pub(crate) use exposure::{Backend, ExposedPort, RouteParent, SelectedPods};
 pub use exposure::{ExposedBy, Exposure};
-pub use external_node::{ExternalNode, is_inner};
+pub use external_node::{ExternalNode, is_cluster_internal};
 pub(crate) use external_node::{ExternalService, Redirect};
 pub use external_secrets::ExternalSecrets;
 pub(crate) use fabric::features::Features;
@@ -133,7 +133,7 @@ pub struct Network {
     /// The user's changes to rendered objects, in their order.
     #[serde(skip)]
     pub patches: Vec<Patch>,
-    /// `cluster.local` in most clusters.
+    /// The cluster's DNS domain: `cluster.local` in most clusters.
     pub cluster_domain: String,
     /// Whether the cluster is OpenShift, which assigns the user and group IDs of pods.
     pub openshift: bool,
@@ -149,7 +149,8 @@ pub struct Network {
     pub chaincodes: Vec<Chaincode>,
     /// Kafka, if channels use it and fabkube runs it.
     pub kafka: Option<Kafka>,
-    /// Settings for the Jobs, flows and backups, for each namespace with orgs. Their image has curl.
+    /// The pod settings of Jobs, flows and backups, by namespace, for each namespace with orgs.
+    /// Their image has curl.
     pub job_pods: BTreeMap<String, PodTemplate>,
     #[serde(skip)]
     pub agents: agent::AgentConfig,
@@ -162,7 +163,7 @@ pub struct Network {
     /// External nodes that no DNS resolves.
     #[serde(skip)]
     pub external_nodes: Vec<ExternalNode>,
-    /// The namespaces in which Services may redirect to them.
+    /// The namespaces in which Services may redirect to external nodes: `namespaces.partners`.
     #[serde(skip)]
     pub partner_namespaces: Vec<String>,
 }
@@ -179,8 +180,8 @@ impl Network {
         }
     }
 
-    /// The members of channels that other companies run, with the folders of their MSPs. Each MSP
-    /// ID is listed once.
+    /// The orderer or peer orgs in channels that other companies run, each with the folder of its
+    /// MSP. Each MSP ID is listed once.
     pub fn external_members(&self, kind: OrgKind) -> Vec<(&MemberOrg, &Path)> {
         let mut found: Vec<(&MemberOrg, &Path)> = Vec::new();
         for channel in &self.channels {
@@ -207,7 +208,7 @@ impl Network {
         &self.org(id.org()).nodes[id.index()]
     }
 
-    /// The org that `--org` selects.
+    /// The org that `--org NAME` selects. Reports a problem and fails if there is none.
     pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
         self.orgs
             .iter()
@@ -246,12 +247,12 @@ impl Network {
             .filter(|server| server.build.is_some())
     }
 
-    /// How fabkube builds the image of each of these servers.
+    /// How fabkube builds the image of each chaincode server that has no image from the user.
     pub fn builds(&self) -> impl Iterator<Item = &ImageBuild> {
         self.built_servers().flat_map(|server| &server.build)
     }
 
-    /// The warnings about the sources of these builds.
+    /// The warnings about the sources of the chaincode images that fabkube builds.
     pub fn source_warnings(&self) -> impl Iterator<Item = Problem> {
         self.builds()
             .flat_map(|build| build.sources.warnings.clone())
@@ -331,15 +332,15 @@ impl Network {
                 .nodes()
                 .flat_map(|node| node.dialled.iter().map(move |host| (host.as_str(), node)))
                 .filter(|(host, node)| {
-                    !self.is_service_name(node, host) && !node.is_elsewhere(host)
+                    !self.is_service_name(node, host) && !node.is_external_host(host)
                 })
                 .collect(),
         }
     }
 
-    /// Whether a host of a node in this network cannot be resolved by a Service, by a hosts file,
-    /// or outside the cluster.
-    pub fn is_lost(&self, host: &str) -> bool {
+    /// Whether `host` names a node of this network, but cannot be resolved by a Service, by a hosts
+    /// file, or outside the cluster.
+    pub fn is_unresolvable_node_host(&self, host: &str) -> bool {
         let is_of_node = self.is_written_for_node(host)
             || self
                 .nodes()
@@ -360,7 +361,7 @@ impl Network {
     fn makes_resolvable(&self, node: &Node, host: &str) -> bool {
         let aliases = &node.pod.host_aliases;
         node.dialled.iter().any(|dialled| dialled == host)
-            || node.is_elsewhere(host)
+            || node.is_external_host(host)
             || self.is_service_name(node, host)
             || aliases
                 .iter()
@@ -401,8 +402,8 @@ impl Network {
             .any(|identity| *identity == CertificateSource::NodeSigning(id))
     }
 
-    /// The channels, in which each org without anchor peers has its first peer as one. Genesis
-    /// blocks lack these, because they equal those of configtxgen.
+    /// Copies of all channels, in which each local member without anchor peers has its first peer
+    /// as one. Genesis blocks lack these anchor peers, because they equal those of configtxgen.
     pub fn channels_with_anchor_peers(&self) -> Vec<Channel> {
         let mut channels = self.channels.clone();
         for channel in &mut channels {
@@ -421,7 +422,7 @@ impl Network {
     /// The network without the nodes and users whose certificates are in no block. An org without
     /// NodeOUs keeps its users, because blocks list the certificates of its administrators.
     pub fn part_in_blocks(mut self) -> Self {
-        // It would need the key for backups.
+        // A scheduled backup would need the key for backups.
         self.agents.backups.schedule = None;
         for org in &mut self.orgs {
             if org.kind == OrgKind::Peer {
@@ -461,8 +462,8 @@ pub struct Namespace {
     pub create: bool,
     /// The strictest Pod Security level that all its pods meet; it is among the labels.
     pub pod_security: PodSecurity,
-    /// For its orderers, of any org. The budgets of all namespaces together allow only what each
-    /// channel's consensus survives.
+    /// The PodDisruptionBudget for the orderers of all orgs in the namespace. The budgets of all
+    /// namespaces together allow only what each channel's consensus survives.
     pub orderers_budget: Option<Budget>,
     /// The Secret with the system channel's genesis block, if orderers in this namespace start
     /// with it.
@@ -470,9 +471,10 @@ pub struct Namespace {
     /// The labels of the ConfigMap with the hosts of nodes, if the cluster's DNS does not resolve
     /// them.
     pub hosts: Option<Labels>,
-    /// Default resources for containers without their own, if there can be such.
+    /// The LimitRange with default resources for containers without their own; `None` unless the
+    /// namespace is for chaincodes that run as Jobs.
     pub limits: Option<Limits>,
-    /// Who may reach the network's pods in it, if that is limited.
+    /// The NetworkPolicies for the network's pods in the namespace; empty if access is not limited.
     pub network_policies: Vec<NetworkPolicy>,
     /// Services for external nodes whose hosts are in this namespace.
     pub external_services: Vec<ExternalService>,
@@ -499,7 +501,7 @@ pub struct Limits {
 pub struct GenesisSecret {
     pub name: String,
     pub labels: Labels,
-    /// The system channel.
+    /// The name of the system channel.
     pub channel: String,
 }
 

@@ -14,12 +14,13 @@ pub struct Monitoring {
     pub dashboard: Option<Dashboard>,
 }
 
-/// The alerts that need the metrics of all nodes.
+/// The PrometheusRule with the alerts that need the metrics of all nodes.
 #[derive(Clone, Debug, Serialize)]
 pub struct NetworkRule {
     pub name: String,
     pub namespace: String,
     pub labels: Labels,
+    /// How many days before a certificate expires its alert begins.
     pub certificate_days: i64,
     /// The volumes of Kafka and ZooKeeper, which belong to no org.
     pub volumes: Vec<MonitoredClaims>,
@@ -29,9 +30,9 @@ pub struct NetworkRule {
 #[derive(Clone, Debug, Serialize)]
 pub struct MonitoredClaims {
     pub namespace: String,
-    /// A regular expression for their names.
+    /// A regular expression for the names of the claims.
     pub claims: String,
-    /// The common name of the pods.
+    /// The name of the StatefulSet whose pods use the claims.
     pub holder: String,
 }
 
@@ -41,7 +42,7 @@ pub struct Dashboard {
     pub name: String,
     pub namespace: String,
     pub labels: Labels,
-    /// Its ID in Grafana, at most 40 characters.
+    /// The dashboard's ID in Grafana, at most 40 characters.
     pub uid: String,
 }
 
@@ -52,20 +53,20 @@ pub struct OrgMonitoring {
     pub rule: Option<OrgRule>,
 }
 
-/// Makes Prometheus scrape the org's nodes.
+/// A ServiceMonitor, which makes Prometheus scrape an org's nodes, a Fabric CA or the operator.
 #[derive(Clone, Debug, Serialize)]
 pub struct ServiceMonitor {
     pub name: String,
     pub labels: Labels,
-    /// Selects the Services of its nodes, together with the label below.
+    /// The labels that select the scraped Services, together with `node_label`.
     pub selector: Labels,
     /// A label that only Services of single nodes have.
     pub node_label: String,
-    /// `None`: Prometheus' default.
+    /// The time between two scrapes; `None` for Prometheus' default.
     pub interval: Option<String>,
     pub scrape_timeout: Option<String>,
     pub tls: Option<ScrapeTls>,
-    /// The labels of Services that time series get.
+    /// The labels that are copied from Services to their time series.
     pub relabelings: Vec<Relabeling>,
 }
 
@@ -87,7 +88,8 @@ pub struct Relabeling {
     pub target: &'static str,
 }
 
-/// Data about an org for the network's alerts, and the alerts for its volumes.
+/// An org's PrometheusRule: data about the org for the network's alerts, and the alerts for its
+/// volumes.
 #[derive(Clone, Debug, Serialize)]
 pub struct OrgRule {
     pub name: String,

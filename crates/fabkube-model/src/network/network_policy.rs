@@ -15,7 +15,7 @@ pub struct NetworkPolicy {
     pub ingress: Vec<Ingress>,
 }
 
-/// Some ports, and who may reach them.
+/// An ingress rule of a NetworkPolicy: some ports, and who may reach them.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Ingress {
     /// Ports of containers, not of Services.
@@ -29,14 +29,15 @@ pub struct Ingress {
 pub enum AllowedClients {
     /// From within the cluster and from outside.
     Everywhere,
-    /// Only from these.
+    /// Only from the network's own `pods`, and from the sources that the user has `written` in
+    /// values.yaml, in Kubernetes' own structure.
     Only {
         pods: Vec<PodSource>,
         written: Vec<Value>,
     },
 }
 
-/// Pods of the network.
+/// Pods of the network from which a NetworkPolicy allows connections.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct PodSource {
     pub namespaces: Vec<String>,

@@ -57,7 +57,7 @@ impl Role {
 pub struct Node {
     pub id: NodeId,
     pub role: Role,
-    /// Called `<org>-<hostname>`.
+    /// The node's StatefulSet and pod, named `<org>-<hostname>`.
     #[serde(flatten)]
     pub workload: Workload,
     pub hostname: String,
@@ -65,37 +65,39 @@ pub struct Node {
     pub common_name: String,
     pub key_algorithm: KeyAlgorithm,
     pub msp_id: String,
-    /// How other nodes and clients in the cluster dial it.
+    /// The host name by which other nodes and clients in the cluster reach the node.
     pub host: String,
     /// `host:port` of its gRPC listener, as other nodes dial it.
     pub address: String,
-    /// Every host that it is dialled by, here and in channels' configuration; `host` is the first.
+    /// Every host name by which the node is reached, in the cluster and in channel configurations;
+    /// `host` is the first.
     pub dialled: Vec<String>,
     /// The names in a generated TLS server certificate: cryptogen's first, then the Service's.
     /// They include IP addresses.
     pub sans: Vec<String>,
-    /// Names that only clients dial: those of the gateway.
+    /// The host names of the org's shared Service (the gateway), which only clients dial.
     pub client_names: Vec<String>,
     pub secrets: NodeSecrets,
     /// Whether the private key of its identity is in an HSM, and not in a file.
     pub hsm: bool,
     /// How it is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
-    /// What its containers listen on.
+    /// The ports that the node's containers listen on.
     pub ports: Vec<Port>,
     /// The ports of its Service: the listeners, and every port that the user wrote for it.
     pub service_ports: Vec<ServicePort>,
     pub env: Vec<EnvVar>,
     /// The user's additions to core.yaml or orderer.yaml.
     pub config: Value,
-    /// Whether values.yaml gives it settings that can make these files differ from those of the
-    /// other nodes of its org.
+    /// Whether values.yaml gives the node settings that can make its core.yaml or orderer.yaml
+    /// differ from that of the other nodes of its org.
     #[serde(skip)]
     pub has_own_config: bool,
-    /// `config` and the user's variables, by key.
+    /// The Fabric settings from `config` and from the user's environment variables, by key.
     #[serde(skip)]
     pub overrides: Overrides,
-    /// The images that a peer's Docker pulls for chaincodes: `builder`, `golang`, `java`, `node`.
+    /// The images that a peer's Docker pulls for chaincodes, by purpose: `builder`, `golang`,
+    /// `java`, `node`.
     pub build_images: BTreeMap<&'static str, String>,
     /// The volumes that its pod keeps.
     pub claims: Vec<VolumeClaim>,
@@ -107,16 +109,18 @@ pub struct Node {
     /// setting.
     pub termination_grace_period_seconds: Option<u64>,
     pub probes: Probes,
-    /// Folders in a peer's data that are filled once it has joined a channel and has a chaincode.
-    /// Until then, it gets no clients.
+    /// The folders in a peer's data that must have content before the peer is ready for clients.
+    /// They are filled once it has joined a channel and has a chaincode. Empty for orderers, and
+    /// for peers that join no channel.
     pub awaited: Vec<&'static str>,
     pub operations: OperationsPort,
-    /// Only peers have one.
+    /// A peer's state database; `None` for an orderer.
     pub state_database: Option<StateDatabase>,
-    /// CouchDB's settings over those of its image. Peers with other databases have them too: if
-    /// Kubernetes refuses their StatefulSet, the old one still mounts this file.
+    /// The text of the ini file that overrides the settings of CouchDB's image. Peers with other
+    /// databases have it too: if Kubernetes refuses their StatefulSet, the old one still mounts
+    /// this file.
     pub couchdb_ini: Option<String>,
-    /// Only peers have one.
+    /// Where a peer's chaincodes run; `None` for an orderer.
     pub chaincode_runtime: Option<ChaincodeRuntime>,
     /// The Secret with the system channel's genesis block, for an orderer that starts with it.
     pub genesis: Option<String>,
@@ -128,8 +132,8 @@ pub struct Node {
 embeds!(Node, workload: Workload);
 
 impl Node {
-    /// Whether a host is its external host, and not also its host inside the cluster.
-    pub(super) fn is_elsewhere(&self, host: &str) -> bool {
+    /// Whether `host` is the node's external host, and not also its host inside the cluster.
+    pub(super) fn is_external_host(&self, host: &str) -> bool {
         let outside = self
             .exposure
             .as_ref()
@@ -143,37 +147,37 @@ impl Node {
 pub struct NodeSecrets {
     pub msp: String,
     pub tls: String,
-    /// Only for peers with CouchDB in their pod.
+    /// The Secret with CouchDB's credentials. It exists only for peers with CouchDB in their pod.
     pub couchdb: String,
 }
 
 /// Where things are mounted in a node's container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Paths {
-    /// core.yaml or orderer.yaml.
+    /// The folder with core.yaml or orderer.yaml.
     pub config: &'static str,
     pub scripts: &'static str,
     pub msp: &'static str,
     pub tls: &'static str,
-    /// The system channel's genesis block, as `genesis.block`.
+    /// The folder with the system channel's genesis block, as `genesis.block`.
     pub genesis: &'static str,
-    /// The folder with the socket of a peer's Docker, and the socket.
+    /// The folder with the socket of a peer's Docker.
     pub docker: &'static str,
     pub docker_socket: &'static str,
-    /// The CA of clients that may read metrics, if it is not the node's own.
+    /// The folder with the CA of clients that may read metrics, if it is not the node's own.
     pub operations: &'static str,
     pub peer_data: &'static str,
     pub orderer_data: &'static str,
-    /// A peer that starts leaves each channel that has a file in this folder.
+    /// A folder of marker files: a peer that starts leaves each channel that has a file in it.
     pub unjoin: &'static str,
-    /// A peer that starts with this file empties its external CouchDB.
+    /// A marker file: a peer that finds it when it starts empties its external CouchDB.
     pub rebuild: &'static str,
     /// The programs of the k8s builder for chaincodes.
     pub k8s_builder: &'static str,
 }
 
 impl Paths {
-    /// The same in every container. They do not hide the image's sample files in
+    /// The mount paths of every node. They do not hide the image's sample files in
     /// `/etc/hyperledger/fabric`.
     pub const STANDARD: Paths = Paths {
         config: "/etc/hyperledger/config",
@@ -195,12 +199,14 @@ impl Paths {
 /// The probes of a node's main container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Probes {
+    /// The endpoint that Kubernetes asks whether the node is ready.
     pub readiness: Probe,
+    /// The endpoint that Kubernetes asks whether the node must be restarted.
     pub liveness: Probe,
 }
 
-/// A kind of probe. None opens the gRPC port, because Fabric logs an error for each connection that
-/// ends before its TLS handshake.
+/// The endpoint of a probe. No probe opens the gRPC port, because Fabric logs an error for each
+/// connection that ends before its TLS handshake.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Probe {
@@ -220,7 +226,7 @@ pub enum Listener {
     Cluster,
     Admin,
     Operations,
-    /// A Fabric CA.
+    /// The API of a Fabric CA.
     Https,
 }
 
@@ -254,7 +260,7 @@ pub struct ServicePort {
 }
 
 impl ServicePort {
-    /// The port among these that leads to a listener.
+    /// The number of the Service port in `ports` that leads to `listener`, if there is one.
     pub fn to(listener: Listener, ports: &[Self]) -> Option<u16> {
         let port = ports.iter().find(|port| port.target == listener)?;
         Some(port.port)
@@ -264,7 +270,7 @@ impl ServicePort {
 /// An image as a container names it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Image {
-    /// `docker.io/hyperledger/fabric-peer:2.5.16`.
+    /// The image's full name: `docker.io/hyperledger/fabric-peer:2.5.16`.
     pub reference: String,
     pub pull_policy: PullPolicy,
 }
@@ -363,6 +369,6 @@ pub struct VolumeClaim {
 #[derive(Clone, Debug, Serialize)]
 pub struct Storage {
     pub size: String,
-    /// `None`: the cluster's default class.
+    /// The name of the StorageClass; `None` for the cluster's default class.
     pub class: Option<String>,
 }

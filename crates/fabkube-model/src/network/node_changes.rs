@@ -29,15 +29,16 @@ impl PreviousNode<'_> {
 }
 
 impl Org {
-    /// Its key in the lock file.
+    /// The org's key among the deployed orgs in the lock file: `<namespace>/<name>`.
     pub fn deployed_key(&self) -> String {
         Lock::deployed_key(&self.namespace, &self.name)
     }
 }
 
 impl Network {
-    /// What to mind before the first deployment to a namespace whose name suggests another purpose.
-    /// It may exist already, which only the cluster knows.
+    /// A warning before the first deployment to a namespace whose name suggests another purpose:
+    /// other applications there would get the network's Pod Security level. `None` in all other
+    /// cases. Only the cluster knows whether the namespace exists already.
     pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<String> {
         let name = self.common_namespace.as_ref()?;
         let namespace = self.namespaces.iter().find(|known| known.name == *name)?;
@@ -52,7 +53,8 @@ impl Network {
         })
     }
 
-    /// Warns about nodes that would get other volumes.
+    /// Warns about nodes that would get empty volumes, or those of another node, because names have
+    /// changed since the lock file was written.
     pub fn check_renamed(&self, lock: &Lock, problems: &mut Problems) {
         let previous = previous_nodes(lock);
         let by_place = previous.iter().map(|node| (node.place(), node)).collect();
@@ -61,7 +63,7 @@ impl Network {
         }
     }
 
-    /// Replaces the nodes in the lock file.
+    /// Records this network's orgs and nodes in `lock.deployed`, in place of the earlier ones.
     pub fn remember_nodes(&self, lock: &mut Lock) {
         lock.deployed.clear();
         for org in self.orgs.iter().filter(|org| !org.nodes.is_empty()) {
@@ -145,7 +147,8 @@ fn check_volume_owners(
     }
 }
 
-/// `other` is the first of these nodes as it was rendered before.
+/// The problem of nodes that would get new names and empty volumes. `other` is the first of them as
+/// it was rendered before.
 fn renamed_nodes(org: &Org, names: &[&str], other: &PreviousNode<'_>) -> Problem {
     let message = format!(
         "nodes of `{}` would get new names and empty volumes: `{}`",

@@ -6,7 +6,7 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OperationsPort {
     pub metrics: MetricsConfig,
-    /// `None`: it speaks plain HTTP.
+    /// The port's TLS settings; `None` if it serves plain HTTP.
     pub tls: Option<OperationsTls>,
 }
 
@@ -26,9 +26,9 @@ impl OperationsPort {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "provider", rename_all = "kebab-case")]
 pub enum MetricsConfig {
-    /// Prometheus reads them at `/metrics`.
+    /// Prometheus reads the metrics at `/metrics`.
     Prometheus,
-    /// The node sends them.
+    /// The node sends its metrics to a StatsD server.
     Statsd {
         /// `host:port`.
         address: String,
@@ -37,7 +37,7 @@ pub enum MetricsConfig {
 }
 
 impl MetricsConfig {
-    /// Fabric's word for it.
+    /// The provider's name in Fabric's configuration: `prometheus`, `statsd` or `disabled`.
     pub fn as_str(&self) -> &'static str {
         match self {
             MetricsConfig::Prometheus => "prometheus",

@@ -25,7 +25,7 @@ impl OrgId {
     }
 }
 
-/// The section of crypto-config.yaml with the org.
+/// Whether an org has orderers or peers: the section of crypto-config.yaml that lists it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OrgKind {
@@ -49,7 +49,7 @@ impl OrgKind {
 pub struct Org {
     pub id: OrgId,
     pub kind: OrgKind,
-    /// The slug of the short name, which is used in names of objects.
+    /// The org's name in the names of Kubernetes objects: by default, the slug of `short_name`.
     pub name: String,
     /// `Name` of crypto-config.yaml, or the first label of its Domain.
     pub short_name: String,
@@ -57,12 +57,14 @@ pub struct Org {
     pub msp_id: String,
     pub node_ous: NodeOus,
     pub ca: CertificateAuthority,
-    /// `User1@<domain>` …, the named users, and always `Admin@<domain>` as the last, as in
-    /// cryptogen.
+    /// The org's users: `User1@<domain>` …, the named users, and always `Admin@<domain>` as the
+    /// last, as in cryptogen.
     pub users: Vec<User>,
-    /// Templates get each node separately.
+    /// The org's peers or orderers. They are not serialized, because templates get each node
+    /// separately.
     #[serde(skip)]
     pub nodes: Vec<Node>,
+    /// The node from which gossip starts.
     #[serde(skip)]
     pub(super) bootstrap: Option<NodeId>,
     pub namespace: String,
@@ -71,7 +73,7 @@ pub struct Org {
     pub labels: Labels,
     /// The Service for all nodes of the org: the gateway of its peers, or its orderers.
     pub service: Option<SharedService>,
-    /// How that Service is reached from outside the cluster, if it is exposed.
+    /// How the org's shared `service` is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
     /// The servers of chaincodes that it runs for its peers.
     pub chaincodes: Vec<ChaincodeServer>,
@@ -81,10 +83,10 @@ pub struct Org {
     pub fabric_ca: Option<FabricCa>,
     /// A pod that acts as its administrator, if the user wants one.
     pub cli: Option<CliPod>,
-    /// The ConfigMap with its connection profile, if there is one.
+    /// The name of the ConfigMap with the org's connection profile, if there is one.
     pub connection_profile: Option<String>,
-    /// For its peers; `None` if it has only one, and for orderers, which have a budget per
-    /// namespace.
+    /// The PodDisruptionBudget of the org's peers; `None` if it has only one, and for orderers,
+    /// which have a budget per namespace.
     pub budget: Option<Budget>,
     pub monitoring: OrgMonitoring,
     /// Where the user wrote it.
@@ -93,7 +95,7 @@ pub struct Org {
 }
 
 impl Org {
-    /// The Secrets of its administrator that only Jobs and flows mount.
+    /// The names of the administrator's Secrets that only Jobs and flows mount.
     pub fn secrets_for_jobs(&self) -> Vec<&str> {
         let monitor = self.monitoring.service_monitor.as_ref();
         let is_scraped_by_tls = monitor.is_some_and(|monitor| monitor.tls.is_some());
@@ -104,7 +106,7 @@ impl Org {
         }
     }
 
-    /// Whether this project runs peers for it.
+    /// Whether this project runs at least one peer for the org.
     pub fn has_peers(&self) -> bool {
         self.kind == OrgKind::Peer && !self.nodes.is_empty()
     }
@@ -145,7 +147,7 @@ impl Org {
             .find_map(|node| node.chaincode_runtime.as_ref())
     }
 
-    /// The builder that runs its chaincodes as Jobs, if they run so.
+    /// The builder that runs the org's chaincodes as Jobs; `None` with another chaincode runtime.
     pub fn k8s_builder(&self) -> Option<&K8sBuilder> {
         match self.chaincode_runtime()? {
             ChaincodeRuntime::K8s(builder) => Some(builder),
@@ -153,7 +155,7 @@ impl Org {
         }
     }
 
-    /// All its workloads.
+    /// The workloads of the org's nodes, Fabric CA, CLI pod, Docker and chaincode servers.
     pub fn workloads(&self) -> impl Iterator<Item = &Workload> {
         let nodes = self.nodes.iter().map(|node| &node.workload);
         let servers = self.chaincodes.iter().map(|server| &server.workload);
@@ -173,9 +175,11 @@ impl Org {
 /// The names of an org's Secrets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct OrgSecrets {
-    /// Its root certificates.
+    /// The Secret with the org's root certificates.
     pub msp: String,
+    /// The Secret with the administrator's MSP identity.
     pub admin_msp: String,
+    /// The Secret with the administrator's TLS key pair.
     pub admin_tls: String,
 }
 
@@ -183,9 +187,9 @@ pub struct OrgSecrets {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AdminSecrets {
-    /// Only Jobs and flows, so `apply` does not create it.
+    /// Only Jobs and flows need the administrator's Secrets, so `apply` does not create them.
     Jobs,
-    /// Also pods that `apply` deploys, such as the operator.
+    /// Pods that `apply` deploys, such as the operator, also need the administrator's Secrets.
     All,
 }
 
@@ -196,7 +200,7 @@ pub struct CertificateAuthority {
     /// What every certificate of the org inherits from `CA:`.
     pub subject: Subject,
     pub key_algorithm: KeyAlgorithm,
-    /// Of the certificates that fabkube issues with it.
+    /// How long the certificates that fabkube issues with this CA are valid.
     #[serde(skip)]
     pub lifetime: time::Duration,
 }
@@ -208,7 +212,7 @@ pub enum KeyAlgorithm {
     /// ECDSA on P-256.
     #[default]
     Ecdsa,
-    /// Only in Fabric 3, in channels with the capability `V3_0`.
+    /// Ed25519, which works only in Fabric 3, in channels with the capability `V3_0`.
     Ed25519,
 }
 
@@ -229,10 +233,10 @@ pub struct Subject {
 pub struct User {
     /// `User1@org1.example.com`: the common name and the folder.
     pub common_name: String,
-    /// Whether it is `Admin`, as whom fabkube acts.
+    /// Whether this is the user `Admin`, as whom fabkube acts.
     pub admin: bool,
     pub key_algorithm: KeyAlgorithm,
-    /// What values.yaml says, if it defines the user.
+    /// The user's settings from values.yaml; `None` if values.yaml does not define the user.
     #[serde(skip)]
     pub named: Option<NamedUser>,
 }
@@ -243,19 +247,20 @@ impl User {
         self.common_name.split('@').next().unwrap_or_default()
     }
 
-    /// Whether `--user` selects it: by its short or its whole name, in any case.
+    /// Whether `name`, as given to `--user`, is this user's short or common name, in any case.
     pub fn is_called(&self, name: &str) -> bool {
         [self.short_name(), &self.common_name]
             .iter()
             .any(|own| own.eq_ignore_ascii_case(name))
     }
 
-    /// See [`NamedUser::secret_namespace`].
+    /// The namespace that gets a Secret with this user's keys, for an application; `None` if
+    /// values.yaml asks for no such Secret.
     pub fn secret_namespace(&self) -> Option<&str> {
         self.named.as_ref()?.secret_namespace.as_deref()
     }
 
-    /// Whether it is `Admin`, or a named user with the same rights.
+    /// Whether this user is `Admin`, or a named user with the same rights.
     pub fn administers(&self) -> bool {
         self.admin
             || self
@@ -269,14 +274,15 @@ impl User {
 #[derive(Clone, Debug)]
 pub struct NamedUser {
     pub role: UserRole,
-    /// Chaincodes read them from its certificate.
+    /// The attributes in the user's certificate, by name, which chaincodes can read.
     pub attributes: BTreeMap<String, String>,
-    /// Where an application gets its keys.
+    /// The namespace that gets a Secret with the user's keys, for an application; `None` for no
+    /// Secret.
     pub secret_namespace: Option<String>,
     pub place: Place,
 }
 
-/// How many pods of a kind may be evicted at once.
+/// A PodDisruptionBudget: how many pods of a kind may be evicted at once.
 #[derive(Clone, Debug, Serialize)]
 pub struct Budget {
     pub name: String,
@@ -292,13 +298,13 @@ pub struct SharedService {
     pub labels: Labels,
     pub selector: Labels,
     pub ports: Vec<ServicePort>,
-    /// `None`: each connection goes to any of the pods.
+    /// The Service's session affinity; `None` if each connection goes to any of the pods.
     pub session_affinity: Option<SessionAffinity>,
 }
 
-/// Connections from one address go to one pod.
+/// The session affinity of a Service: connections from one client address go to one pod.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct SessionAffinity {
-    /// How long this lasts after a connection.
+    /// How long a client stays with its pod after a connection.
     pub timeout_seconds: u32,
 }

@@ -5,13 +5,14 @@ use crate::diag::Place;
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
-/// Values from `config` and `extraEnv`, and those derived from them, by key:
-/// `peer.gossip.orgLeader`.
+/// A node's Fabric settings from `config` and `extraEnv`, and those derived from them. They are
+/// looked up by key, such as `peer.gossip.orgLeader`, in any case.
 #[derive(Clone, Debug, Default)]
 pub struct Overrides(BTreeMap<String, Spanned<String>>);
 
 impl Overrides {
-    /// Sets a key, or its variable without the prefix: `PEER_GOSSIP_ORGLEADER`.
+    /// Sets the value of a key. `key` can also be the name of its environment variable without the
+    /// prefix: `PEER_GOSSIP_ORGLEADER`.
     pub fn set(&mut self, key: &str, value: Spanned<String>) {
         self.0.insert(variable(key), value);
     }
@@ -21,7 +22,7 @@ impl Overrides {
         self.0.is_empty()
     }
 
-    /// The value as text.
+    /// The value of a key as text; `None` if it is not set.
     pub fn get(&self, key: &str) -> Option<&Spanned<String>> {
         // Most nodes have no overrides, so avoid allocating the variable's name.
         if self.is_empty() {
@@ -30,13 +31,13 @@ impl Overrides {
         self.0.get(&variable(key))
     }
 
-    /// The places of those keys that are set.
+    /// The places where the user has set any of `keys`.
     pub fn places(&self, keys: &[&str]) -> Vec<Place> {
         let set = keys.iter().filter_map(|key| self.get(key));
         set.map(|value| value.place.clone()).collect()
     }
 
-    /// The value as Go's `strconv.ParseBool` reads it.
+    /// The value of a key as Go's `strconv.ParseBool` reads it; `None` if it is not set or invalid.
     pub fn flag(&self, key: &str) -> Option<bool> {
         match self.get(key)?.to_ascii_lowercase().as_str() {
             "true" | "t" | "1" => Some(true),
@@ -45,12 +46,13 @@ impl Overrides {
         }
     }
 
-    /// The value as a whole number.
+    /// The value of a key as a whole number; `None` if it is not set or invalid.
     pub fn number(&self, key: &str) -> Option<u64> {
         units::integer(self.get(key)?)
     }
 
-    /// The value in nanoseconds. Fabric replaces 0 with its default.
+    /// The value of a key in nanoseconds; `None` if it is not set, invalid or not positive. Fabric
+    /// replaces 0 with its default.
     pub fn duration(&self, key: &str) -> Option<i64> {
         units::duration(self.get(key)?)
             .ok()

@@ -32,7 +32,7 @@ impl FromStr for Period {
 }
 
 impl fmt::Display for Period {
-    /// In the form that `from_str` reads.
+    /// Writes whole days or hours, such as `30d`, which `from_str` can read.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0.whole_hours() {
             hours if hours % 24 == 0 => write!(f, "{}d", hours / 24),

@@ -35,18 +35,20 @@ pub(crate) const ANNOTATIONS: &[&str] = &[
 /// The user's part of a pod. Values are Kubernetes' own structures, passed on unchanged.
 #[derive(Clone, Debug, Serialize)]
 pub struct PodOptions {
-    /// The node's labels, and the user's.
+    /// The pod's labels: those of its workload, and the user's.
     pub labels: Labels,
-    /// Only the user's.
+    /// The user's annotations for the pod, without those that templates add.
     pub annotations: BTreeMap<String, String>,
     pub service_account_annotations: BTreeMap<String, String>,
     pub priority_class: Option<String>,
     /// Kubernetes' `affinity`, as far as the user wrote it.
     pub affinity: Value,
-    /// `None` if the user wants none, or replaces it with `podAntiAffinity`.
+    /// The anti-affinity that fabkube adds; `None` if the user wants none, or replaces it with
+    /// `podAntiAffinity`.
     pub anti_affinity: Option<AntiAffinity>,
     pub topology_spread_constraints: Vec<Value>,
     pub host_aliases: Vec<HostAlias>,
+    /// The user's extra containers (sidecars).
     pub containers: Vec<Value>,
     pub init_containers: Vec<Value>,
     pub volumes: Vec<Value>,
@@ -56,8 +58,9 @@ pub struct PodOptions {
     pub expected_volumes: Vec<Spanned<String>>,
     /// The fields of the pod's `securityContext` that replace those of its template.
     pub security_context: Value,
-    /// The same for the template's containers.
+    /// The fields of `securityContext` that replace those of the template's containers.
     pub container_security_context: Value,
+    /// The strictest Pod Security level that the pod meets.
     pub security: PodSecurity,
 }
 
@@ -71,12 +74,13 @@ pub struct HostAlias {
     pub place: Place,
 }
 
-/// Keeps pods on different machines.
+/// A rule that keeps related pods on different machines.
 #[derive(Clone, Debug, Serialize)]
 pub struct AntiAffinity {
     pub strength: AffinityMode,
     /// Selects all pods that should be separate, including this one.
     pub selector: Labels,
+    /// The namespaces in which `selector` looks for pods.
     pub reach: AffinityNamespaces,
 }
 
@@ -84,7 +88,7 @@ pub struct AntiAffinity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AffinityNamespaces {
-    /// The pod's own.
+    /// Only the pod's own namespace.
     Namespace,
     /// All namespaces. A list of them would grow with the network, and a selector needs labels that
     /// a Namespace may lack.

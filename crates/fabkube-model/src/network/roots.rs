@@ -8,8 +8,8 @@ use serde::Serialize;
 #[derive(Clone, Debug, Serialize)]
 pub struct OrgRoot {
     pub org: OrgId,
-    /// `org1.fabric.pem`. It contains the namespace because orgs in different namespaces may have
-    /// the same name.
+    /// The file's name: `org1.fabric.pem`. It contains the namespace because orgs in different
+    /// namespaces may have the same name.
     pub file: String,
 }
 
@@ -18,7 +18,7 @@ impl OrgRoot {
         Self::new(org.id, &org.name, &org.namespace)
     }
 
-    /// `name` is the org's name in Kubernetes.
+    /// Names the file of an org's TLS root certificates. `name` is the org's name in Kubernetes.
     pub fn new(org: OrgId, name: &str, namespace: &str) -> Self {
         Self {
             org,

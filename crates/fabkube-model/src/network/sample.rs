@@ -39,8 +39,8 @@ pub const NO_LOCK: &Lock = &Lock {
     system_channel: String::new(),
 };
 
-/// `samples/`: an ordering org of three Raft consenters, two peer orgs of two peers and a user,
-/// NodeOUs, one channel.
+/// The network of `samples/`: an ordering org of three Raft consenters, two peer orgs of two peers
+/// and a user, NodeOUs, one channel.
 pub fn two_orgs() -> Network {
     resolved("samples")
 }
@@ -50,7 +50,7 @@ pub fn raft_two_orgs() -> Network {
     resolved("tests/fixtures/raft-two-orgs")
 }
 
-/// The same, with `addressing: domain`.
+/// The network of the fixture `raft-two-orgs`, with `addressing: domain`.
 pub fn raft_two_orgs_by_domain() -> Network {
     let mut project = in_package("tests/fixtures/raft-two-orgs");
     project.assignments = vec![SetOption {
@@ -60,8 +60,8 @@ pub fn raft_two_orgs_by_domain() -> Network {
     resolved_for(&project, Stage::Deployment)
 }
 
-/// The channel of a profile of a fixture, with hosts as written and the Fabric version that fits
-/// its files.
+/// A fixture's network with only one channel, from `profile`, with hosts as written and the Fabric
+/// version that fits its files.
 pub fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
     let choice = ChannelChoice {
         channel: channel.to_owned(),
@@ -78,15 +78,15 @@ pub fn channel_of(fixture: &str, channel: &str, profile: &str) -> Network {
     )
 }
 
-/// The same orgs, with one channel that uses these Kafka brokers, and the reported problems.
-/// `values` override the sample's own.
+/// The network of `samples/` with one channel that uses these Kafka brokers, and the reported
+/// problems. `values` is the text of its values.yaml.
 pub fn by_kafka(brokers: &[&str], values: &str) -> (Network, Problems) {
     // Problems of the original network, which uses Raft, do not matter: for example, that its Kafka
     // settings have no effect.
     let inputs = inputs(values);
     let network = resolve(&inputs, NO_LOCK, Stage::Deployment, &mut Problems::new()).unwrap();
     resolve::testing::in_context(&inputs, |cx| {
-        resolve::testing::order_by(cx, network, brokers)
+        resolve::testing::with_kafka_brokers(cx, network, brokers)
     })
 }
 

@@ -21,6 +21,7 @@ pub enum StateDatabase {
 #[derive(Clone, Debug, Serialize)]
 pub struct CouchDb {
     pub image: Image,
+    /// The name of CouchDB's administrator.
     pub user: String,
     pub env: Vec<EnvVar>,
     /// The Secret with its administrator's name and password.
@@ -30,7 +31,7 @@ pub struct CouchDb {
     pub resources: Resources,
 }
 
-/// An external CouchDB.
+/// A peer's CouchDB that fabkube does not run.
 #[derive(Clone, Debug, Serialize)]
 pub struct ExternalCouchDb {
     /// `host:port`.

@@ -12,7 +12,7 @@ pub struct Workload {
     /// ServiceAccount.
     pub name: String,
     pub namespace: String,
-    /// Selects the pods.
+    /// The labels that select the workload's pods.
     pub selector: Labels,
     #[serde(flatten)]
     pub template: PodTemplate,
@@ -21,16 +21,16 @@ pub struct Workload {
 /// The fields of a single pod.
 #[derive(Clone, Debug, Serialize)]
 pub struct PodTemplate {
-    /// For all objects that belong to it.
+    /// The labels of all objects that belong to the pod.
     pub labels: Labels,
-    /// Of its main container.
+    /// The image of the pod's main container.
     pub image: Image,
     pub pull_secrets: Vec<String>,
-    /// Of its main container.
+    /// The requests and limits of the pod's main container.
     pub resources: Resources,
     pub node_selector: BTreeMap<String, String>,
     pub tolerations: Vec<Toleration>,
-    /// The user's additions.
+    /// The user's additions to the pod, such as annotations, affinity and extra containers.
     pub pod: PodOptions,
 }
 

@@ -10,6 +10,7 @@ const POLICIES: &str = "    Readers: {Type: ImplicitMeta, Rule: \"ANY Readers\"}
     Admins: {Type: ImplicitMeta, Rule: \"MAJORITY Admins\"}
 ";
 
+/// The text of the new project's crypto-config.yaml.
 pub(super) fn crypto_config(choices: &Choices) -> String {
     let Choices {
         orgs,
@@ -45,13 +46,13 @@ pub(super) fn crypto_config(choices: &Choices) -> String {
     Template: {{Count: {peers}}} # peer0, peer1, …
     Users: {{Count: 1}} # User1; the administrator is created too
 ",
-            of_org(org, domain)
+            org_domain(org, domain)
         );
     }
     text
 }
 
-fn of_org(org: &str, domain: &str) -> String {
+fn org_domain(org: &str, domain: &str) -> String {
     format!("{}.{domain}", org.to_ascii_lowercase())
 }
 
@@ -59,7 +60,7 @@ fn of_org(org: &str, domain: &str) -> String {
 #[derive(Clone, Debug)]
 pub(super) struct Member {
     pub(super) kind: OrgKind,
-    /// What `--channel` calls it.
+    /// The organization's name, as `--channel` of `fabkube init` refers to it.
     pub(super) name: String,
     /// Its anchor in YAML.
     anchor: String,
@@ -121,7 +122,7 @@ pub(super) fn members(choices: &Choices) -> Vec<Member> {
         all.push(member(
             OrgKind::Peer,
             org,
-            &of_org(org, &choices.domain),
+            &org_domain(org, &choices.domain),
             "peer",
             choices.peers,
         ));
@@ -129,7 +130,8 @@ pub(super) fn members(choices: &Choices) -> Vec<Member> {
     all
 }
 
-/// Orderers and peers can have the same `Name`, but not the same MSP ID.
+/// Gives an orderer org another MSP ID if a peer org has the same one. The two can have the same
+/// `Name`, but not the same MSP ID.
 pub(super) fn separate_ids(members: &mut [Member]) {
     let (orderers, peers): (Vec<_>, Vec<_>) = members
         .iter_mut()
@@ -141,6 +143,7 @@ pub(super) fn separate_ids(members: &mut [Member]) {
     }
 }
 
+/// The text of the new project's configtx.yaml.
 pub(super) fn configtx(choices: &Choices, members: &[Member]) -> String {
     let (orderers, peers): (Vec<_>, Vec<_>) =
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
@@ -298,7 +301,7 @@ fn organization(org: &Member, hosts: &[String]) -> String {
     text
 }
 
-/// The orderers that agree on the order of transactions.
+/// The lines of configtx.yaml with the `OrdererType` and the consenters.
 fn consenters(consensus: ConsensusChoice, orgs: &[&Member]) -> String {
     let mut text = match consensus {
         ConsensusChoice::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",

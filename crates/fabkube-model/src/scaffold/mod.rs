@@ -14,46 +14,48 @@ use sample::Sample;
 use serde_json::json;
 use std::fmt::Write;
 
-/// What a user chooses.
+/// The user's choices for a new project, from which `fabkube init` writes its files.
 #[derive(Clone, Debug)]
 pub struct Choices {
-    /// See [`name_of`].
+    /// The network's name, as [`name_of`] derives it from a folder's name.
     pub name: String,
     pub consensus: ConsensusChoice,
     /// The organizations with peers, by name.
     pub orgs: Vec<String>,
-    /// Peers of each organization.
+    /// The number of peers in each organization.
     pub peers: u32,
     pub orderers: u32,
-    /// Empty for a company that only joins the channels of others. It has no orderers.
+    /// The channels to create. Empty for a company that only joins the channels of others, and has
+    /// no orderers.
     pub channels: Vec<NewChannel>,
     pub database: DatabaseKind,
     pub chaincode: Option<ChaincodeChoice>,
-    /// The sources of that chaincode, and a client.
+    /// The language of the sample chaincode and client to write; `None` for no sample.
     pub sample: Option<Sample>,
     /// The domain of the orderers; each organization has one below it.
     pub domain: String,
-    /// `None`: the network's name.
+    /// The namespace of the network; `None` to use the network's name.
     pub namespace: Option<String>,
     /// A release or a release line; `None` for the default release of the consensus type.
     pub fabric_version: Option<String>,
-    /// See `chaincode.registry` in values.yaml.
+    /// The registry for built chaincode images: `chaincode.registry` in values.yaml.
     pub registry: Option<String>,
     /// The published image of this fabkube, as `registry/repository:tag`.
     pub image: Option<&'static str>,
 }
 
-/// How orderers agree; only the types that make sense for new networks.
+/// The consensus types that `fabkube init` offers for a new network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConsensusChoice {
     Raft,
     Bft,
 }
 
-/// A channel and its organizations; no names mean all organizations.
+/// A channel of a new project.
 #[derive(Clone, Debug)]
 pub struct NewChannel {
     pub name: String,
+    /// The names of the member organizations; empty for all organizations with peers.
     pub orgs: Vec<String>,
 }
 
@@ -67,8 +69,9 @@ pub struct ChaincodeChoice {
 /// Where the code of a chaincode comes from.
 #[derive(Clone, Debug)]
 pub enum CodeOrigin {
+    /// A container image, with its tag.
     Image(String),
-    /// Relative to network.yaml.
+    /// A folder with sources that fabkube builds, relative to network.yaml.
     Folder(String),
 }
 
@@ -90,8 +93,8 @@ pub fn files(choices: &Choices, problems: &mut Problems) -> Result<Vec<ProjectFi
     Ok(files)
 }
 
-/// The same for an existing crypto-config.yaml, whose organizations replace those in `choices`.
-/// Without orderers or peers, it gets no channel.
+/// The files that complete a project with an existing crypto-config.yaml, whose organizations
+/// replace those in `choices`. Without orderers or peers, the project gets no channel.
 pub fn missing_files(
     choices: &Choices,
     existing: &Network,
@@ -131,8 +134,8 @@ fn other_files(
     Ok(files)
 }
 
-/// A review still lists the name of a generated file. The name of a sealed key changes with its
-/// recipients, so that change stays visible.
+/// The `.gitattributes` of a new project. A review still lists the name of a generated file. The
+/// name of a sealed key changes with its recipients, so that change stays visible.
 const GIT_ATTRIBUTES: &str = "\
 # The same files on every system
 * text=auto eol=lf
@@ -150,7 +153,8 @@ const GIT_ATTRIBUTES: &str = "\
 **/crypto-config/**/users/*/tls/ca.crt -linguist-generated -gitlab-generated
 ";
 
-/// The files for git. They may exist already, because the folder can be a repository.
+/// The `.gitignore` and `.gitattributes` of a new project. They may exist already, because the
+/// folder can be a repository.
 pub fn git_files() -> [ProjectFile; 2] {
     [
         (".gitignore", "# Private keys\n*_sk\n*.key\n*-key.pem\n"),
@@ -162,8 +166,8 @@ pub fn git_files() -> [ProjectFile; 2] {
     })
 }
 
-/// The name of the network in a folder, which is also valid for a namespace. It leaves room for
-/// suffixes such as `-operator`.
+/// Derives a network's name from a folder's name; `fabric` if nothing usable is left. The name is
+/// also valid for a namespace, and leaves room for suffixes such as `-operator`.
 pub fn name_of(folder: &str) -> String {
     const LONGEST: usize = 30;
     let folder = folder.trim_start_matches(|c: char| !c.is_ascii_alphabetic());

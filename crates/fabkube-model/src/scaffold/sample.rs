@@ -5,10 +5,11 @@ use super::ProjectFile;
 /// The name of the sample's chaincode, which is also that in its client.
 pub const CHAINCODE: &str = "assets";
 
-/// The folder of its sources.
+/// The folder of the sample chaincode's sources, in the project.
 pub const FOLDER: &str = "chaincode";
 
-/// The channel in the sources of the clients.
+/// The channel name in the sources of the sample clients, which `init` replaces with the project's
+/// first channel.
 pub const CHANNEL: &str = "mychannel";
 
 /// The language of a sample.
@@ -27,7 +28,7 @@ macro_rules! files {
 }
 
 impl Sample {
-    /// The folders `chaincode` and `client`, whose client calls this channel.
+    /// The files of the sample's folders `chaincode` and `client`. The client calls `channel`.
     pub(super) fn files(self, channel: &str) -> impl Iterator<Item = ProjectFile> {
         let files: &[(&str, &str)] = match self {
             Self::Go => files!("app":
@@ -48,7 +49,8 @@ impl Sample {
         })
     }
 
-    /// The commands with which its client reads `car1`, in the project folder.
+    /// The shell commands that run the sample's client from the project folder, to read the asset
+    /// `car1`.
     pub fn client_commands(self) -> &'static str {
         match self {
             Self::Go => "fabkube connect -- go run -C client . evaluate Read car1",

@@ -1,6 +1,6 @@
 //! A folder where files are added, but never overwritten or deleted. Only renewals, revocations,
-//! new networks and `channel genesis --replace` replace files. `crypto` and `channel` decide what is
-//! in it.
+//! new networks and `channel genesis --replace` replace files. `crypto` and `channel` decide what
+//! is in it.
 
 mod staged;
 #[cfg(test)]
@@ -32,15 +32,15 @@ pub enum Added {
 #[derive(Debug)]
 pub struct Store {
     dir: Dir,
-    /// Without it, the store looks like a clone without private keys.
+    /// The access to private keys. If it is `None`, the store looks like a clone without them.
     keys: Option<KeyDir>,
-    /// The changes since [`Store::begin`]. Without it, each change goes to the disk at once.
+    /// The changes since [`Store::begin`]. If it is `None`, each change goes to the disk at once.
     staged: Option<RwLock<Staged>>,
     has_written: AtomicBool,
 }
 
-/// How long a run waits for another one: longer than generating keys takes.
-const TIME_TO_GET_CLAIM: Duration = Duration::from_secs(120);
+/// How long a run waits for another one to unlock the store: longer than generating keys takes.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(120);
 
 impl Drop for Store {
     fn drop(&mut self) {
@@ -64,7 +64,8 @@ impl Store {
         Ok(store)
     }
 
-    /// `None` unless it comes from [`Store::with_keys`].
+    /// The access to the store's private keys; `None` unless the store comes from
+    /// [`Store::with_keys`].
     pub fn key_dir(&self) -> Option<&KeyDir> {
         self.keys.as_ref()
     }
@@ -79,7 +80,7 @@ impl Store {
         }
     }
 
-    /// Its folder on disk, without the staged changes.
+    /// The store's folder on disk, without the staged changes.
     pub fn dir(&self) -> &Dir {
         &self.dir
     }
@@ -113,7 +114,8 @@ impl Store {
         self.dir.read(below)
     }
 
-    /// Like [`Store::read`], for a file that may contain a private key.
+    /// The bytes of a file that may contain a private key. `None` if it does not exist, or if it is
+    /// a private key and the store does not come from [`Store::with_keys`].
     pub fn read_secret(&self, below: &Path) -> Result<Option<SecretBytes>, fs::Error> {
         if let Some(staged) = self.staged()
             && let Some(file) = staged.files.get(below)
@@ -156,8 +158,9 @@ impl Store {
         Ok(names)
     }
 
-    /// The first of today's [`dated`] names that is not in use at the top of the store.
-    pub fn free_folder(&self, stem: &str) -> Result<PathBuf, fs::Error> {
+    /// An unused name for a new folder at the top of the store: the first of today's [`dated`]
+    /// names for `stem`.
+    pub fn unused_dated_folder(&self, stem: &str) -> Result<PathBuf, fs::Error> {
         let today = clock::now().date();
         let mut number = 1;
         loop {
@@ -228,7 +231,7 @@ impl Store {
                 self.dir.clear_scratch()?;
                 return Ok(dir_lock);
             }
-            if begun.elapsed() > TIME_TO_GET_CLAIM {
+            if begun.elapsed() > LOCK_TIMEOUT {
                 let message = format!("another fabkube is using `{dir}`");
                 let help = "wait until it has ended, or stop it, and run this command again";
                 return Err(Problem::new(Code::ProjectLocked, message).help(help).into());
@@ -243,12 +246,12 @@ impl Store {
         }
     }
 
-    /// Flushes the added files to disk.
-    pub fn keep(&self) -> Result<(), fs::Error> {
+    /// Flushes the added files to disk. Does nothing while changes are staged.
+    pub fn sync_to_disk(&self) -> Result<(), fs::Error> {
         if self.is_staging() {
             Ok(())
         } else {
-            self.dir.keep()
+            self.dir.sync_to_disk()
         }
     }
 

@@ -7,21 +7,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, RwLock};
 
+/// The changes of a store that are not written to disk yet.
 #[derive(Debug, Default)]
 pub(super) struct Staged {
-    /// The result of the changes; `None` for a removed file.
+    /// The staged content of each changed file, by its path in the store; `None` for a removed
+    /// file.
     pub files: BTreeMap<PathBuf, Option<Arc<File>>>,
-    /// In the order in which a killed run must have made them: a key before its certificate.
+    /// The changes, in the order in which they must be written so that a killed run does no harm: a
+    /// key before its certificate.
     changes: Vec<Change>,
     /// What was at each path before its first change; `None` for nothing.
     before: BTreeMap<PathBuf, Option<SecretBytes>>,
-    /// See [`Store::hide`]. None of these paths is below another.
+    /// The paths on disk that [`Store::hide`] treats as missing. None of them is below another.
     hidden: BTreeSet<PathBuf>,
 }
 
 #[derive(Debug)]
 pub(super) struct File {
-    /// Relative to its new folder, or else to the store.
+    /// The file's path, relative to its folder in a `Change::AddFolder`, and otherwise to the
+    /// store.
     path: PathBuf,
     pub bytes: SecretBytes,
     mode: FileMode,
@@ -89,7 +93,8 @@ impl Staged {
         names.retain(|name| !matches!(self.files.get(&dir.join(name)), Some(None)));
     }
 
-    /// Paths are sorted by component, so the content of a folder is one range.
+    /// The paths of the staged files below `dir`, relative to it. Paths are sorted by component, so
+    /// the content of a folder is one range.
     fn below(&self, dir: &Path) -> impl Iterator<Item = &Path> {
         let rest = self.files.range(dir.to_path_buf()..);
         rest.map_while(move |(path, _)| path.strip_prefix(dir).ok())
@@ -178,8 +183,9 @@ impl Store {
         Ok(())
     }
 
-    /// A path at which a commit would meet something that this run has not read. Fails if the
-    /// changes cannot be written. Call it with the store's lock, before [`Store::commit`].
+    /// The first staged path that has changed on disk since this run read it; `None` if a commit is
+    /// safe. Fails if the changes cannot be written. Call it with the store's lock, before
+    /// [`Store::commit`].
     pub fn find_conflict(&self) -> Result<Option<PathBuf>, fs::Error> {
         let Some(staged) = self.staged().filter(|staged| !staged.changes.is_empty()) else {
             return Ok(None);
@@ -218,7 +224,7 @@ impl Store {
         if !changes.is_empty() {
             self.dir.close_scratch();
             *self.has_written.get_mut() = false;
-            self.keep()?;
+            self.sync_to_disk()?;
         }
         Ok(())
     }
@@ -226,7 +232,7 @@ impl Store {
     fn apply(&self, change: &Change) -> Result<(), fs::Error> {
         if let Change::Remove(_) | Change::Write(_, Existing::Replace) = change {
             // The copy of the old file must survive a power failure.
-            self.keep()?;
+            self.sync_to_disk()?;
         }
         match change {
             Change::Write(file, existing) => self.write(file.to_write(), *existing),

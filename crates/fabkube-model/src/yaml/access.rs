@@ -9,10 +9,11 @@ use serde::de::{DeserializeSeed, MapAccess, SeqAccess};
 
 type Result<T> = std::result::Result<T, Failure>;
 
-/// The items of a list.
+/// Gives serde the items of a YAML list.
 pub(super) struct Items<'i, I> {
-    /// With their indexes.
+    /// The remaining items, each with its index.
     pub items: I,
+    /// The deserializer of the list itself.
     pub of: &'i De<'i>,
 }
 
@@ -37,16 +38,19 @@ impl<'de, 'i, I: Iterator<Item = (usize, &'i YamlNode)>> SeqAccess<'de> for Item
 /// An entry of a mapping, with the name of its field if it is read into a struct.
 pub(super) struct Field<'f> {
     pub key: &'f YamlNode,
+    /// The name of the struct field that the key matches; `None` for an entry of a map.
     pub name: Option<&'static str>,
     pub value: &'f YamlNode,
 }
 
-/// The entries of a mapping. `value` is the entry whose key was read last.
+/// Gives serde the entries of a YAML mapping.
 pub(super) struct Fields<'f> {
-    /// Not generic, because serde's code for each struct would be compiled again for each type of
-    /// iterator.
+    /// The entries whose keys have not been read yet. The iterator is not generic, because serde's
+    /// code for each struct would be compiled again for each type of iterator.
     pub remaining: std::vec::IntoIter<Field<'f>>,
+    /// The entry whose key was read last, until its value is read.
     pub value: Option<Field<'f>>,
+    /// The deserializer of the mapping itself.
     pub of: &'f De<'f>,
 }
 
@@ -89,9 +93,11 @@ impl<'de> MapAccess<'de> for Fields<'_> {
     }
 }
 
-/// What a `Spanned` asks for: file, line, start and end of the columns, value.
+/// Gives a `Spanned` its parts as a sequence: file, line, start and end of the columns, value.
 pub(super) struct Placed<'n> {
+    /// How many parts have been read so far.
     pub next: u8,
+    /// The deserializer of the value whose place is read.
     pub place: De<'n>,
 }
 

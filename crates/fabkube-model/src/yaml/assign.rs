@@ -11,7 +11,7 @@ const MOST_ITEMS: usize = 65_536;
 /// The most keys and indexes that Helm accepts in one path.
 const MOST_STEPS: usize = 30;
 
-/// How the values are read.
+/// Which of `--set`, `--set-string` and `--set-file` was used, and so how its values are read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SetKind {
     /// `--set`: `true`, `false`, `null` and whole numbers have their own type; everything else is
@@ -24,7 +24,7 @@ pub enum SetKind {
     File,
 }
 
-/// One `path=value`.
+/// One `path=value` of an option such as `--set`.
 #[derive(Clone, Debug)]
 pub struct Assignment {
     pub path: Vec<PathStep>,

@@ -3,14 +3,14 @@
 use serde::de::{Deserialize, Deserializer, EnumAccess, Visitor};
 use std::fmt;
 
-/// The name under which a [`Choice`] asks the reader for any text.
+/// The enum name by which a [`VariantName`] tells the deserializer to accept any text.
 pub(super) const CHOICE: &str = "$fabkube::yaml::Choice";
 
 /// An enum whose variants have names in files.
 pub trait Variants: Copy + PartialEq + 'static {
     /// All variants.
     const ALL: &[Self];
-    /// Their names, in the same order.
+    /// The name of each variant in files, in the order of `ALL`.
     const NAMES: &[&str];
 }
 
@@ -28,12 +28,12 @@ impl<T: Variants> VariantName<T> {
         self.variant
     }
 
-    /// Whether it names this variant.
+    /// Whether the user wrote the name of `variant`.
     pub fn is(&self, variant: T) -> bool {
         self.variant == Some(variant)
     }
 
-    /// Whether it has a name, even an unknown one.
+    /// Whether the user wrote a name, even an unknown one.
     pub fn is_set(&self) -> bool {
         !self.text.is_empty()
     }

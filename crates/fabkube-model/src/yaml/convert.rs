@@ -6,7 +6,7 @@ use super::node::Scalar;
 use super::read::{Rules, Typing};
 use super::scalar::{Resolved, go_int, legacy_bool};
 
-/// The width of an integer field.
+/// The signedness and the number of bits of an integer field.
 #[derive(Clone, Copy)]
 pub(super) enum Width {
     Signed(u32),
@@ -34,7 +34,7 @@ impl Width {
             .then_some(value)
     }
 
-    /// The expected value, for a message.
+    /// Describes the numbers that fit, for a message: "a whole number from 0 to 255".
     pub(super) fn expected(self) -> String {
         match self {
             Width::Signed(64) => "a whole number".into(),
@@ -44,7 +44,8 @@ impl Width {
     }
 }
 
-/// A field of type bool. v4 also accepts the words of YAML 1.1 here (`yes`, `off`), quoted or not.
+/// Converts a scalar for a field of type bool; `None` if it is not a boolean. yaml v4 also accepts
+/// the words of YAML 1.1 here (`yes`, `off`), quoted or not.
 pub(super) fn boolean(scalar: &Scalar, rules: Rules) -> Option<bool> {
     match (rules.typing, scalar.resolved(rules.dialect).ok()?) {
         (_, Resolved::Bool(b)) => Some(b),
@@ -61,8 +62,8 @@ pub(super) fn boolean(scalar: &Scalar, rules: Rules) -> Option<bool> {
     }
 }
 
-/// A field of an integer type. yaml.v2 truncates floats, v4 accepts only whole ones. mapstructure
-/// also parses strings.
+/// Converts a scalar for an integer field; `None` if it is not a number, or does not fit `width`.
+/// yaml.v2 truncates floats, v4 accepts only whole ones. mapstructure also parses strings.
 pub(super) fn integer(scalar: &Scalar, width: Width, rules: Rules) -> Option<i128> {
     let in_v2 = matches!(rules.dialect, Dialect::V2 | Dialect::V2Structs);
     let value = match scalar.resolved(rules.dialect).ok()? {
@@ -79,9 +80,9 @@ pub(super) fn integer(scalar: &Scalar, width: Width, rules: Rules) -> Option<i12
     width.fitting(value)
 }
 
-/// A field of type string: the text of the scalar (`version: 1.10` stays `1.10`). mapstructure gets
-/// a value that is already resolved and converts it back to text: `010` becomes `8`, `1.10` becomes
-/// `1.1`, `yes` becomes `1`.
+/// Converts a scalar for a string field; `None` if it does not match its tag. Go's YAML libraries
+/// keep the text (`1.10` stays `1.10`). mapstructure gets a resolved value and converts it back to
+/// text: `010` becomes `8`, `1.10` becomes `1.1`, `yes` becomes `1`.
 pub(super) fn string(scalar: &Scalar, rules: Rules) -> Option<String> {
     let resolved = scalar.resolved(rules.dialect).ok()?;
     if rules.typing == Typing::Go {
@@ -98,7 +99,8 @@ pub(super) fn string(scalar: &Scalar, rules: Rules) -> Option<String> {
     })
 }
 
-/// Reads the string `[a, b]` as a list, like `customDecodeHook` in Fabric's viperutil.
+/// Reads the string `[a, b]` as a list, like `customDecodeHook` in Fabric's viperutil. `None` if
+/// the text is not in brackets.
 pub(super) fn listed(text: &str) -> Option<Vec<String>> {
     let inner = text.strip_prefix('[')?.strip_suffix(']')?;
     Some(

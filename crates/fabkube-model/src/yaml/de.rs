@@ -15,10 +15,11 @@ use serde::forward_to_deserialize_any;
 
 type Result<T> = std::result::Result<T, Failure>;
 
-/// A value to be read.
+/// The serde deserializer for one node of a YAML tree.
 #[derive(Clone, Copy)]
 pub(super) struct De<'n> {
     pub node: &'n YamlNode,
+    /// The path from the top of the file to `node`, for messages.
     pub path: Path<'n>,
     pub context: &'n Context,
 }
@@ -76,7 +77,7 @@ impl De<'_> {
         })
     }
 
-    /// A map with any keys.
+    /// Passes the entries of a mapping to `visitor`, as a map that accepts any key.
     fn entries<'de, 'm, V: Visitor<'de>>(
         &self,
         entries: impl Iterator<Item = &'m (YamlNode, YamlNode)>,
@@ -159,8 +160,8 @@ impl De<'_> {
         fields
     }
 
-    /// configtxgen panics if its YAML library does not read a key as a string
-    /// (`toMapStringInterface` in viperutil).
+    /// Reports a key that is not a scalar, or that configtxgen's YAML library does not read as a
+    /// string. configtxgen panics on such a key (`toMapStringInterface` in viperutil).
     fn check_key(&self, key: &YamlNode) {
         let YamlContent::Scalar(scalar) = &key.content else {
             return self

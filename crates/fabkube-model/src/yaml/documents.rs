@@ -22,8 +22,9 @@ pub fn documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
     Ok(found)
 }
 
-/// The same for a text that a person has written for kubectl, which reads YAML 1.1: `0440` is an
-/// octal number, `no` is false, and `<<` merges maps.
+/// Parses a text that a person has written for kubectl into one value per document, without empty
+/// documents. kubectl reads YAML 1.1: `0440` is an octal number, `no` is false, and `<<` merges
+/// maps. Fails with the line (counted from 1, or 0 if it is unknown) and a message.
 pub fn written_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
     let begins_document = |line: &str| {
         let rest = line.strip_prefix("---");
@@ -33,7 +34,7 @@ pub fn written_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
     let mut found = Vec::new();
     let mut lines_before = 0;
     for document in lines.chunk_by(|_, next| !begins_document(next)) {
-        let value = written(&(document.join("\n") + "\n"))
+        let value = written_document(&(document.join("\n") + "\n"))
             .map_err(|(line, reason)| (line.saturating_add(lines_before), reason))?;
         if !value.is_null() {
             found.push(value);
@@ -43,8 +44,9 @@ pub fn written_documents(text: &str) -> Result<Vec<Value>, (u32, String)> {
     Ok(found)
 }
 
-/// Reads one such document, as values.yaml is read. It keeps its nulls.
-pub(crate) fn written(text: &str) -> Result<Value, (u32, String)> {
+/// Parses one handwritten YAML document, as values.yaml is read, and keeps its nulls. Fails with
+/// the line (0 if it is unknown) and the message of the first problem.
+pub(crate) fn written_document(text: &str) -> Result<Value, (u32, String)> {
     let mut problems = Problems::new();
     let read = super::parse(Path::new(""), text, &mut problems)
         .map(|tree| tree.merged(Dialect::Strict, &mut problems))

@@ -6,20 +6,20 @@ use super::node::{Scalar, Style, YamlContent, YamlNode};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PathStep {
     Key(String),
-    /// Counted from 0.
+    /// An index into a list, counted from 0.
     Index(usize),
 }
 
 impl YamlNode {
     /// Whether no value was written: nothing after a key, or a map with only such keys.
-    pub fn says_nothing(&self) -> bool {
+    pub fn is_blank(&self) -> bool {
         match &self.content {
             YamlContent::Scalar(Scalar { text, style, tag }) => {
                 text.is_empty() && *style == Style::Plain && tag.is_none()
             }
             YamlContent::Sequence(_) => false,
             YamlContent::Mapping(entries) => {
-                !entries.is_empty() && entries.iter().all(|(_, value)| value.says_nothing())
+                !entries.is_empty() && entries.iter().all(|(_, value)| value.is_blank())
             }
         }
     }
@@ -38,7 +38,7 @@ impl YamlNode {
                     .find(|(k, _)| k.text().is_some() && k.text() == key.text());
                 match old {
                     Some((old_key, old)) => {
-                        if !value.says_nothing() {
+                        if !value.is_blank() {
                             *old_key = key;
                         }
                         old.overlay(value);
@@ -47,7 +47,7 @@ impl YamlNode {
                 }
             }
             self.place = over.place;
-        } else if !over.says_nothing() {
+        } else if !over.is_blank() {
             *self = over;
         }
     }

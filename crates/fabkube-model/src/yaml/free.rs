@@ -10,13 +10,15 @@ use std::fmt;
 /// A map of [`Free`] values, in the user's order.
 pub type FreeMap = Ordered<Spanned<Free>>;
 
-/// Any value, resolved without a known type, with the places of everything in it.
+/// A YAML value of any type, with the places of everything in it. It holds settings that fabkube
+/// passes on unchanged, such as Kubernetes structures.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Free {
     #[default]
     Null,
     Bool(bool),
     Int(i64),
+    /// A whole number that is too large for an `i64`.
     Unsigned(u64),
     Float(f64),
     Text(String),
@@ -25,9 +27,9 @@ pub enum Free {
 }
 
 impl Free {
-    /// Data that has no places of its own, with one for all its parts.
-    pub(crate) fn at(value: &Value, place: &Place) -> Self {
-        let placed = |value| Spanned::new(Self::at(value, place), place.clone());
+    /// Converts plain data, and gives all its keys and values the same `place`.
+    pub(crate) fn from_value(value: &Value, place: &Place) -> Self {
+        let placed = |value| Spanned::new(Self::from_value(value, place), place.clone());
         match value {
             Value::Null | Value::Tagged(_) => Free::Null,
             Value::Bool(word) => Free::Bool(*word),
@@ -47,7 +49,8 @@ impl Free {
         }
     }
 
-    /// As data with its nulls, which remove fields in a patch.
+    /// The value as plain data without places. Keys whose value is null stay, because they remove
+    /// fields in a patch.
     pub(crate) fn data_with_nulls(&self) -> Value {
         match self {
             Free::List(items) => items.iter().map(|item| item.data_with_nulls()).collect(),
@@ -70,7 +73,7 @@ impl Free {
         }
     }
 
-    /// The text, if this is one.
+    /// The text of a string; `None` for all other values.
     pub fn text(&self) -> Option<&str> {
         if let Free::Text(text) = self {
             Some(text)
@@ -79,8 +82,8 @@ impl Free {
         }
     }
 
-    /// A single value as text; `None` for null, lists and maps.
-    pub fn single(&self) -> Option<String> {
+    /// A string, number or boolean as text; `None` for null, lists and maps.
+    pub fn scalar_text(&self) -> Option<String> {
         match self {
             Free::Bool(word) => Some(word.to_string()),
             Free::Int(number) => Some(number.to_string()),
@@ -110,7 +113,8 @@ impl Free {
         }
     }
 
-    /// As data, without keys whose value is null: they mean nothing to Helm and Kubernetes.
+    /// The value as plain data without places. Keys whose value is null are left out, because they
+    /// mean nothing to Helm and Kubernetes.
     pub fn data(&self) -> Value {
         match self {
             Free::Null => Value::Null,
@@ -126,7 +130,7 @@ impl Free {
 }
 
 impl FreeMap {
-    /// As data, see [`Free::data`].
+    /// The map as plain data, without places and without keys whose value is null.
     pub fn data(&self) -> Value {
         let given = self.iter().filter(|(_, value)| value.value != Free::Null);
         Value::Mapping(

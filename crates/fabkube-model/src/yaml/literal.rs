@@ -3,7 +3,8 @@
 
 use std::borrow::Cow;
 
-/// A string on one line: plain if no reader could misread it, otherwise in quotes.
+/// Writes a string as a YAML scalar on one line: plain if no reader could misread it, otherwise in
+/// quotes.
 pub(super) fn one_line(text: &str) -> Cow<'_, str> {
     if is_plain(text) {
         return text.into();
@@ -52,19 +53,20 @@ pub(super) fn block(text: &str) -> Option<&'static str> {
     })
 }
 
-/// Some readers drop a line that has only spaces, or end the block there.
+/// Whether a line has spaces or tabs, and nothing else. Some readers drop such a line, or end the
+/// block there.
 fn is_blank(line: &str) -> bool {
     !line.is_empty() && line.bytes().all(|byte| matches!(byte, b' ' | b'\t'))
 }
 
-/// Like `split('\n')`, which takes several times as long for short lines.
+/// Splits a text at `\n`, several times faster than `split` for short lines.
 pub(super) fn lines(text: &str) -> impl Iterator<Item = &str> {
     let mut start = 0;
     let ends = memchr::memchr_iter(b'\n', text.as_bytes()).chain([text.len()]);
     ends.map(move |end| &text[std::mem::replace(&mut start, end + 1)..end])
 }
 
-/// Whether every reader accepts the character unescaped. Tabs and line ends do not count.
+/// Whether every YAML reader accepts the character unescaped. False for tabs and line ends.
 pub fn is_printable(c: char) -> bool {
     match c {
         ' '..='~' => true,
@@ -94,13 +96,13 @@ fn is_plain(text: &str) -> bool {
             || !text.contains(": ") && !text.contains(" #") && text.chars().all(is_printable))
 }
 
-/// Like `all`, but it does not stop early, so the processor can test many bytes at once. Most of
-/// the output passes through here.
+/// Whether all bytes of a text are allowed. Unlike `all`, this does not stop early, so the
+/// processor can test many bytes at once. Most of the output passes through here.
 fn all_bytes(text: &str, is_allowed: impl Fn(u8) -> bool) -> bool {
     text.bytes().fold(true, |all, byte| all & is_allowed(byte))
 }
 
-/// Whether a reader could read it as null, a boolean or a special number.
+/// Whether a YAML reader could read the text as null, a boolean or a special number.
 fn is_word(text: &str) -> bool {
     [
         "y", "n", "yes", "no", "on", "off", "true", "false", "null", "inf", "nan",
@@ -109,8 +111,8 @@ fn is_word(text: &str) -> bool {
     .any(|word| text.eq_ignore_ascii_case(word))
 }
 
-/// Whether a reader could read it as a number, a date or a time: it has a digit, and only
-/// characters that these can have.
+/// Whether a YAML reader could read the text as a number, a date or a time: it has a digit, and
+/// only characters that these can have.
 fn is_number_like(text: &str) -> bool {
     text.bytes()
         .all(|byte| byte.is_ascii_hexdigit() || b"xXoO_.:+-TtZz ".contains(&byte))

@@ -3,10 +3,10 @@
 //!
 //! Fabric reads its files with Go's YAML libraries, which differ from YAML 1.2 and from each other
 //! in values such as `yes` and `010`, in the order of merges (`<<`), and in duplicate keys.
-//! Therefore, [`parse`] first builds a tree that keeps text, order and lines. [`YamlNode::merged`]
-//! applies merges and duplicate keys according to a [`Dialect`]. [`read`] then fills a serde struct
-//! (a mirror of the file), with [`Rules`] for keys and scalars. Values files are merged between the
-//! last two steps ([`YamlNode::overlay`], [`YamlNode::set`]).
+//! Therefore, [`parse()`] first builds a tree that keeps text, order and lines.
+//! [`YamlNode::merged`] applies merges and duplicate keys according to a [`Dialect`]. [`read()`]
+//! then fills a serde struct (a mirror of the file), with [`Rules`] for keys and scalars. Values
+//! files are merged between the last two steps ([`YamlNode::overlay`], [`YamlNode::set`]).
 
 mod access;
 mod assign;
@@ -29,7 +29,7 @@ mod text;
 
 pub use assign::{Assignment, SetKind, assignments};
 pub use choice::{VariantName, Variants};
-pub(crate) use documents::written;
+pub(crate) use documents::written_document;
 pub use documents::{documents, written_documents};
 pub use edit::PathStep;
 pub use free::{Free, FreeMap};
@@ -45,7 +45,7 @@ pub use text::to_text;
 /// A Kubernetes object, or a part of one, as data.
 pub use serde_yaml::{Mapping, Value};
 
-/// Any value as data, for [`to_text`]. The error is that of its `Serialize`.
+/// Serializes any value into YAML data, for [`to_text`]. Fails with the message of its `Serialize`.
 pub fn value_of<T: serde::Serialize>(value: &T) -> Result<Value, String> {
     serde_yaml::to_value(value).map_err(|e| e.to_string())
 }

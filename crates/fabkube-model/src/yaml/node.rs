@@ -3,7 +3,8 @@
 
 use crate::diag::Place;
 
-/// A value as written. An alias is a copy of what its anchor names, with the anchor's places.
+/// A YAML value as written, with its place in the file. An alias is a copy of what its anchor
+/// names, with the anchor's places.
 #[derive(Clone, Debug)]
 pub struct YamlNode {
     pub content: YamlContent,
@@ -11,7 +12,7 @@ pub struct YamlNode {
     pub place: Place,
 }
 
-/// What a value is.
+/// The content of a YAML node: a scalar, a list or a map.
 #[derive(Clone, Debug)]
 pub enum YamlContent {
     Scalar(Scalar),
@@ -40,7 +41,7 @@ impl Scalar {
     }
 }
 
-/// Whether a scalar can be something other than a string.
+/// Whether a scalar is quoted, which decides whether it can be something other than a string.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Style {
     /// Without quotes: the text decides its type.
@@ -50,7 +51,7 @@ pub enum Style {
 }
 
 impl YamlNode {
-    /// The value of an empty file, or of a key without a value.
+    /// A null node, like the value of an empty file or of a key without a value.
     pub fn null(place: Place) -> Self {
         Self::plain("", place)
     }
@@ -61,7 +62,7 @@ impl YamlNode {
         Self { content, place }
     }
 
-    /// A scalar without quotes.
+    /// An unquoted scalar, whose type follows from its text.
     pub fn plain(text: impl Into<String>, place: Place) -> Self {
         Self {
             content: YamlContent::Scalar(Scalar::untagged(text, Style::Plain)),
@@ -69,7 +70,7 @@ impl YamlNode {
         }
     }
 
-    /// A string.
+    /// A quoted scalar, which is a string whatever its text.
     pub fn string(text: impl Into<String>, place: Place) -> Self {
         Self {
             content: YamlContent::Scalar(Scalar::untagged(text, Style::Quoted)),
@@ -89,7 +90,8 @@ impl YamlNode {
             .map(|(_, value)| value)
     }
 
-    /// Like [`YamlNode::get`].
+    /// The mutable value of a key, or `None` if there is no such key or this is not a mapping. The
+    /// last of duplicate keys counts.
     pub fn get_mut(&mut self, key: &str) -> Option<&mut YamlNode> {
         let YamlContent::Mapping(entries) = &mut self.content else {
             return None;
@@ -100,7 +102,7 @@ impl YamlNode {
             .map(|(_, value)| value)
     }
 
-    /// The text of a scalar.
+    /// The text of a scalar of any type; `None` for a list or a map.
     pub fn text(&self) -> Option<&str> {
         match &self.content {
             YamlContent::Scalar(scalar) => Some(&scalar.text),

@@ -8,7 +8,7 @@ use crate::diag::{Code, Place, Problem, Problems, near};
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-/// The state of a reader.
+/// The rules for reading one YAML tree, and the problems found so far.
 pub(super) struct Context {
     pub rules: Rules,
     pub problems: RefCell<Problems>,
@@ -36,7 +36,7 @@ impl Context {
         }
     }
 
-    /// Reports a wrong value.
+    /// Reports a value of the wrong type. `expected` describes the right type, such as "a list".
     pub(super) fn wrong(&self, node: &YamlNode, path: Path<'_>, expected: &str) {
         let found = match &node.content {
             YamlContent::Scalar(_) if node.is_null() => "empty".to_string(),
@@ -155,10 +155,10 @@ impl Context {
     }
 }
 
-/// The expected value of a boolean field.
+/// How messages describe the expected value of a boolean field.
 pub(super) const BOOLEAN: &str = "true or false";
 
-/// How to write a value in the expected form.
+/// The help that shows how to write a value as the `expected` type, if the mistake is a common one.
 fn in_form(node: &YamlNode, key: &str, expected: &str, file: &str) -> Option<String> {
     match (&node.content, expected) {
         (YamlContent::Scalar(scalar), "a list")

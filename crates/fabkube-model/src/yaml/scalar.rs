@@ -9,10 +9,11 @@ use super::node::{Scalar, Style};
 pub(super) enum Resolved {
     Null,
     Bool(bool),
-    /// At least `i64::MIN`, at most `u64::MAX`.
+    /// A whole number from `i64::MIN` to `u64::MAX`.
     Int(i128),
     Float(f64),
-    /// Its own text. This includes dates, which both libraries show as text if the type is unknown.
+    /// A string, whose content is the scalar's text. This includes dates, which both libraries read
+    /// as text if the type is unknown.
     Text,
 }
 
@@ -67,8 +68,8 @@ fn plain(text: &str, dialect: Dialect) -> Resolved {
     }
 }
 
-/// The other words for true and false in YAML 1.1. yaml.v2 accepts them everywhere, v4 only for
-/// boolean fields.
+/// Parses YAML 1.1's additional words for true and false, such as `yes` and `off`. yaml.v2 accepts
+/// them everywhere, v4 only for boolean fields.
 pub(super) fn legacy_bool(text: &str) -> Option<bool> {
     match text {
         "y" | "Y" | "yes" | "Yes" | "YES" | "on" | "On" | "ON" => Some(true),
@@ -102,8 +103,8 @@ fn number(text: &str) -> Resolved {
     }
 }
 
-/// Go's `strconv.ParseInt(text, 0, 64)` and `ParseUint`, without underscores: `0x`, `0b`, `0o`, and
-/// a leading 0 for octal.
+/// Parses an integer like Go's `strconv.ParseInt(text, 0, 64)` and `ParseUint`, without
+/// underscores: `0x`, `0b`, `0o`, and a leading 0 for octal. `None` if it is invalid or too large.
 pub(super) fn go_int(text: &str) -> Option<i128> {
     let (sign, digits) = match text.as_bytes().first()? {
         b'-' => (-1, &text[1..]),

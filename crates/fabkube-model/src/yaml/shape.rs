@@ -7,25 +7,26 @@ use serde::de::{
 };
 use serde::forward_to_deserialize_any;
 
-/// The type of a value.
+/// The YAML structure that a Rust type is read from, with all keys and their types.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Shape {
     /// Any value.
     #[default]
     Any,
     Text,
-    /// One of these names.
+    /// A string that must be one of the listed names.
     Choice(&'static [&'static str]),
+    /// A boolean.
     Truth,
     Number,
     List(Box<Shape>),
-    /// A map with any keys.
+    /// A map with any keys, whose values have the given shape.
     Map(Box<Shape>),
-    /// A map with known keys.
+    /// A map with known keys, each with the shape of its value.
     Struct(Vec<(&'static str, Shape)>),
 }
 
-/// The shape of a Rust type. The error is that of its `Deserialize`.
+/// Finds the keys and types that `T` is read from. Fails with the message of its `Deserialize`.
 pub fn shape<T: DeserializeOwned>() -> Result<Shape, String> {
     let mut shape = Shape::Any;
     T::deserialize(ShapeRecorder { shape: &mut shape }).map_err(|e| e.to_string())?;

@@ -8,10 +8,10 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Deref;
 
-/// The name under which a [`Spanned`] asks the reader for its place.
+/// The newtype name by which a [`Spanned`] asks the deserializer for its place.
 pub(super) const SPANNED: &str = "$fabkube::yaml::Spanned";
 
-/// A value and its place, for example a field `name: Spanned<String>`. Only [`super::read`] sets
+/// A value and its place, for example a field `name: Spanned<String>`. Only [`super::read()`] sets
 /// the place; other readers and `Default` leave it empty. Places do not matter for equality.
 #[derive(Clone, Debug, Default)]
 pub struct Spanned<T> {

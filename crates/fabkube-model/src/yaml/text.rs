@@ -9,7 +9,7 @@ use super::literal::{block, lines, one_line};
 use serde_yaml::Value;
 
 /// A value as a YAML document with a final line end. Every reader of YAML 1.1 or 1.2 reads the same
-/// data from it. Tags are not written, and keys must be scalars, as [`super::documents`] ensures.
+/// data from it. Tags are not written, and keys must be scalars, as [`super::documents()`] ensures.
 pub fn to_text(value: &Value) -> String {
     let mut out = String::new();
     write(Position::Document, &mut out, value);
@@ -46,8 +46,8 @@ fn write(position: Position, out: &mut String, value: &Value) {
     }
 }
 
-/// A source of a projected volume, on one line. A Job has two for each node, which would be most
-/// of its lines.
+/// A source of a projected volume, written on one line; `None` for other list items. A Job has two
+/// sources for each node, which would otherwise be most of its lines.
 fn projected_source(item: &Value) -> Option<String> {
     let is_source = item.as_mapping()?.len() == 1
         && ["secret", "configMap"]
@@ -56,7 +56,7 @@ fn projected_source(item: &Value) -> Option<String> {
     is_source.then(|| in_flow_style(item))?
 }
 
-/// `None` unless all scalars are simple names.
+/// A value in YAML's flow style (`{a: [b]}`); `None` unless all its scalars are simple names.
 fn in_flow_style(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => text
@@ -132,7 +132,7 @@ impl Position {
 
     fn begin_entry(self, out: &mut String, index: usize) {
         match (self, index) {
-            // It continues the line after `- `.
+            // The first entry continues the line after `- `.
             (Self::Item(_), 0) => return,
             (Self::Key(_), 0) => out.push('\n'),
             _ => {}

@@ -9,7 +9,7 @@ use fabric_proto::configtx::Config;
 use fabric_proto::rpc::peer::{BlockchainInfo, ChannelQueryResponse};
 
 impl PeerClient {
-    /// The names of the channels that it has joined.
+    /// The names of the channels that the peer has joined.
     pub async fn channels(&self) -> Result<Vec<String>> {
         let call = Invocation::new("", "cscc", &[b"GetChannels"]);
         let ChannelQueryResponse { channels } = self.query(call).await?;
@@ -26,7 +26,8 @@ impl PeerClient {
         self.run(call).await.map(drop)
     }
 
-    /// The number of its blocks in a channel. Fails with [`Error::NotFound`] if it has not joined.
+    /// The number of blocks that the peer has in a channel. Fails with [`Error::NotFound`] if it
+    /// has not joined the channel.
     pub async fn height(&self, channel: &str) -> Result<u64> {
         let call = Invocation::new("", "qscc", &[b"GetChainInfo", channel.as_bytes()]);
         Ok(self.query::<BlockchainInfo>(call).await?.height)

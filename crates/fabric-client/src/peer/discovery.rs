@@ -10,16 +10,18 @@ use fabric_proto::rpc::discovery::{
 use fabric_proto::signer::signed;
 use prost::Message;
 
-/// Peers, of which some must endorse.
+/// A group of peers, of which a certain number must endorse a transaction.
 #[derive(Clone, Debug)]
 pub struct EndorserGroup {
+    /// How many of the group's peers must endorse.
     pub needed: u32,
     pub peers: Vec<SerializedIdentity>,
 }
 
 impl PeerClient {
-    /// The layouts that satisfy a chaincode's endorsement policy with the peers that this one
-    /// knows. One layout is enough, and needs all its groups. Fails with [`Error::NoEndorsers`].
+    /// The layouts that satisfy a chaincode's endorsement policy with the peers that this peer
+    /// knows. Any one layout is enough, and needs endorsements from all its groups. Fails with
+    /// [`Error::NoEndorsers`] if there is no such layout.
     pub async fn endorsers(
         &self,
         channel: &str,

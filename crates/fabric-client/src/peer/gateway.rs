@@ -22,7 +22,8 @@ impl PeerClient {
         Ok(required(answer.result, "result")?.payload)
     }
 
-    /// Collects all endorsements that a proposal needs. Nothing is sent to orderers yet.
+    /// Lets the peer's gateway collect all endorsements that a proposal needs, and returns the
+    /// signed transaction. Nothing is sent to orderers yet.
     pub async fn prepare(&self, proposal: &Proposal) -> Result<EndorsedTransaction> {
         let method = "/gateway.Gateway/Endorse";
         let answer: EndorseResponse = match self.grpc.call(method, request(proposal)).await {

@@ -16,7 +16,8 @@ impl PeerClient {
         self.run(call).await.map(drop)
     }
 
-    /// Its packages in the format of Fabric 1.4. Needs an administrator.
+    /// The chaincode packages in the format of Fabric 1.4 that are installed on the peer. Needs an
+    /// administrator.
     pub async fn installed_legacy(&self) -> Result<Vec<ChaincodeInfo>> {
         let call = Invocation::new("", "lscc", &[b"getinstalledchaincodes"]);
         Ok(self.query::<ChaincodeQueryResponse>(call).await?.chaincodes)
@@ -56,18 +57,20 @@ impl PeerClient {
 }
 
 impl Invocation {
-    /// Starts the first version of a chaincode in a channel.
+    /// The call that starts the first version of a chaincode in a channel, in Fabric 1.4's
+    /// lifecycle.
     pub fn instantiate(channel: &str, chaincode: &Instantiation) -> Self {
         call("deploy", channel, chaincode)
     }
 
-    /// Replaces the version of a chaincode in a channel.
+    /// The call that replaces the version of a chaincode in a channel, in Fabric 1.4's lifecycle.
     pub fn upgrade(channel: &str, chaincode: &Instantiation) -> Self {
         call("upgrade", channel, chaincode)
     }
 }
 
-/// fabric 1.4 `protos/utils/proputils.go`, createProposalFromCDS.
+/// The call of `lscc` that deploys or upgrades a chaincode (fabric 1.4 `protos/utils/proputils.go`,
+/// createProposalFromCDS).
 fn call(function: &str, channel: &str, chaincode: &Instantiation) -> Invocation {
     let deployment = ChaincodeDeploymentSpec {
         chaincode_spec: Some(chaincode.spec.clone()),

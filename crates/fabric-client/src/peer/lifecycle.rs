@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 /// Whether each organization of a channel has approved a definition, by MSP ID.
 pub type Approvals = BTreeMap<String, bool>;
 
-/// The definition that a channel uses.
+/// The committed definition of a chaincode in a channel, and which organizations have approved it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Committed {
     pub definition: Definition,
@@ -32,7 +32,7 @@ impl PeerClient {
         Ok(self.query::<InstalledChaincode>(call).await?.package_id)
     }
 
-    /// Its packages. Needs an administrator.
+    /// The chaincode packages that are installed on the peer. Needs an administrator.
     pub async fn installed(&self) -> Result<Vec<InstalledChaincode>> {
         let all: InstalledChaincodes = self
             .query(call("", "QueryInstalledChaincodes", &()))
@@ -40,7 +40,8 @@ impl PeerClient {
         Ok(all.installed_chaincodes)
     }
 
-    /// Fails with [`crate::Error::NotFound`] if the channel does not define the chaincode.
+    /// The committed definition of a chaincode, with its approvals. Fails with
+    /// [`crate::Error::NotFound`] if the channel does not define the chaincode.
     pub async fn committed(&self, channel: &str, name: &str) -> Result<Committed> {
         let query = DefinitionQuery {
             name: name.to_owned(),
@@ -66,8 +67,8 @@ impl PeerClient {
         )?)
     }
 
-    /// What the peer's organization has approved for a sequence, or [`crate::Error::NotFound`].
-    /// Needs an administrator, and Fabric 2.2.
+    /// The chaincode definition that the peer's organization has approved for a sequence, or
+    /// [`crate::Error::NotFound`]. Needs an administrator, and Fabric 2.2 or later.
     pub async fn approved(&self, channel: &str, name: &str, sequence: i64) -> Result<Definition> {
         let query = DefinitionQuery {
             name: name.to_owned(),
@@ -82,7 +83,8 @@ impl PeerClient {
         })
     }
 
-    /// Whether a chaincode that requires `Init` has had this call. If not, the peer simulates it.
+    /// Whether `Init` has been called for a chaincode that requires it. To find out, this proposes
+    /// the call: if it is the first, the peer runs `Init`, but nothing is committed.
     pub async fn is_initialized(&self, channel: &str, name: &str) -> Result<bool> {
         let call = Invocation {
             is_init: true,
@@ -95,7 +97,8 @@ impl PeerClient {
         }
     }
 
-    /// Who has approved a definition with the next sequence.
+    /// Whether each organization has approved `definition`, by MSP ID. The definition must have the
+    /// chaincode's next sequence.
     pub async fn commit_readiness(
         &self,
         channel: &str,
@@ -108,13 +111,14 @@ impl PeerClient {
 }
 
 impl Invocation {
-    /// Approves a definition. An administrator signs it, and a peer of that organization endorses
-    /// it.
+    /// The call that approves a chaincode definition for an organization. Its administrator must
+    /// sign the call, and one of its peers must endorse it.
     pub fn approve(channel: &str, definition: &Definition) -> Self {
         call(channel, "ApproveChaincodeDefinitionForMyOrg", definition)
     }
 
-    /// Commits a definition. Its endorsers must satisfy the channel's `LifecycleEndorsement`.
+    /// The call that commits a chaincode definition. Its endorsers must satisfy the channel's
+    /// `LifecycleEndorsement`.
     pub fn commit(channel: &str, definition: &Definition) -> Self {
         let definition = without_source(definition);
         call(channel, "CommitChaincodeDefinition", &definition)

@@ -30,7 +30,7 @@ pub struct PeerClient {
 }
 
 impl PeerClient {
-    /// Does not connect yet.
+    /// Creates a client that signs as `signer`, and connects at its first call.
     pub fn new(endpoint: Endpoint, signer: Arc<dyn Signer>) -> Self {
         Self {
             grpc: Grpc::new(endpoint),
@@ -38,7 +38,7 @@ impl PeerClient {
         }
     }
 
-    /// The same client with another limit for each call.
+    /// Returns the client with another timeout for each call.
     pub fn with_timeout(mut self, timeout: Duration) -> Self {
         self.grpc.endpoint.timeout = timeout;
         self
@@ -63,7 +63,7 @@ impl PeerClient {
         }
     }
 
-    /// Its blocks of a channel.
+    /// A client for the peer's blocks of a channel.
     pub fn blocks(&self, channel: &str) -> BlockStream {
         BlockStream {
             grpc: self.grpc.clone(),

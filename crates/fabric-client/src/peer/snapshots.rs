@@ -16,7 +16,7 @@ impl PeerClient {
         self.grpc.call("/protos.Snapshot/Generate", request).await
     }
 
-    /// Cancels a pending request.
+    /// Cancels the pending request for a snapshot after the block with this number.
     pub async fn cancel_snapshot(&self, channel: &str, block: u64) -> Result<()> {
         let request = self.snapshot_request(channel, block)?;
         self.grpc.call("/protos.Snapshot/Cancel", request).await
@@ -36,7 +36,7 @@ impl PeerClient {
         self.run(call).await.map(drop)
     }
 
-    /// Whether it is still importing a snapshot.
+    /// Whether the peer is still importing a snapshot to join a channel.
     pub async fn is_joining_by_snapshot(&self) -> Result<bool> {
         // Without an argument, old peers do not say that they lack this function.
         let call = Invocation::new("", "cscc", &[b"JoinBySnapshotStatus", b""]);

@@ -9,6 +9,7 @@ rpc_messages! {
         2 info: String;
     }
 
+    /// A request for the blocks from `start` to `stop`, both included.
     SeekInfo {
         1 start: Option<SeekPosition>;
         2 stop: Option<SeekPosition>;
@@ -17,7 +18,7 @@ rpc_messages! {
         5 content_type: i32;
     }
 
-    /// Only one field is set.
+    /// The newest block, or the block with a specified number. Only one field is set.
     SeekPosition {
         1 newest: Option<Empty>;
         3 specified: Option<SeekSpecified>;
@@ -27,7 +28,8 @@ rpc_messages! {
         1 number: u64;
     }
 
-    /// Only one field is set.
+    /// One answer of the deliver service: a block, a filtered block, or the final status. Only one
+    /// field is set.
     DeliverResponse {
         1 status: Option<i32>;
         2 block: Option<Block>;

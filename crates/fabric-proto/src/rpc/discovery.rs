@@ -36,7 +36,8 @@ rpc_messages! {
         1 results: Vec<QueryResult>;
     }
 
-    /// Only one field is set.
+    /// The answer to one discovery query: an error, or the endorsers of chaincodes. Only one field
+    /// is set.
     QueryResult {
         1 error: Option<Error>;
         3 cc_query_res: Option<ChaincodeQueryResult>;
@@ -55,7 +56,9 @@ rpc_messages! {
         3 layouts: Vec<Layout>;
     }
 
+    /// One way to satisfy an endorsement policy.
     Layout {
+        /// How many peers of each group must endorse, by group name.
         1 quantities_by_group: BTreeMap<String, u32>;
     }
 

@@ -5,10 +5,12 @@ use crate::derive::rpc_messages;
 use crate::peer::Response;
 
 rpc_messages! {
-    /// `EvaluateRequest` and `EndorseRequest` with a proposal, `SubmitRequest` with a transaction.
+    /// A request to the gateway. It represents `EvaluateRequest`, `EndorseRequest` and
+    /// `SubmitRequest`, which have the same fields.
     Request {
         1 transaction_id: String;
         2 channel_id: String;
+        /// The signed proposal to evaluate or endorse, or the signed transaction to submit.
         3 signed: Option<Envelope>;
     }
 
@@ -20,8 +22,8 @@ rpc_messages! {
         1 prepared_transaction: Option<Envelope>;
     }
 
-    /// It is sent as the payload of an [`Envelope`], which has the same fields as
-    /// `SignedCommitStatusRequest`.
+    /// A request for the validation code of a transaction. It is sent as the payload of an
+    /// [`Envelope`], which has the same fields as `SignedCommitStatusRequest`.
     CommitStatusRequest {
         1 transaction_id: String;
         2 channel_id: String;
@@ -29,11 +31,12 @@ rpc_messages! {
     }
 
     CommitStatusResponse {
+        /// The transaction's validation code (`protos.TxValidationCode`).
         1 result: i32;
         2 block_number: u64;
     }
 
-    /// `google.rpc.Status`.
+    /// The details of a gateway's gRPC error (`google.rpc.Status`).
     Status {
         3 details: Vec<Any>;
     }
@@ -43,6 +46,7 @@ rpc_messages! {
         2 value: Option<ErrorDetail>;
     }
 
+    /// The error that one peer or orderer has returned to the gateway.
     ErrorDetail {
         1 address: String;
         3 message: String;

@@ -11,35 +11,41 @@ rpc_messages! {
         1 chaincode_install_package: Vec<u8>;
     }
 
-    /// `QueryInstalledChaincodesResult`.
+    /// The packages that are installed on a peer (`QueryInstalledChaincodesResult`).
     InstalledChaincodes {
         1 installed_chaincodes: Vec<InstalledChaincode>;
     }
 
-    /// A package, with the definitions that use it, by channel. Also `InstallChaincodeResult`.
+    /// A chaincode package that is installed on a peer. It also represents
+    /// `InstallChaincodeResult`.
     InstalledChaincode {
         1 package_id: String;
+        /// The chaincode definitions that use the package, by channel name.
         3 references: BTreeMap<String, References>;
     }
 
+    /// The chaincode definitions of one channel that use an installed package.
     References {
         1 chaincodes: Vec<super::peer::ChaincodeInfo>;
     }
 
-    /// The arguments to approve, check and commit a definition. Only approvals have a `source`.
+    /// A chaincode definition, as the arguments to approve, check and commit it. Only approvals
+    /// have a `source`.
     Definition {
         1 sequence: i64;
         2 name: String;
         3 version: String;
         4 endorsement_plugin: String;
         5 validation_plugin: String;
+        /// The endorsement policy, as an encoded `ApplicationPolicy`.
         6 validation_parameter: Vec<u8>;
         7 collections: Option<CollectionConfigPackage>;
         8 init_required: bool;
         9 source: Option<ChaincodeSource>;
     }
 
-    /// Only one field is set.
+    /// The package that an organization approves for a definition, or `unavailable` for none. Only
+    /// one field is set.
     ChaincodeSource {
         1 unavailable: Option<Empty>;
         2 local_package: Option<LocalPackage>;
@@ -55,7 +61,7 @@ rpc_messages! {
         2 sequence: i64;
     }
 
-    /// The fields that the results of both queries share.
+    /// The fields that the answers to queries for a committed and for an approved definition share.
     DefinitionResult {
         1 sequence: i64;
         2 version: String;
@@ -66,17 +72,19 @@ rpc_messages! {
         7 init_required: bool;
     }
 
-    /// The rest of `QueryChaincodeDefinitionResult`.
+    /// The fields of `QueryChaincodeDefinitionResult` that are not in [`DefinitionResult`].
     CommittedResult {
+        /// Whether each organization has approved the definition, by MSP ID.
         8 approvals: BTreeMap<String, bool>;
     }
 
-    /// The rest of `QueryApprovedChaincodeDefinitionResult`.
+    /// The fields of `QueryApprovedChaincodeDefinitionResult` that are not in [`DefinitionResult`].
     ApprovedResult {
         8 source: Option<ChaincodeSource>;
     }
 
     CheckCommitReadinessResult {
+        /// Whether each organization has approved the definition, by MSP ID.
         1 approvals: BTreeMap<String, bool>;
     }
 
@@ -108,7 +116,7 @@ rpc_messages! {
         2 bytes: Vec<u8>;
     }
 
-    /// `ChaincodeValidationInfo`.
+    /// The part of a stored definition that has the endorsement policy (`ChaincodeValidationInfo`).
     ValidationInfo {
         2 validation_parameter: Option<ApplicationPolicy>;
     }

@@ -41,12 +41,15 @@ rpc_messages! {
     /// An instantiated chaincode (fabric 1.4 `core/common/ccprovider/ccprovider.go`).
     ChaincodeData {
         2 version: String;
+        /// The name of the endorsement plugin.
         3 escc: String;
+        /// The name of the validation plugin.
         4 vscc: String;
         5 policy: Option<crate::policies::SignaturePolicyEnvelope>;
     }
 
-    /// Also `SnapshotQuery`, which has no block number.
+    /// A request to generate or cancel a ledger snapshot. It also represents `SnapshotQuery`, which
+    /// has no block number.
     SnapshotRequest {
         1 signature_header: Option<SignatureHeader>;
         2 channel_id: String;

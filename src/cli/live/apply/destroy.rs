@@ -36,7 +36,8 @@ pub(crate) struct Args {
     cluster: ClusterArgs,
 }
 
-/// Says where the network may still run if its namespace was edited before this command.
+/// Warns of each namespace in the lock file that the project no longer names, because the network
+/// may still run there.
 fn warn_of_rendered_namespaces(
     live: &Live,
     teardown: &Teardown,
@@ -116,7 +117,7 @@ impl Args {
             ))?;
         }
 
-        let on_wait = |holder: &str| report::line(progress::locked(holder));
+        let on_wait = |holder: &str| report::line(progress::locked_message(holder));
         let ended = tokio::select! {
             ended = live.destroy(&teardown, volumes, self.timeout, on_wait) => Some(ended),
             () = live_args::interrupted() => None,
@@ -129,7 +130,7 @@ impl Args {
         };
         ended?;
         if volumes == VolumeFate::Delete {
-            // The network is gone, even if this fails.
+            // The network is gone, so a failure to delete its cached ledger indexes is ignored.
             if let Ok(cache) = ledger::cache(live) {
                 let _ = cache.remove(Path::new(""));
             }
@@ -148,7 +149,8 @@ impl Args {
         Ok(())
     }
 
-    /// Says what may stay, and whether it is another network.
+    /// Warns of the objects and volumes that `destroy` leaves behind, and if the cluster runs
+    /// another network than that of the files.
     fn warn(&self, teardown: &Teardown, name: &str, reporter: &Reporter) {
         if let Some(problem) = &teardown.other_network {
             report::error(format!(

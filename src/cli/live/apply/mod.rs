@@ -78,12 +78,14 @@ impl PlanArgs {
         })
     }
 
-    /// Reads the files. Missing keys and blocks are generated only in memory.
+    /// Builds the project for `plan` or `apply`. Missing keys and blocks are generated only in
+    /// memory.
     fn prepare(&self, project: &Project, problems: &mut Problems) -> Result<Prepared, Stop> {
         deploy::prepare(self.options(project.clone(), problems)?, problems)
     }
 
-    /// The same for backups and repairs.
+    /// Builds the project in memory for backups, repairs and `ui`, without reporting what would not
+    /// work after a deployment. Prints only errors.
     pub(crate) fn prepare_despite_faults(&self, args: &ProjectArgs) -> anyhow::Result<Prepared> {
         args.quietly(|problems| {
             let options = self.options(args.project(None), problems)?;
@@ -100,7 +102,7 @@ impl Args {
         let mut watch = Watch::with_templates(project.named(named.unwrap_or(&project.templates())));
         watch.restart(project);
         live_args::block_on(self.apply(project, args))?;
-        if let Some(file) = watch.change() {
+        if let Some(file) = watch.changed_file() {
             report::error(format!(
                 "warning: `{}` has changed since it was read\n  help: apply again to include that",
                 file.display()

@@ -13,23 +13,26 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-/// Without a terminal, a wait is printed when it has lasted this long. Most are brief.
+/// How long a wait must last to be printed when there is no terminal. Most waits are brief.
 const NOTABLE_WAIT: Duration = Duration::from_secs(3);
 
-pub(crate) fn locked(holder: &str) -> String {
+/// The message that this run waits for `holder`, another run that holds the network's Lease.
+pub(crate) fn locked_message(holder: &str) -> String {
     format!(
         "waiting for another run of fabkube ({}); a killed one takes 15 seconds",
         one_line(holder)
     )
 }
 
+/// Prints the events of the loop to stderr, each with the seconds since the run began.
 pub(crate) struct Printer {
     reporter: Reporter,
     begun: Instant,
-    /// The last line in a terminal.
+    /// The bottom line in a terminal, which shows what the run waits for.
     spinner: ProgressBar,
-    /// The line that may be printed next, and since when it is true.
+    /// The latest line about what the run waits for, and when that wait began.
     waiting: RefCell<(String, Instant)>,
+    /// The keys of the lines that are printed only once, and have been printed.
     printed: RefCell<BTreeSet<String>>,
 }
 
@@ -46,7 +49,7 @@ impl Printer {
 
     pub(crate) fn show(&self, event: RunEvent<'_>) {
         match event {
-            RunEvent::Locked(holder) => self.line(&locked(holder)),
+            RunEvent::Locked(holder) => self.line(&locked_message(holder)),
             RunEvent::Planned(..) => {}
             RunEvent::Done(steps) => {
                 let visible: Vec<_> = steps
@@ -82,7 +85,8 @@ impl Printer {
         }
     }
 
-    /// Shows the most common reason. Each has the form `subject: reason`.
+    /// Shows the most common reason why the run waits. Each of `reasons` has the form `subject:
+    /// reason`.
     fn wait(&self, reasons: &[&str]) {
         let mut subjects = BTreeMap::<_, BTreeSet<_>>::new();
         for (subject, reason) in reasons.iter().filter_map(|line| line.split_once(": ")) {
@@ -109,6 +113,7 @@ impl Printer {
         }
     }
 
+    /// Prints a line, unless one with the same `key` has been printed.
     fn once(&self, key: String, text: &str) {
         if self.printed.borrow_mut().insert(key) {
             self.line(&one_line(text));

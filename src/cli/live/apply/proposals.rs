@@ -4,13 +4,14 @@ use super::text::signer;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::terminal::one_line;
 use fabkube_generate::channel::{ConfigChange, Review, Signable};
-use fabkube_live::deploy::Waiting;
+use fabkube_live::deploy::WaitingProposal;
 use fabkube_model::advice::Advice;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
-/// Reads the files, and joins the signatures of those with the same update.
+/// Reads the files of `--proposal`. Files with the same config update become one proposal with all
+/// their signatures.
 pub(crate) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<Signable>> {
     args.reported(|problems| {
         let mut all = Vec::<Signable>::new();
@@ -24,7 +25,8 @@ pub(crate) fn read(files: &[PathBuf], args: &ProjectArgs) -> anyhow::Result<Vec<
     })
 }
 
-/// A review in the form of a plan.
+/// The review of a proposal as text: its changes, how they differ from the user's files, who has
+/// signed, who must still sign, and its destructive effects.
 pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
     let line = |change: &ConfigChange| format!("    {}", change.as_in_plan());
     let mut lines = vec![format!(
@@ -52,7 +54,7 @@ pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
             .map(|(id, keys)| signer(id, keys.len()));
         format!("  signed by {}", first_few(usize::MAX, signers))
     });
-    lines.extend(review.missing().map(|missing| {
+    lines.extend(review.missing_signers().map(|missing| {
         format!(
             "  needs more signatures, from {}",
             first_few(10, missing.iter())
@@ -68,13 +70,13 @@ pub(crate) fn text(proposal: &Signable, review: &Review) -> String {
     lines.collect::<String>() + "\n"
 }
 
-/// What to do with the files, line by line.
-pub(crate) fn help(waiting: &[Waiting]) -> Vec<Advice> {
+/// The advice that says to whom to send each proposal file, and how they sign it.
+pub(crate) fn help(waiting: &[WaitingProposal]) -> Vec<Advice> {
     let mut lines = Vec::new();
     for proposal in waiting {
         let name = proposal.file.file_name().unwrap_or_default().display();
         let file = proposal.file.display();
-        let companies = &proposal.missing - &proposal.own;
+        let companies = &proposal.missing - &proposal.own_missing;
         if !companies.is_empty() {
             let others = one_line(&first_few(10, companies.iter()));
             lines.push(advice!(
@@ -82,7 +84,7 @@ pub(crate) fn help(waiting: &[Waiting]) -> Vec<Advice> {
             ));
         }
         // `apply` needs the keys of `Admin` and of the nodes, which a colleague should not have.
-        for msp_id in &proposal.own {
+        for msp_id in &proposal.own_missing {
             lines.push(advice!(
                 "send `{file}` to another administrator of {msp_id}, who signs it with `fabkube \
                  channel sign {name} --msp-id {msp_id} --msp-dir THEIR_MSP_FOLDER`; when you have \

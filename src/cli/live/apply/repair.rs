@@ -63,6 +63,8 @@ impl Args {
         })
     }
 
+    /// The node that the argument `NODE` names; `None` without that argument. Fails if the run
+    /// manages no such node.
     fn node(&self, scope: RunScope<'_>) -> Result<Option<Key>, Stop> {
         let Some(name) = &self.node else {
             return Ok(None);

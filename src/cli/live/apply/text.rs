@@ -9,10 +9,11 @@ use fabkube_model::words::{count, first_few};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-/// How many subjects of an added group are named. Changes and removals name all.
+/// The maximum number of subjects that a line of additions names. Changes and removals name all.
 const MOST_ADDED: usize = 6;
 
-/// The steps that users see, with those of Fabric first. A refused plan has none.
+/// The steps of a plan that users see, with changes in Fabric before those of Kubernetes objects.
+/// Empty for a refused plan.
 pub(crate) fn visible(plan: &Plan) -> Vec<&Step> {
     if !plan.refusals.is_empty() {
         return Vec::new();
@@ -32,7 +33,7 @@ pub(crate) fn visible(plan: &Plan) -> Vec<&Step> {
     steps
 }
 
-/// With colors.
+/// A plan for the terminal, in color: the heading, the steps and the summary.
 pub(crate) fn text(plan: &Plan, heading: &str) -> Text {
     let lines = steps(&visible(plan));
     let gap = if lines.is_empty() { "" } else { "\n" };
@@ -41,7 +42,8 @@ pub(crate) fn text(plan: &Plan, heading: &str) -> Text {
     text.wrapped(terminal::width())
 }
 
-/// The steps and the problems without colors. The first character of a line shows its kind.
+/// The steps and the problems of a plan, without colors. The first character of a line shows its
+/// kind: `+`, `~`, `-`, `?` for a wait, or `!` for a problem.
 pub(crate) fn lines(plan: &Plan, reporter: &Reporter) -> String {
     let mut lines = steps(&visible(plan)).to_string();
     for problem in plan.refusals.iter().chain(&plan.obstacles) {
@@ -50,7 +52,8 @@ pub(crate) fn lines(plan: &Plan, reporter: &Reporter) -> String {
     lines
 }
 
-/// GitHub and GitLab color the lines of a `diff` block by their first character.
+/// A plan as Markdown for a pull request. The steps are in a `diff` block, whose lines GitHub and
+/// GitLab color by their first character.
 pub(crate) fn markdown(plan: &Plan, heading: &str, reporter: &Reporter) -> String {
     let mut text = format!("### fabkube plan: {}\n\n{heading}\n", summary(plan));
     let lines = lines(plan, reporter);
@@ -61,7 +64,7 @@ pub(crate) fn markdown(plan: &Plan, heading: &str, reporter: &Reporter) -> Strin
     text
 }
 
-/// Steps in groups, each at the place of its first step.
+/// Groups the steps that are alike. The groups are in the order of their first steps.
 pub(crate) fn groups<'a>(
     steps: &[&'a Step],
     is_alike: impl Fn(&Step, &Step) -> bool,
@@ -76,7 +79,8 @@ pub(crate) fn groups<'a>(
     groups
 }
 
-/// One line for all steps that differ only in their subject, and lines with their details.
+/// Steps as colored text: one line for all steps that differ only in their subject, followed by
+/// indented lines with their details.
 pub(crate) fn steps(steps: &[&Step]) -> Text {
     let mut text = Text::default();
     let is_alike =
@@ -133,7 +137,8 @@ fn notes(step: &Step) -> Vec<String> {
     notes
 }
 
-/// An org for which some administrators sign.
+/// Names who signs for an organization: its MSP ID for one administrator, or a text such as `2
+/// administrators of Org1MSP`.
 pub(crate) fn signer(msp_id: &str, admins: usize) -> String {
     match admins {
         1 => msp_id.to_owned(),
@@ -141,7 +146,7 @@ pub(crate) fn signer(msp_id: &str, admins: usize) -> String {
     }
 }
 
-/// Why a step needs consent.
+/// The harms for which a step needs consent, joined by semicolons. `None` if it is not destructive.
 pub(crate) fn harms(step: &Step) -> Option<String> {
     let harms: BTreeSet<_> = step
         .hazards
@@ -153,7 +158,7 @@ pub(crate) fn harms(step: &Step) -> Option<String> {
         .reduce(|all, harm| format!("{all}; {harm}"))
 }
 
-/// `2 to add, 0 to change, 0 to remove`, or the like.
+/// A plan in one line, such as `2 to add, 0 to change, 0 to remove`, `no changes` or `refused`.
 pub(crate) fn summary(plan: &Plan) -> String {
     let steps = visible(plan);
     let number = |effect| steps.iter().filter(|step| step.effect == effect).count();

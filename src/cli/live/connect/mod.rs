@@ -23,8 +23,8 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpListener;
 use variables::Variables;
 
-/// A client that retries would repeat a message many times.
-const SILENCE: Duration = Duration::from_secs(30);
+/// How long a warning is not printed again. A client that retries would cause it many times.
+const REPEAT_AFTER: Duration = Duration::from_secs(30);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -129,7 +129,8 @@ impl Args {
     }
 }
 
-/// Opens the ports, and replaces those that are taken.
+/// Listens on localhost at each port of `forwards`. A port that is taken is replaced there by a
+/// free one.
 async fn listen(forwards: &mut [LocalPort]) -> anyhow::Result<Vec<TcpListener>> {
     let mut listeners = Vec::new();
     let mut taken = Vec::new();
@@ -152,7 +153,7 @@ async fn listen(forwards: &mut [LocalPort]) -> anyhow::Result<Vec<TcpListener>> 
     Ok(listeners)
 }
 
-/// Never returns.
+/// Forwards the connections of each listener to the pods of its entry in `forwards`. Never returns.
 async fn serve(
     cluster: &Cluster,
     listeners: Vec<TcpListener>,
@@ -169,22 +170,23 @@ async fn serve(
         .zip(forwards)
         .map(|(listener, forward)| Tunnel {
             listener,
-            usual: &forward.upstreams,
+            default_upstreams: &forward.upstreams,
             named,
         });
     join_all(tunnels.map(|tunnel| cluster.serve(tunnel, &report))).await;
 }
 
-/// When each message was last printed.
+/// Prints warnings about connections, without repeating a recent one.
 struct Messages {
     reporter: Reporter,
+    /// When each recent warning was printed, by its text.
     printed: RefCell<BTreeMap<String, Instant>>,
 }
 
 impl Messages {
     fn say(&self, text: String) {
         let mut said = self.printed.borrow_mut();
-        said.retain(|_, last_said| last_said.elapsed() < SILENCE);
+        said.retain(|_, last_said| last_said.elapsed() < REPEAT_AFTER);
         if let Entry::Vacant(new) = said.entry(text) {
             self.reporter.error(one_line(new.key()));
             new.insert(Instant::now());

@@ -5,7 +5,7 @@ use fabkube_model::command::quoted;
 use fabkube_model::network::{LOCALHOST, LocalPort, Role, Tls};
 use std::path::Path;
 
-/// Groups of variables, each with the programs that read it.
+/// The environment variables of `fabkube connect`, grouped by the programs that read them.
 #[derive(Default)]
 pub(super) struct Variables(Vec<Group>);
 
@@ -15,7 +15,8 @@ struct Group {
 }
 
 impl Variables {
-    /// Paths are absolute, because applications run in their own folders.
+    /// The variables for a user and the forwarded ports. Paths are absolute, because applications
+    /// run in their own folders.
     pub(super) fn new(local: &LocalUser, forwards: &[LocalPort]) -> Self {
         let network = &local.network;
         let org = local.network.org(local.org);
@@ -70,7 +71,7 @@ impl Variables {
         all
     }
 
-    /// Starts a group.
+    /// Starts a group of variables. `readers` names the programs that read them.
     fn begin(&mut self, readers: &'static str) {
         self.0.push(Group {
             readers,
@@ -85,12 +86,13 @@ impl Variables {
         }
     }
 
+    /// The name and value of every variable.
     pub(super) fn all(&self) -> impl Iterator<Item = (&String, &String)> {
         let all = self.0.iter().flat_map(|group| &group.variables);
         all.map(|(name, value)| (name, value))
     }
 
-    /// As `export` commands.
+    /// The variables as a shell's `export` commands, with a comment above each group.
     pub(super) fn for_shell(&self) -> String {
         let mut text = String::new();
         for Group { readers, variables } in &self.0 {

@@ -212,13 +212,15 @@ impl Keys {
         })
     }
 
-    /// `listed` are the chaincodes in the files. With a snapshot, any name may exist.
+    /// The problem to report if neither the ledger nor the files have the chaincode, or if the
+    /// ledger lacks the collection. `listed` are the chaincodes in the files. Always `None` for a
+    /// ledger that begins with a snapshot, in which any name may exist.
     fn unknown_name(
         &self,
         index: &LedgerIndex,
         listed: &[String],
     ) -> Result<Option<Problem>, ledger::Error> {
-        if index.first()? > 0 {
+        if index.oldest_block()? > 0 {
             return Ok(None);
         }
         let definition = index.current_definition(&self.chaincode)?;
@@ -251,13 +253,19 @@ fn unknown(what: &str, name: &str, known: &[String]) -> Problem {
     Problem::new(Code::UnknownName, format!("unknown {what} `{name}`")).help(help)
 }
 
-/// Reads the index of the caller's ledger, and warns if it lacks anything.
+/// Runs `read` on the index of the caller's ledger, and warns if the index may be incomplete.
 async fn indexed<T>(
     caller: Caller,
     project: &ProjectArgs,
     read: impl Fn(&LedgerIndex) -> Result<T, ledger::Error>,
 ) -> anyhow::Result<T> {
-    let read = |index: &LedgerIndex| Ok((read(index)?, index.first()?, index.doubt()?));
+    let read = |index: &LedgerIndex| {
+        Ok((
+            read(index)?,
+            index.oldest_block()?,
+            index.unreadable_warning()?,
+        ))
+    };
     let found = open(caller)?.indexed(&Bar::new(), read).await;
     let (value, first, doubt) = found.map_err(explained)?;
     if let Some(doubt) = doubt {
@@ -276,7 +284,8 @@ async fn indexed<T>(
     Ok(value)
 }
 
-/// The caller's ledger.
+/// A browser for the ledger of the caller's channel. Fails if the caller's organization has no
+/// peers in that channel, or if there is no folder for the cache.
 pub(super) fn open(caller: Caller) -> anyhow::Result<LedgerBrowser<Peers>> {
     if !caller.has_peers() {
         let message = format!("`{}` has no peers in `{}`", caller.org, caller.channel);
@@ -303,13 +312,17 @@ pub(super) fn cache(live: &Live) -> anyhow::Result<Dir> {
         .or_else(|| Some(std::env::home_dir()?.join(".cache")))
         .ok_or_else(|| anyhow!("no home folder found\n  help: set `XDG_CACHE_HOME`"))?;
 
-    let place = format!("{}\n{}", live.cluster.context, live.scope().home());
+    let place = format!(
+        "{}\n{}",
+        live.cluster.context,
+        live.scope().record_namespace()
+    );
     let digest = hex::encode(Sha256::digest(place));
     let name = format!("{}-{digest:.12}", live.desired.name);
     Ok(Dir::anywhere(&root.join("fabkube").join(name))?)
 }
 
-/// Adds the remedy. Wrong names end with exit code 1.
+/// Adds a remedy to an error of the ledger browser. An unknown name leads to exit code 1.
 pub(super) fn explained(error: ledger::Error) -> anyhow::Error {
     let text = one_line(&error.to_string());
     match error {

@@ -11,10 +11,12 @@ use fabkube_model::guard::cut;
 use fabkube_model::words::first_few;
 use fabric_proto::effects::Height;
 
-/// How many characters of a value are shown: in a table, and in a transaction.
-const IN_TABLE: usize = 200;
-const IN_TRANSACTION: usize = 1000;
+/// How many characters of a key or a value a table shows.
+const MOST_CHARS_IN_TABLE: usize = 200;
+/// How many characters of a value `ledger tx` shows.
+const MOST_CHARS_IN_TRANSACTION: usize = 1000;
 
+/// The line with the column headings of `ledger blocks`.
 pub(crate) fn blocks_heading() -> String {
     blocks_line([
         "BLOCK",
@@ -27,6 +29,7 @@ pub(crate) fn blocks_heading() -> String {
     ])
 }
 
+/// The line of `ledger blocks` for one transaction.
 pub(crate) fn blocks_row(summary: &Summary) -> String {
     blocks_line([
         &summary.height.block.to_string(),
@@ -50,7 +53,8 @@ fn is_narrow() -> bool {
     terminal::width().is_some_and(|width| width < 120)
 }
 
-/// Widths are fixed, because later rows are not known yet.
+/// Formats a line of `ledger blocks`. Its columns have fixed widths, because later rows are not
+/// known yet.
 fn blocks_line(cells: [&str; 7]) -> String {
     let [block, time, id, sender, chaincode, function, validity] =
         cells.map(|cell| one_line(if cell.is_empty() { "-" } else { cell }));
@@ -69,18 +73,20 @@ fn blocks_line(cells: [&str; 7]) -> String {
     )
 }
 
+/// The table of `ledger state`: each key, the block that last wrote it, and its value.
 pub(crate) fn state(entries: &[StateEntry]) -> String {
     let mut table = Table::new(&["KEY", "BLOCK", "VALUE"]);
     for entry in entries {
         table.row(&[
-            cut(&entry.key.to_string(), IN_TABLE),
+            cut(&entry.key.to_string(), MOST_CHARS_IN_TABLE),
             entry.version.block.to_string(),
-            entry.value.short(IN_TABLE),
+            entry.value.short(MOST_CHARS_IN_TABLE),
         ]);
     }
     table.text()
 }
 
+/// The table of `ledger history`: each value of a key, with the transaction that wrote it.
 pub(crate) fn history(changes: &[KeyChange]) -> String {
     let mut table = Table::new(&[
         "BLOCK",
@@ -97,9 +103,9 @@ pub(crate) fn history(changes: &[KeyChange]) -> String {
             transaction.label(),
             transaction.sender.to_string(),
             transaction.function.clone(),
-            value
-                .as_ref()
-                .map_or("(deleted)".to_owned(), |value| value.short(IN_TABLE)),
+            value.as_ref().map_or("(deleted)".to_owned(), |value| {
+                value.short(MOST_CHARS_IN_TABLE)
+            }),
         ]);
     }
     if is_narrow() {
@@ -108,7 +114,7 @@ pub(crate) fn history(changes: &[KeyChange]) -> String {
     table.text()
 }
 
-/// Indented lines: the reason, its facts, and the remedy.
+/// Why a transaction is invalid, as indented lines: the reason, its facts, and the remedy.
 pub(crate) fn explanation(explanation: &Explanation, reporter: &Reporter) -> String {
     let mut lines = vec![explanation.message.clone()];
     if let Some(winner) = &explanation.winner {
@@ -128,6 +134,7 @@ pub(crate) fn explanation(explanation: &Explanation, reporter: &Reporter) -> Str
     indented(&lines)
 }
 
+/// The text of `ledger tx`: a transaction's validity, who called what, and its reads and writes.
 pub(crate) fn transaction(transaction: &TransactionDetails, reporter: &Reporter) -> String {
     let summary = &transaction.summary;
     let name = match summary.id.as_str() {
@@ -165,7 +172,7 @@ pub(crate) fn transaction(transaction: &TransactionDetails, reporter: &Reporter)
     text
 }
 
-/// Who called what, and when: the texts with their labels.
+/// The labels and texts that say who has sent and signed a transaction, when, and what it called.
 fn facts(transaction: &TransactionDetails) -> Vec<(&'static str, String)> {
     let summary = &transaction.summary;
     let signed = if summary.is_config {
@@ -234,7 +241,7 @@ fn writes(transaction: &TransactionDetails) -> Vec<String> {
 }
 
 fn short(value: &Value) -> String {
-    value.short(IN_TRANSACTION)
+    value.short(MOST_CHARS_IN_TRANSACTION)
 }
 
 fn place(height: Height) -> String {

@@ -29,7 +29,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 /// The pause between two observations.
 const POLL_PERIOD: Duration = Duration::from_secs(2);
 
-/// How long `--wait` lets other tools correct a status that [`Status::is_stuck`].
+/// How long `--wait` goes on while [`Status::is_stuck`] is true, so that other tools can correct
+/// the problem.
 const GRACE_PERIOD: Duration = Duration::from_secs(45);
 
 #[derive(Debug, clap::Args)]
@@ -55,7 +56,8 @@ pub(crate) struct Args {
 /// Computes the status of one network, as often as needed.
 struct Monitor {
     live: Live,
-    /// With `--wait`: the files that the network must have.
+    /// The rendered project, which the cluster must match before `--wait` ends. `None` without
+    /// `--wait`.
     rendered: Option<RenderedFiles>,
     reporter: Reporter,
     format: TextOrJson,
@@ -113,8 +115,10 @@ impl Args {
     }
 }
 
+/// Examines the running network once, and returns its status. The commands in its remedies have the
+/// user's options.
 pub(super) async fn current(live: &Live, reporter: &Reporter) -> Result<Status, cluster::Error> {
-    let observed = live.examine().await?;
+    let observed = live.observe_for_status().await?;
     let now = clock::now();
     Ok(with_options(
         Status::new(live.scope(), &live.project, &observed, now),
@@ -132,7 +136,7 @@ fn with_options(mut status: Status, reporter: &Reporter) -> Status {
 
 impl Monitor {
     async fn status(&self) -> Result<Status, cluster::Error> {
-        let observed = self.live.examine().await?;
+        let observed = self.live.observe_for_status().await?;
         let now = clock::now();
         let mut status = Status::new(self.live.scope(), &self.live.project, &observed, now);
         if let Some(rendered) = &self.rendered {
@@ -141,8 +145,8 @@ impl Monitor {
         Ok(with_options(status, &self.reporter))
     }
 
-    /// The next status. A cluster that has answered before may come back, so errors only go to
-    /// `warn`.
+    /// Pauses, and returns the next status that can be observed. A cluster that has answered before
+    /// may come back, so errors only go to `warn`.
     async fn next(&self, warn: impl Fn(String)) -> Status {
         loop {
             sleep(POLL_PERIOD).await;
@@ -184,7 +188,7 @@ impl Monitor {
                 print(text.clone())?;
                 shown = text;
             }
-            if files.change().is_some() {
+            if files.changed_file().is_some() {
                 files.restart(&project.project(None));
                 // While the files have errors, which `load` prints, the last good ones count.
                 if let Ok((network, wallets)) = live_args::load(project)

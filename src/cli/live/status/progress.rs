@@ -8,7 +8,8 @@ use fabkube_live::reconcile::status::{Cause, Finding, Status};
 use indicatif::{ProgressBar, ProgressFinish};
 use std::time::Instant;
 
-/// Keeps one line up to date in a terminal. In a log, it prints a line for each change.
+/// The progress of `status --wait`. It keeps one line up to date in a terminal, and prints a line
+/// for each change in a log.
 pub(super) struct WaitProgress {
     begun: Instant,
     spinner: ProgressBar,
@@ -27,7 +28,7 @@ impl WaitProgress {
         }
     }
 
-    /// Shows what has changed. `awaited` is the worst problem of the status.
+    /// Shows what has changed since the last call. `awaited` is the worst problem of the status.
     pub(super) fn show(&mut self, status: &Status, awaited: &Finding) {
         let is_in_summary = awaited.cause == Cause::JobUnfinished && !awaited.details.is_empty();
         if !is_in_summary && awaited.message != self.last_problem {
@@ -44,7 +45,7 @@ impl WaitProgress {
         }
     }
 
-    /// Prints a warning above the line of a terminal.
+    /// Prints a warning to stderr, above the progress line.
     pub(super) fn warn(&self, warning: String) {
         self.spinner.suspend(|| report::error(warning));
     }
@@ -69,8 +70,9 @@ fn summary(status: &Status) -> String {
     summary
 }
 
-/// The Job's own time would make a repeated line look like a change. Scripts begin their lines with
-/// `12:00:00`, and fabkube's image with a timestamp and a level.
+/// Removes the time from a line of the Job's log, because it would make a repeated line look like a
+/// change. Scripts begin their lines with `12:00:00`, and fabkube's image with a timestamp and a
+/// level.
 fn without_timestamp(line: &str) -> &str {
     match line.split_once(' ') {
         Some((time, rest))

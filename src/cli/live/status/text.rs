@@ -11,12 +11,14 @@ use fabkube_live::reconcile::status::{
 use fabkube_model::words::{count, first_few};
 use std::collections::BTreeMap;
 
-/// With more nodes, those in the same state share a row.
+/// The number of nodes above which those in the same state share a row.
 const MOST_NODES: usize = 16;
 
-/// With more channels, a node's row only names those in which it is behind.
+/// The number of channels above which a node's row names only those in which it is behind.
 const MOST_CHANNELS: usize = 4;
 
+/// The output of `fabkube status`: the health, the problems, and the tables of nodes, channels and
+/// chaincodes. `context` is the kubeconfig context, for the first line.
 pub(super) fn text(status: &Status, context: &str, reporter: &Reporter) -> Text {
     let health = match status.health {
         Health::Healthy => paint(AnsiColor::Green, "healthy"),
@@ -39,7 +41,7 @@ pub(super) fn text(status: &Status, context: &str, reporter: &Reporter) -> Text 
     text
 }
 
-/// Who has the problem, and what it is.
+/// A finding in one line: who has the problem, and what it is.
 pub(crate) fn headline(finding: &Finding) -> String {
     one_line(&format!(
         "{}: {}",
@@ -48,7 +50,7 @@ pub(crate) fn headline(finding: &Finding) -> String {
     ))
 }
 
-/// A finding with its details and its remedy.
+/// A finding as colored text: its severity, its headline, its details and its remedy.
 pub(crate) fn problem(finding: &Finding, reporter: &Reporter) -> Text {
     let mut text = match finding.severity {
         FindingSeverity::Error => paint(AnsiColor::Red, "error"),
@@ -149,7 +151,7 @@ fn channels(status: &Status) -> Table {
     table
 }
 
-/// How many entries are true, such as `1 of 2`.
+/// How many entries are true, such as `1 of 2`. `None` if there are no entries.
 fn share(all: &BTreeMap<String, bool>) -> Option<String> {
     let yes = all.values().filter(|is_yes| **is_yes).count();
     (!all.is_empty()).then(|| format!("{yes} of {}", all.len()))

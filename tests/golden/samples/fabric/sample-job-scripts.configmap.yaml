@@ -18,6 +18,7 @@ data:
   _chaincodes.sh: |
     # Installs chaincodes, and approves and commits their definitions. Fabric 1.4 instantiates them.
 
+    # Installs each package of `org` on each of its peers.
     install_packages() {
       local address id file chaincode=''
       get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
@@ -26,7 +27,7 @@ data:
       done
     }
 
-    # Usage: install_package ADDRESS ID FILE
+    # Installs a package on a peer, unless the peer has it. Usage: install_package ADDRESS ID FILE
     install_package() {
       local installed
       if holds .instantiates; then
@@ -53,7 +54,8 @@ data:
       fi
     }
 
-    # The same for the lifecycle of Fabric 1.4.
+    # Prints the version that Fabric 1.4 has instantiated, as JSON; `{}` if there is none.
+    # Usage: query_instantiated ADDRESS
     query_instantiated() {
       local answer
       answer=$(peer_at "$1" chaincode list --instantiated --channelID "$channel") || return
@@ -89,13 +91,15 @@ data:
       [[ -z $obstacle ]] || stop "$obstacle"
     }
 
+    # Prints the input of `Init` for an upgrade. Stops if the files have no `upgradeArguments`.
     upgrade_arguments() {
       holds 'chaincode.upgrade != null' || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
     \`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
       get chaincode.upgrade
     }
 
-    # Peers are asked early only about an edit, because they may need a restart before they answer.
+    # Stops if an edited chaincode must not replace the channel's definition. Peers are asked this early
+    # only about an edit, because they may need a restart before they answer.
     check_chaincode() {
       local committed='' instantiated
       holds 'chaincode.orgs != []' || return 0
@@ -104,6 +108,7 @@ data:
       fi
     }
 
+    # Waits for the servers of `chaincode`, and then until it is committed and initialized in `channel`.
     set_up_chaincode() {
       local org=''
       org=$(get 'chaincode.orgs[0] // empty')
@@ -113,7 +118,8 @@ data:
       say "$channel: $chaincode $(get chaincode.definition.version) is ready"
     }
 
-    # After an approval or a commit, peers no longer call the old server.
+    # Fails unless each server of the chaincode accepts connections. This comes first, because peers no
+    # longer call the old server after an approval or a commit.
     reach_servers() {
       local address
       for address in $(get 'chaincode.servers[]'); do
@@ -165,6 +171,7 @@ data:
       "$@"
     }
 
+    # Prints the name of `org`, unless it has approved the definition with the right package.
     print_unless_approved() {
       local approved
       if ! holds '$found.approvals[org.msp_id]' --argjson found "$approvals"; then
@@ -181,7 +188,8 @@ data:
       fi
     }
 
-    # All peers of the org endorse, so that each has the approval's private data without gossip.
+    # Approves the definition for `org`. All peers of the org endorse, so that each has the approval's
+    # private data without gossip.
     approve() {
       local error=''
       if ! transact 'org | [{address: .peers[], root}]' lifecycle chaincode approveformyorg \
@@ -192,7 +200,8 @@ data:
       say "$channel: $org has approved $chaincode as sequence $sequence"
     }
 
-    # An org approves when its peers and its server are ready, so the commit waits for the whole project.
+    # Commits the definition, and then fails, so that the next attempt reads it back. An org approves when
+    # its peers and its server are ready, so the commit waits for the whole project.
     commit() {
       local lacking
       if holds channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
@@ -208,6 +217,8 @@ data:
       fail "$chaincode is not committed yet"
     }
 
+    # Instantiates or upgrades the chaincode in Fabric 1.4, and then fails, so that the next attempt reads
+    # it back.
     instantiate() {
       local verb=instantiate input
       input=$(get chaincode.init)
@@ -223,7 +234,8 @@ data:
       fail "$chaincode is not instantiated yet"
     }
 
-    # A chaincode is initialized if a peer passes a query on to it, whatever it then answers.
+    # Calls `Init` if the chaincode requires it and is not initialized yet. A chaincode is initialized if a
+    # peer passes a query on to it, whatever it then answers.
     initialize() {
       local org='' input error
       holds 'chaincode | .definition.init_required and .runner != null' || return 0
@@ -246,6 +258,7 @@ data:
       exclusively send_init --name "$chaincode" --ctor "$input"
     }
 
+    # Sends the `Init` transaction, and also succeeds if another came first. Usage: send_init OPTION...
     send_init() {
       transact 'chaincode.initializers[]' chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
     }
@@ -263,7 +276,8 @@ data:
       compare_configuration
     }
 
-    # An orderer may be down, or know only the administrator's old certificate until it restarts.
+    # Stops if an orderer lacks a channel that is in use. Orderers that do not answer are ignored: one may
+    # be down, or know only the administrator's old certificate until it restarts.
     check_orderers() {
       for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
       check_empty_orderers
@@ -280,7 +294,8 @@ data:
       return "$status"
     }
 
-    # An empty orderer would forget its votes, or create other blocks. So it only joins a new channel.
+    # Stops if the answers from `ask_orderers` show an orderer without the channel, although it is in use.
+    # An empty orderer would forget its votes, or create other blocks, so it only joins a new channel.
     check_empty_orderers() {
       local heights empty url
       heights=$(cat /dev/null "$work/$channel"@*.heights)
@@ -293,6 +308,7 @@ data:
       fi
     }
 
+    # Joins the orderers of this namespace to a new channel.
     join_orderers() {
       await "an orderer did not respond" ask_all_orderers
       await "the nodes did not say whether they have the channel" check_empty_orderers
@@ -303,6 +319,7 @@ data:
       for_each_org 'channel.ordering_orgs[]' ask_orderers || fail_for_missing orderer
     }
 
+    # Sends the genesis block to each orderer of `org` that lacks the channel.
     join_own_orderers() {
       local address height answer
       ask_orderers
@@ -316,6 +333,7 @@ data:
       done <"$work/$channel@$org.heights"
     }
 
+    # Creates and configures `channel` if it is new, sets its first anchor peers, and joins its peers.
     set_up_channel() {
       local is_new=true
       if is_recorded; then is_new=false; else join_orderers; fi
@@ -390,7 +408,8 @@ data:
       fail "the channel lacks $(jq -rs '.[0].subject' "$work/parts.json")"
     }
 
-    # Fabric's procedure from "Updating a channel configuration".
+    # Computes, signs and submits the update for this Job's parts in $work/parts.json, as in Fabric's
+    # "Updating a channel configuration".
     send_update() {
       local org='' error=''
       check_no_other_writer
@@ -412,8 +431,8 @@ data:
       refuse "no organization of this namespace may send an update"
     }
 
+    # Submits the anchor peer update of `org`, and succeeds once the orderers reject it as outdated.
     # configtxlator cannot read a BFT channel, so `render` has computed this update for its genesis block.
-    # It has taken effect when the orderers reject it as outdated.
     send_anchor_peers() {
       local error
       if submit update --file "$files/$org.$NAMESPACE.$channel.anchors.tx"; then
@@ -427,6 +446,8 @@ data:
       for address in $(get 'org.peers[]'); do await "the peer at $address did not join" join_peer "$address"; done
     }
 
+    # Joins a peer to the channel. If it has joined, stops if its genesis block differs. Usage: join_peer
+    # ADDRESS
     join_peer() {
       local channels error block=$work/block.$BASHPID
       channels=$(peer_at "$1" channel list) || fail_for_missing peer
@@ -444,7 +465,8 @@ data:
       fi
     }
 
-    # A peer with `joinBy: snapshot` starts with the state of another peer of its org, if one has the channel.
+    # Stops if a peer has `joinBy: snapshot` and another peer of its org has the channel, because the peer
+    # would have to start with that one's state. Usage: check_no_snapshot ADDRESS
     check_no_snapshot() {
       local address channels
       holds 'any(own_nodes; .address == $peer and .joins_by_snapshot)' --arg peer "$1" || return 0
@@ -465,13 +487,15 @@ data:
         fail "\`peer\` has logged no block"
     }
 
-    # A new peer is ready before it has all blocks. It may take any time, as long as it gets on.
+    # Waits until the peers have the channel's newest block, because a new peer is ready before that. This
+    # may take any time, as long as they make progress.
     await_blocks() {
       local newest
       newest=$(await "no orderer returned its newest block" newest_block)
       for_each_org 'channel.peer_orgs[]' await_own_peers "$newest"
     }
 
+    # Waits until each peer of `org` has a block. Usage: await_own_peers BLOCK_NUMBER
     await_own_peers() {
       local address height
       for address in $(get 'org.peers[]'); do
@@ -482,6 +506,7 @@ data:
       done
     }
 
+    # Prints a peer's ledger height, or fails unless it is above HEIGHT. Usage: height_above HEIGHT ADDRESS
     height_above() {
       local info
       info=$(peer_at "$2" channel getinfo --channelID "$channel")
@@ -499,7 +524,8 @@ data:
     : "${ACCOUNT:=/var/run/secrets/kubernetes.io/serviceaccount}"
     # In seconds. The timeout of one step leaves enough time to pull images.
     : "${TIMEOUT:=600}" "${PAUSE:=1}"
-    # The same for errors that only pass while kubectl applies the manifests, or while a node restarts.
+    # How many seconds to tolerate the errors in `lasting`, which only pass while kubectl applies the
+    # manifests, or while a node restarts.
     : "${PATIENCE:=40}"
     lasting='HTTP 40[13]|BAD_REQUEST| is missing: '
     work=$(mktemp -d)
@@ -508,11 +534,13 @@ data:
 
     # Functions return values on stdout and reasons on stderr, so the log has its own descriptor.
     exec 3>&1
+    # Writes its arguments to the Job's log, after the time.
     say() {
       printf '%(%T)T %s\n' -1 "$(printable "$*")" >&3
     }
 
-    # Reasons quote chaincodes and the nodes of other companies, which must not control a terminal.
+    # Prints a text without control characters. Reasons quote chaincodes and the nodes of other companies,
+    # which must not control a terminal.
     printable() {
       printf '%s' "$1" | tr '\t\n' ' ' | tr --complement '[:print:]' '?'
     }
@@ -530,10 +558,12 @@ data:
       exit 3
     }
 
+    # Fails the Job for something that needs `fabkube apply`. Usage: refuse REASON
     refuse() {
       stop "$1: run \`fabkube apply\`"
     }
 
+    # Fails the Job for something that waiting has not cured, and says how to retry. Usage: give_up REASON
     give_up() {
       stop "$1. See \`fabkube status\`. Correct your files and apply them, or retry with the same \
     files after \`kubectl -n $NAMESPACE delete job $JOB\`"
@@ -567,7 +597,8 @@ data:
       done
     }
 
-    # Most lookups need only one channel, so each gets a file of its own.
+    # Splits network.json into $work/network.json and a file $work/CHANNEL.entry for each channel, because
+    # most lookups need only one channel.
     split_document() {
       local channel='' index=0 name
       jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
@@ -594,7 +625,8 @@ data:
         '"$1" "$work/network.json"
     }
 
-    # A failure of jq does not mean "no".
+    # Succeeds if a filter for `get` gives `true`. Exits if jq fails, because that does not mean "no".
+    # Usage: holds FILTER [JQ_OPTION...]
     holds() {
       local answer
       answer=$(get "$@") || exit
@@ -625,6 +657,7 @@ data:
       return "$status"
     }
 
+    # Prints one SHA-256 for the names and contents of the files in a folder. Usage: checksum FOLDER
     checksum() {
       (cd "$1" && for file in *; do sha256sum -- "$file"; done) | sort | sha256sum | cut -c -64
     }
@@ -651,7 +684,8 @@ data:
         else select(($found | content) != (.element | content)) end
       | .found = ($found | content);
 
-    # An element that exists keeps its `mod_policy`, which the files cannot set.
+    # Sets or removes a part in a channel configuration, which is the input. An element that exists keeps
+    # its `mod_policy`, which the files cannot set.
     def set_part($part):
       if $part.element == null then delpaths([$part.path])
       else setpath($part.path; $part.element + (getpath($part.path) // $part.element | {mod_policy})) end;
@@ -664,7 +698,7 @@ data:
         | with_entries(select(.value and .value != []))
       end;
 
-    # Versions such as `1.10` and `v2` have an order. Others, such as commit hashes, have none.
+    # Whether a list of versions can be ordered, as `1.10` and `v2` can, and commit hashes cannot.
     def have_order:
       all(test("^v*[0-9]+(\\.[0-9]+)*$"));
 
@@ -710,12 +744,13 @@ data:
       return 1
     }
 
-    # The same, with the first peer of `org`.
+    # Like `peer_at`, with the first peer of `org`. Usage: own_peer ARGUMENT...
     own_peer() {
       peer_at '' "$@"
     }
 
-    # The same, with one of the channel's orderers. Usage: at_orderer INDEX ARGUMENT...
+    # Like `own_peer`, with the options for one of the channel's orderers. Usage: at_orderer INDEX
+    # ARGUMENT...
     at_orderer() {
       local options
       mapfile -t options < <(get 'channel.orderers[$index]
@@ -723,7 +758,7 @@ data:
       own_peer "${@:2}" --channelID "$channel" "${options[@]}"
     }
 
-    # The same, with the first orderer that answers. After a failure, `error` has the reason.
+    # Like `at_orderer`, with the first orderer that answers. After a failure, `error` has the reason.
     at_any_orderer() {
       local index
       error="the files name no orderer"
@@ -795,7 +830,7 @@ data:
       esac
     }
 
-    # Usage: api METHOD PATH [CURL_OPTION...]
+    # Calls the Kubernetes API, and prints the answer like `http`. Usage: api METHOD PATH [CURL_OPTION...]
     api() {
       local host=$KUBERNETES_SERVICE_HOST type=application/json
       [[ $host != *:* ]] || host="[$host]"
@@ -805,13 +840,14 @@ data:
         --header @<(echo "Authorization: Bearer $(<"$ACCOUNT/token")") "${@:3}"
     }
 
-    # Usage: delete PATH [PRECONDITION]
+    # Deletes a Kubernetes object, if it exists. Usage: delete PATH [PRECONDITION]
     delete() {
       api DELETE "$1" --data '{"propagationPolicy": "Background", "preconditions": {'"${2:-}"'}}' >/dev/null
     }
 
-    # A channel must not start with addresses that do not resolve. A cluster can serve several domains,
-    # so another name is not enough to stop. Usage: check_domain RESOLV_CONF
+    # Stops if the cluster does not serve the files' `clusterDomain`, because a channel must not start with
+    # addresses that do not resolve. A cluster can serve several domains, so another name is not enough to
+    # stop. Usage: check_domain RESOLV_CONF
     check_domain() {
       local wanted found pattern='[[:space:]]svc\.([^[:space:]]+)'
       [[ -r $1 && $(<"$1") =~ $pattern ]] || return 0
@@ -823,13 +859,14 @@ data:
       fi
     }
 
-    # curl exits with 6 if DNS does not know the host.
+    # Succeeds if DNS serves a cluster domain. curl exits with 6 for an unknown host. Usage: resolves DOMAIN
     resolves() {
       curl --silent --noproxy '*' --max-time 30 "https://kubernetes.default.svc.$1./" >/dev/null || (($? != 6))
     }
 
-    # kubectl never runs a Job twice. So each Job deletes the others, which then run again after an undo.
-    # The list comes first: a newer Job is created only after the ConfigMap has its name.
+    # Deletes the network's other Jobs and its operator. kubectl never runs a Job twice, so this lets them
+    # run again after an undo. The Jobs are listed first, because a newer Job is created only after the
+    # ConfigMap has its name.
     replace_jobs() {
       local all current job
       all=$(api GET "$jobs?labelSelector=fabkube/job%3D$NETWORK" | jq -r '.items[].metadata.name')
@@ -873,7 +910,8 @@ data:
       wait "$worker"
     )
 
-    # A Lease is free if it has no holder, or has not changed for 15 seconds.
+    # Waits until the Lease is free, and takes it. A Lease is free if it has no holder, or has not changed
+    # for 15 seconds. Usage: take_lease PATH_OF_LEASES
     take_lease() {
       local found version holder seen='' since
       while true; do
@@ -889,7 +927,8 @@ data:
       write_lease "$1"
     }
 
-    # Kubernetes refuses this if the Lease no longer has the version that this process saw last.
+    # Creates or renews the Lease. Kubernetes refuses this if the Lease no longer has the version that this
+    # process saw last. Usage: write_lease PATH_OF_LEASES
     write_lease() {
       local request=(PUT "$1/fabkube")
       [[ -n ${versions[$1]} ]] || request=(POST "$1")
@@ -901,7 +940,7 @@ data:
       )
     }
 
-    # After a failure, the Lease expires.
+    # Deletes the Leases that this process holds. One that cannot be deleted expires.
     release_leases() {
       local lease
       for lease in "${!versions[@]}"; do
@@ -945,7 +984,8 @@ data:
       say "done"
     }
 
-    # Edits of running channels need only a quorum, so they come before the steps that need each node.
+    # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
+    # before the steps that need each node.
     set_up() {
       for_each_channel if_recorded check_channel
       for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_unmarked_volumes
@@ -963,7 +1003,8 @@ data:
       for_each_channel for_each_chaincode set_up_chaincode
     }
 
-    # Others may be able to edit the ConfigMaps, so the Job uses only checked copies of their files.
+    # Copies the mounted files to $files, and fails if their checksum differs. Others may be able to edit
+    # the ConfigMaps, so the Job uses only these checked copies.
     copy_files() {
       local part
       rm -rf "$files"
@@ -975,20 +1016,22 @@ data:
       split_document
     }
 
-    # `fabkube status` shows the last line.
+    # Writes why the Job stopped, if it did, as the last line of the log, which `fabkube status` shows.
     finish() {
       [[ ! -e $work/failed ]] || say "stopped: $(head -n 1 "$work/failed" | tee "$TERMINATION_LOG")"
     }
   _nodes.jq: |
     # The states of nodes, and the order of their restarts.
 
-    # For the status of a container. Restarts count only while it is down, because they may be old.
+    # Whether a container's status shows that it keeps crashing, or cannot get its image. Restarts count
+    # only while it is down, because they may be old.
     def is_failing:
       (.restartCount >= 2 and .state.running == null and .state.terminated.exitCode != 0)
       or (.state.waiting | "\(.reason) \(.message)"
         | test("InvalidImageName|NeverPull|pull.*(not found|manifest unknown|denied|nauthorized|no match)"));
 
-    # A machine that stops reporting cannot say that the containers are down, nor that they have ended.
+    # Whether a pod's machine has stopped reporting. Such a machine cannot say that the containers are down,
+    # nor that they have ended.
     def is_missing:
       (.metadata.deletionTimestamp // "" | . != "" and fromdate < now - 15)
       or (.status.conditions // [] | INDEX(.type)
@@ -1012,6 +1055,7 @@ data:
         elif any($pod.status | .containerStatuses[]?, .initContainerStatuses[]?; is_failing) then "failing"
         else "starting" end;
 
+    # Adds `state` and the pod's `uid` to each node in a list. $lists has the StatefulSets and the pods.
     def with_states($lists):
       ([$lists[] | .kind as $kind | .items[] | {"\($kind) \(.metadata.namespace) \(.metadata.name)": .}]
         | add) as $objects
@@ -1019,6 +1063,7 @@ data:
         | .state = state($objects["StatefulSetList \(.namespace) \(.name)"]; $pod)
         | .uid = $pod.metadata.uid);
 
+    # A message that names the missing nodes in a list.
     def missing_nodes:
       map(select(.state == "missing") | "\(.name) is missing: its machine does not answer") | join("; ");
 
@@ -1043,8 +1088,8 @@ data:
         elif .node or (.answer | test("FORBIDDEN|BAD_REQUEST")) then "refusing"
         else "silent" end);
 
-    # A Raft orderer delivers blocks only while it knows a leader. An external one that this Job cannot reach
-    # may still vote.
+    # Whether a channel from `with_votes` has a quorum. A Raft orderer delivers blocks only while it knows a
+    # leader. An external one that this Job cannot reach may still vote.
     def has_quorum:
       .consenters - (.orderers | map(select(.vote == "silent" and (.node or (.answer | test("UNAVAILABLE"))))) | length) >= .quorum
       or ((.is_bft | not) and any(.orderers[]; .vote == "delivering"));
@@ -1106,7 +1151,7 @@ data:
       mv "$file" "$work/nodes"
     }
 
-    # Like `get`, with these states as input.
+    # Like `get`, with the states from `list_nodes` as input.
     with_nodes() {
       get '$nodes[0] | '"$1" --slurpfile nodes "$work/nodes" "${@:2}"
     }
@@ -1143,7 +1188,8 @@ data:
       } | get 'channel | with_answers($lines | split("\n"))' --rawfile lines /dev/stdin
     }
 
-    # kubectl applies objects one by one, and the Secrets may come from elsewhere.
+    # Fails until the StatefulSets and the nodes' Secrets are those of this Job's manifests. kubectl applies
+    # objects one by one, and the Secrets may come from elsewhere.
     has_manifests() {
       local name
       list_nodes
@@ -1172,6 +1218,7 @@ data:
       [[ -s $file && $(<"$file") != "$before" ]]
     }
 
+    # Prints the ledger height in `channel` of each peer that is still starting.
     ask_new_peers() {
       local org='' address root
       org=$(get 'channel.orgs[0]')
@@ -1226,8 +1273,9 @@ data:
       esac
     }
 
-    # A working node waits until the set-up has compared the network with the files. A state must also
-    # last: an orderer delivers blocks until it has missed the leader, and an election takes some seconds.
+    # Succeeds if this Job may restart a node now. A working node waits until the set-up has compared the
+    # network with the files. A state must also last: an orderer delivers blocks until it has missed the
+    # leader, and an election takes some seconds.
     # Usage: may_restart STATE NAMESPACE SECONDS_IN_THIS_STATE
     may_restart() {
       [[ $2 == "$NAMESPACE" ]] || return
@@ -1240,7 +1288,8 @@ data:
       esac
     }
 
-    # Looks again, because another Job may have restarted a node before this one got the Lease.
+    # Deletes a node's pod if that node is still next: another Job may have restarted one before this Job
+    # got the Lease. Usage: restart_node LINE_FROM_NEXT_NODE
     restart_node() {
       local next name uid
       has_manifests
@@ -1262,26 +1311,30 @@ data:
     #
     # Functions with the parameter $record take a channel of network.json as their input.
 
+    # Turns the lines `DIGEST,DIGEST SUBJECT` of a ConfigMap into a record. `print_record` is the reverse.
     def parse_record:
       [splits("\n") | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
 
     def print_record: [to_entries[] | "\(.value | join(",")) \(.key)\n"] | add;
 
+    # The digests that a record has for a subject; `["none"]` if it lacks the subject.
     def recorded($record; $subject): $record[$subject] // ["none"];
 
     def is_changed($record; $subject): recorded($record; $subject) != [.digests[$subject] // "none"];
 
+    # The subjects of the configuration whose digests differ between the files and the record.
     def edited_subjects($record): [.parts[].subject as $subject | select(is_changed($record; $subject)) | $subject];
 
     # Whether the files add a subject, and it has never had another value.
     def is_added($record; $subject):
       .digests[$subject] and recorded($record; $subject) - [.digests[$subject]] == ["none"];
 
+    # The name of the chaincode that a subject belongs to, or null.
     def chaincode_of: capture("^(value of )?chaincode (?<name>[^ ]+)").name // null;
 
     def is_history: startswith("version ");
 
-    # What a new channel starts with.
+    # The record that a new channel starts with.
     def first_record:
       .start as $start | .digests + $start
       | delpaths($start | keys | map(["identity of \(.)"]))
@@ -1293,6 +1346,7 @@ data:
       | reduce ($record + $wanted | keys[] | select(chaincode_of == $chaincode and (is_history | not)))
           as $subject ($record; .[$subject] = (recorded($record; $subject) + [$wanted[$subject] // "none"] | unique));
 
+    # The record after the files are carried out: their digests, and the versions that have run.
     def finished($record):
       ($record | with_entries(select(.key | is_history))) + (.digests | map_values([.]));
 
@@ -1309,6 +1363,7 @@ data:
       | (is_known($subject) | not)
         and ($record[$chaincode.history] or is_known($value) or ($record[$subject] and $record[$value] == null));
 
+    # Why the Job cannot change a subject of a chaincode, or nothing if it can.
     def chaincode_obstacle($record; $subject):
       # A chaincode that the files no longer have stays defined.
       (.chaincodes[] | select(.name == ($subject | chaincode_of))) as $chaincode
@@ -1351,6 +1406,7 @@ data:
     # Reads and writes the record of a channel (see _record.jq), which `fabkube apply` shares.
     # $work/CHANNEL.record is this Job's copy. It is `null` for a new channel.
 
+    # Prints the channel's record from the cluster as JSON, or `null` if it has none.
     fetch_record() {
       fetch_note "$(get channel.record)" |
         get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
@@ -1406,7 +1462,8 @@ data:
     never run, $remedy; otherwise, run \`fabkube apply\`"
     }
 
-    # Others can take the Lease between two steps. They may have carried out the same files.
+    # Refreshes this Job's copy of the record, and stops if others have deployed different files. They can
+    # take the Lease between two steps, but may have carried out the same files.
     check_no_other_writer() {
       local found
       found=$(fetch_record)
@@ -1418,7 +1475,8 @@ data:
         refuse "other files were deployed while this Job was running; get the newest ones"
     }
 
-    # Usage: write_record FILTER [JQ_OPTION...]
+    # Replaces the record by the result of a filter for `with_record`. Usage: write_record FILTER
+    # [JQ_OPTION...]
     write_record() {
       check_no_other_writer
       with_record "$@" >"$work/$channel.sent"
@@ -1430,12 +1488,13 @@ data:
       cp "$work/$channel.sent" "$work/$channel.record"
     }
 
-    # The record gets both sides of a change before the change is made. So if this Job is killed, the
+    # Records both sides of a configuration change before the change is made. So if this Job is killed, the
     # next one knows the value that it finds, even with other files.
     announce_configuration() {
       write_record 'announced($record; null)'
     }
 
+    # Records that the files have been carried out completely in `channel`.
     record_end() {
       write_record 'finished($record)'
     }
@@ -1445,8 +1504,10 @@ data:
     #
     # Functions with the parameter $claims, a list from Kubernetes, take network.json as their input.
 
+    # Whether the input list and $other have an element in common.
     def overlaps($other): . - $other != .;
 
+    # The mark of a claim as `{blocks, authorities}`, or nothing if it has no valid one.
     def mark: .metadata.annotations["fabkube/ledgers"] // empty | fromjson? | select(.blocks? and .authorities?);
 
     # Whether each marked volume of the files' nodes has their network, by the name of its claim.
@@ -1478,6 +1539,7 @@ data:
       | .first_blocks != [] and $blocks != []
         and (.first_blocks + [$claims.items[] | mark.blocks[]] | overlaps($blocks) | not);
 
+    # The number of bytes in a Kubernetes quantity, such as `10Gi`.
     def bytes:
       capture("^(?<number>[0-9.e]+)(?<prefix>[a-zA-Z]?)(?<binary>i?)$")
       | (.number | tonumber)
@@ -1511,6 +1573,7 @@ data:
       stop_for_other_network "the volume $foreign has the ledgers"
     }
 
+    # Succeeds if the mark of any node's volume matches the network in the files.
     has_own_volume() {
       [[ $(with_claims 'matches($claims) | any') == true ]]
     }
@@ -1523,7 +1586,8 @@ data:
       stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database"
     }
 
-    # After `fabkube destroy`, Kubernetes accepts any StatefulSet, and gives it the old volumes.
+    # Stops if a claim is smaller than its StatefulSet says, or has another class. After `fabkube destroy`,
+    # Kubernetes accepts any StatefulSet, and gives it the old volumes.
     check_sizes() {
       local unfit
       unfit=$(api GET "/apis/apps/v1/namespaces/$NAMESPACE/statefulsets" |
@@ -1537,8 +1601,8 @@ data:
         with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
     }
 
-    # A volume without a mark is new, or was restored from a snapshot. If it has ledgers, it gets a mark
-    # only if one of them has the genesis block of the files.
+    # Stops if a node of `org` has an unmarked volume with ledgers, unless one of them has the genesis block
+    # of the files. A volume without a mark is new, or was restored from a snapshot.
     compare_unmarked_volumes() {
       local name address admin channels
       with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
@@ -1555,6 +1619,7 @@ data:
         done
     }
 
+    # Stops unless the first of a node's ledgers that can be compared has the genesis block of the files.
     # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
     compare_ledgers() {
       local channel='' wanted index error block=$work/block.$BASHPID
@@ -1577,6 +1642,7 @@ data:
       refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
     }
 
+    # Writes a node's genesis block of `channel` to a file.
     # Usage: fetch_first_block ADDRESS INDEX_IF_IT_IS_AN_ORDERER FILE
     fetch_first_block() {
       if [[ -n $2 ]]; then
@@ -1586,6 +1652,7 @@ data:
       fi
     }
 
+    # Adds the network of the files to the mark of each node's claim. Fails while a claim is missing.
     mark_volumes() {
       local missing name patch
       check_owner
@@ -1596,8 +1663,8 @@ data:
       done
     }
 
-    # A node that has started with the Secrets of another network can be ready, but it serves nobody.
-    # So it restarts at once, whatever the quorum.
+    # Restarts the nodes that have started with the Secrets of another network. They can be ready, but serve
+    # nobody, so they restart at once, whatever the quorum.
     restart_foreign_nodes() {
       local name uid url root
       api GET "/api/v1/namespaces/$NAMESPACE/pods" | get '
@@ -1618,6 +1685,7 @@ data:
       done <"$work/running"
     }
 
+    # Succeeds if a node's TLS certificate is from another CA, or lacks the consenter key in the files.
     # Usage: has_foreign_key NODE URL ROOT_FILE
     has_foreign_key() {
       local key status=0 probe=(curl --silent --globoff --noproxy '*' --max-time 3 --output /dev/null "$2")

@@ -7,12 +7,14 @@ use std::path::Path;
 
 /// A Go module, or a folder that counts as one.
 pub(super) struct Module {
+    /// The module's top folder, which has its `go.mod` if there is one.
     pub root: Dir,
+    /// The module path from `go.mod`, or else the name of the folder.
     pub name: String,
 }
 
 impl Module {
-    /// The import path of a folder in it.
+    /// The Go import path of `dir`, a folder in this module.
     pub(super) fn import_path(&self, dir: &Dir) -> String {
         let below = dir.real().strip_prefix(self.root.real());
         match below.map(slashed).unwrap_or_default().as_str() {
@@ -30,8 +32,9 @@ pub(super) fn unnamed(dir: &Dir) -> Option<Module> {
     })
 }
 
-/// The Go module that contains `dir`, which is the opened `folder`. Like `go`, it looks above the
-/// real folder, but only where a chaincode can be.
+/// Finds the Go module that contains `dir`, which is the opened `folder`. Like `go`, it searches
+/// the parents of the real folder, but only those where a chaincode may be. `None` if there is no
+/// `go.mod`, or if the nearest one names no module.
 pub(super) fn module(dir: &Dir, folder: &SourceFolder) -> Result<Option<Module>, Stop> {
     let project = folder.project()?;
     let above = dir.real().ancestors().skip(1);

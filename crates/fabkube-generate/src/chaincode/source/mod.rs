@@ -11,7 +11,7 @@ use fabkube_model::network::{Language, Lifecycle};
 use go_module::{module, unnamed};
 use std::path::{Path, PathBuf};
 
-/// A file by its path in the package.
+/// A file of a package: its path in the package, and its content.
 pub(super) type File = (String, Vec<u8>);
 
 const METADATA: &str = "META-INF";
@@ -30,7 +30,8 @@ pub(super) fn has_indexes(folder: &SourceFolder) -> Result<bool, Stop> {
     Ok(folder.open()?.is_dir(Path::new(METADATA))?)
 }
 
-/// The CouchDB indexes in a folder; none if it has no `META-INF`.
+/// Reads the files in a folder's `META-INF`, such as CouchDB indexes, and warns of invalid indexes.
+/// Empty if the folder has no `META-INF`.
 pub(super) fn indexes(folder: &SourceFolder, problems: &mut Problems) -> Result<Vec<File>, Stop> {
     let dir = &folder.open()?;
     let root = Path::new(METADATA);
@@ -93,7 +94,7 @@ pub(super) fn read(
     let build_files: &[&str] = match language {
         Language::Golang => &["go.mod"],
         Language::Node => &["package.json"],
-        Language::Java => builds(lifecycle),
+        Language::Java => java_build_files(lifecycle),
     };
     let is_buildable = match language {
         Language::Golang => module.is_some(),
@@ -196,7 +197,7 @@ fn is_ignored_folder(path: &Path, language: Language) -> bool {
 }
 
 /// The build files that peers support for Java chaincodes.
-fn builds(lifecycle: Lifecycle) -> &'static [&'static str] {
+fn java_build_files(lifecycle: Lifecycle) -> &'static [&'static str] {
     match lifecycle {
         Lifecycle::Definition => &["build.gradle", "pom.xml", "build.gradle.kts"],
         Lifecycle::Instantiation => &["build.gradle", "pom.xml"],
@@ -215,7 +216,7 @@ fn is_source(name: &str, language: Language, lifecycle: Lifecycle) -> bool {
         (Language::Java, Lifecycle::Instantiation) => {
             let is_kept = name.starts_with("src/")
                 || name == "settings.gradle"
-                || builds(lifecycle).contains(&name);
+                || java_build_files(lifecycle).contains(&name);
             is_kept && !name.ends_with(".class")
         }
         // fabric `core/chaincode/platforms/golang/package.go`, includeFileTypes.

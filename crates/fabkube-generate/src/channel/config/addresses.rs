@@ -8,7 +8,8 @@ use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::OrdererAddresses;
 use fabric_proto::peer::AnchorPeers;
 
-/// All addresses. Skips entries that are not `host:port`.
+/// The addresses of all consenters, orderer endpoints and anchor peers in a channel's
+/// configuration. Skips entries that are not `host:port`.
 pub(crate) fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
     let mut found = of_consenters(group);
     collect(group, &mut found);
@@ -18,7 +19,7 @@ pub(crate) fn addresses(group: &ConfigGroup) -> Vec<HostPort> {
 /// Addresses at which nodes look for orderers: consenters use the consenters' hosts, peers the
 /// endpoints of orgs, or those of the whole channel if no org has any (fabric
 /// `internal/pkg/peer/orderers`).
-pub(crate) fn of_orderers(group: &ConfigGroup) -> Vec<HostPort> {
+pub(crate) fn orderer_addresses(group: &ConfigGroup) -> Vec<HostPort> {
     let mut found: Vec<HostPort> = orgs_in(group, "Orderer")
         .flat_map(|org| listed(org, "Endpoints"))
         .collect();
@@ -36,7 +37,7 @@ fn of_consenters(group: &ConfigGroup) -> Vec<HostPort> {
         .collect()
 }
 
-/// Addresses in the values of a group and of all its subgroups.
+/// Adds the orderer endpoints and anchor peers of a group and of all its subgroups to `found`.
 fn collect(group: &ConfigGroup, found: &mut Vec<HostPort>) {
     for key in ["OrdererAddresses", "Endpoints"] {
         found.extend(listed(group, key));
@@ -49,7 +50,8 @@ fn collect(group: &ConfigGroup, found: &mut Vec<HostPort>) {
     }
 }
 
-/// The addresses in one value of a group.
+/// The addresses in the value `key` of a group, such as `Endpoints`. Empty if the value is missing.
+/// Skips entries that are not `host:port`.
 pub(crate) fn listed(group: &ConfigGroup, key: &str) -> Vec<HostPort> {
     let list: OrdererAddresses = group.value(key).unwrap_or_default();
     let addresses = list.addresses.iter();

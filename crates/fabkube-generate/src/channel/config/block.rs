@@ -15,13 +15,14 @@ use rand_core::{OsRng, RngCore};
 use sha2::{Digest, Sha256};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// `common.BlockMetadataIndex` has five entries; each is written, empty or not (3.x refuses a block
-/// without metadata).
+/// The number of metadata entries in a block (`common.BlockMetadataIndex`). Each is written, empty
+/// or not (3.x refuses a block without metadata).
 const METADATA_ENTRIES: usize = 5;
 
-/// What makes every block unique.
+/// The creation time and the random nonce that make each genesis block unique.
 #[derive(Clone, Debug)]
 pub(crate) struct Stamp {
+    /// The creation time, in seconds since the Unix epoch.
     pub seconds: i64,
     pub nonce: [u8; 24],
 }
@@ -49,8 +50,9 @@ pub(crate) fn now() -> Timestamp {
     }
 }
 
-/// An unsigned config update transaction (fabric `protoutil/txutils.go`, `CreateSignedEnvelope`
-/// without a signer). configtxgen 1.4 omits the time in transactions for anchor peers.
+/// Encodes an unsigned config update transaction (fabric `protoutil/txutils.go`,
+/// `CreateSignedEnvelope` without a signer). configtxgen 1.4 omits the time in transactions for
+/// anchor peers.
 pub(crate) fn transaction(
     channel_id: &str,
     update: &ConfigUpdateEnvelope,
@@ -63,7 +65,7 @@ pub(crate) fn transaction(
     .encode_to_vec()
 }
 
-/// The part of a config update transaction that is signed.
+/// Encodes the `Payload` of a config update transaction, which is the part that its sender signs.
 pub(crate) fn payload(
     channel_id: &str,
     signature_header: &SignatureHeader,
@@ -87,8 +89,8 @@ pub(crate) fn payload(
     .encode_to_vec()
 }
 
-/// The block file. Its first metadata entry is empty up to Fabric 1.4; from 2.0 on it has the
-/// number of the last config block.
+/// Encodes a genesis block around a channel's configuration. Its first metadata entry is empty up
+/// to Fabric 1.4; from 2.0 on it has the number of the last config block.
 pub(crate) fn genesis(
     channel_id: &str,
     channel_group: ConfigGroup,
@@ -103,7 +105,7 @@ pub(crate) fn genesis(
             nanos: 0,
         }),
         channel_id: channel_id.to_owned(),
-        // The hash of nonce and creator. A genesis block has no creator.
+        // A transaction ID is the hash of nonce and creator. A genesis block has no creator.
         tx_id: hex::encode(Sha256::digest(stamp.nonce)),
         ..ChannelHeader::default()
     };
@@ -160,6 +162,7 @@ pub(crate) struct ConfigBlock {
     pub channel_id: String,
     /// The number of updates that have led to this configuration.
     pub sequence: u64,
+    /// The root group of the configuration: `/Channel`.
     pub group: ConfigGroup,
 }
 
@@ -174,7 +177,8 @@ pub(crate) fn read(bytes: &[u8]) -> Result<ConfigBlock, String> {
     Ok(first)
 }
 
-/// Reads a config block with any number that another company has sent.
+/// Reads a config block with any number that another company has sent, or returns why it is
+/// refused. Unlike [`read_config`], this also refuses unknown and duplicate fields.
 pub(crate) fn read_received(bytes: &[u8]) -> Result<ConfigBlock, String> {
     let block = read_config(bytes)?;
     if block.number == 0 {
@@ -184,8 +188,9 @@ pub(crate) fn read_received(bytes: &[u8]) -> Result<ConfigBlock, String> {
     Ok(block)
 }
 
-/// Orderers take their state from the metadata, such as the IDs of Raft's nodes. Only its first two
-/// entries are deployed (see [`Block::remove_additions`]), and early releases write only four.
+/// Fails if the header or metadata of a genesis block refers to other blocks. Orderers take their
+/// state from the metadata, such as the IDs of Raft's nodes. Only its first two entries are
+/// deployed (see [`Block::remove_additions`]), and early releases write only four.
 fn check_no_history(block: Block) -> Result<(), String> {
     let entries = block.metadata.unwrap_or_default().metadata;
     let [of_orderer, last_config, _, _, ..] = entries.as_slice() else {
@@ -202,7 +207,7 @@ fn check_no_history(block: Block) -> Result<(), String> {
     }
 }
 
-/// What orderers know when a channel begins.
+/// The encoded `OrdererBlockMetadata` of a genesis block: block 0 is the last config block.
 fn initial_state() -> Vec<u8> {
     OrdererBlockMetadata {
         last_config: Some(LastConfig { index: 0 }),

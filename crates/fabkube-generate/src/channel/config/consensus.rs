@@ -15,7 +15,7 @@ pub(crate) const KAFKA: &str = "kafka";
 /// `OrdererType` of BFT.
 pub(crate) const BFT: &str = "BFT";
 
-/// A Raft consenter in the form of BFT, which also has an ID, an MSP ID and an identity.
+/// Converts a Raft consenter to BFT's form. Its ID, MSP ID and identity stay empty.
 pub(crate) fn as_in_bft(raft: RaftConsenter) -> smartbft::Consenter {
     smartbft::Consenter {
         host: raft.host,
@@ -35,14 +35,14 @@ fn as_in_raft(bft: smartbft::Consenter) -> RaftConsenter {
     }
 }
 
-/// The consensus type in a channel's configuration.
-pub(crate) fn of_channel(group: &ConfigGroup) -> Option<ConsensusType> {
+/// The `ConsensusType` value of a channel's configuration; `None` if it is missing or invalid.
+pub(crate) fn consensus_type_of(group: &ConfigGroup) -> Option<ConsensusType> {
     group.at(&["Orderer"])?.value("ConsensusType")
 }
 
-/// The `OrdererType` of a channel.
+/// The `OrdererType` of a channel, such as `etcdraft`; `None` if it has no `ConsensusType` value.
 pub(crate) fn orderer_type(group: &ConfigGroup) -> Option<String> {
-    of_channel(group).map(|consensus| consensus.r#type)
+    consensus_type_of(group).map(|consensus| consensus.r#type)
 }
 
 /// Whether a channel is ordered with BFT.
@@ -52,7 +52,7 @@ pub(crate) fn is_bft(group: &ConfigGroup) -> bool {
 
 /// The options of BFT; empty for other consensus types.
 pub(crate) fn bft_options(root: &ConfigGroup) -> smartbft::Options {
-    let bft = of_channel(root).filter(|consensus| consensus.r#type == BFT);
+    let bft = consensus_type_of(root).filter(|consensus| consensus.r#type == BFT);
     bft.and_then(|bft| smartbft::Options::decode(&*bft.metadata).ok())
         .unwrap_or_default()
 }
@@ -68,9 +68,10 @@ pub(crate) fn consenters(group: &ConfigGroup) -> Vec<smartbft::Consenter> {
     orderers.unwrap_or_default().consenter_mapping
 }
 
-/// Replaces a channel's consenters. They have the form of [`consenters`].
+/// Replaces a channel's consenters with a list in the form of [`consenters`]. For BFT, also updates
+/// the policy `BlockValidation`. Does nothing if there is no Orderer section.
 pub(crate) fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartbft::Consenter>) {
-    let consensus = of_channel(group);
+    let consensus = consensus_type_of(group);
     let metadata = raft_metadata(group);
     let Some(orderer) = group.groups.get_mut("Orderer") else {
         return;
@@ -84,19 +85,20 @@ pub(crate) fn replace_consenters(group: &mut ConfigGroup, consenters: Vec<smartb
     } else {
         let consenter_mapping = consenters;
         orderer.replace_value("Orderers", &Orderers { consenter_mapping });
-        validate_by_consenters(orderer);
+        set_bft_block_validation(orderer);
     }
 }
 
 /// The consenters and options of Raft; `None` for other consensus types.
 pub(crate) fn raft_metadata(group: &ConfigGroup) -> Option<RaftMetadata> {
-    let raft = of_channel(group).filter(|consensus| consensus.r#type == ETCDRAFT)?;
+    let raft = consensus_type_of(group).filter(|consensus| consensus.r#type == ETCDRAFT)?;
     RaftMetadata::decode(raft.metadata.as_slice()).ok()
 }
 
-/// Sets BFT's policy for blocks: the signatures of a quorum of consenters. Orderers accept only
-/// this policy, byte for byte (fabric 3 `orderer/consensus/smartbft/configverifier.go`).
-pub(crate) fn validate_by_consenters(orderer: &mut ConfigGroup) {
+/// Sets the policy `BlockValidation` of a BFT channel's Orderer group to the signatures of a quorum
+/// of consenters. Orderers accept only this policy, byte for byte (fabric 3
+/// `orderer/consensus/smartbft/configverifier.go`).
+pub(crate) fn set_bft_block_validation(orderer: &mut ConfigGroup) {
     if let Some(orderers) = orderer.value::<Orderers>("Orderers")
         && let Some(validation) = orderer.policies.get_mut("BlockValidation")
     {

@@ -11,7 +11,7 @@ pub(crate) fn config_update(
     original: &ConfigGroup,
     updated: &ConfigGroup,
 ) -> Option<ConfigUpdate> {
-    let Sets { read, write } = sets(original, &after(original, updated))?;
+    let Sets { read, write } = sets(original, &with_new_versions(original, updated))?;
     Some(ConfigUpdate {
         channel_id: channel_id.to_owned(),
         read_set: Some(read),
@@ -22,15 +22,15 @@ pub(crate) fn config_update(
 
 /// The configuration of a channel after the update from `original` to `updated`: the content of
 /// `updated` with the versions that orderers assign. The next update starts from it.
-pub(crate) fn after(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
+pub(crate) fn with_new_versions(original: &ConfigGroup, updated: &ConfigGroup) -> ConfigGroup {
     let is_changed = original.needs_new_version(updated);
     let mut groups = BTreeMap::new();
     for (key, new) in &updated.groups {
         let group = match original.groups.get(key) {
-            Some(old) => after(old, new),
+            Some(old) => with_new_versions(old, new),
             None => ConfigGroup {
                 version: 0,
-                ..after(&ConfigGroup::default(), new)
+                ..with_new_versions(&ConfigGroup::default(), new)
             },
         };
         groups.insert(key.clone(), group);
@@ -99,8 +99,8 @@ struct Sets {
     write: ConfigGroup,
 }
 
-/// The two sets for a group that already has its new versions. `None` if nothing in the group
-/// changes.
+/// The read set and the write set for a group. `updated` must already have its new versions. `None`
+/// if nothing in the group changes.
 fn sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Sets> {
     let mut read = empty_group(original.version);
     let mut write = empty_group(updated.version);
@@ -224,7 +224,7 @@ mod tests {
         new.values.extend([value(40, "A changed")]);
         new.policies.extend([policy(7, "Q y")]);
         assert_eq!(
-            described(&after(&old, &new)),
+            described(&with_new_versions(&old, &new)),
             "6[A2changed B1b P7x Q8y Comes0[MSP0msp] Stays2[MSP3msp]]Admins"
         );
         let update = config_update("mychannel", &old, &new).unwrap();

@@ -1,6 +1,6 @@
 //! Who takes part in a running channel.
 
-use super::consensus::{BFT, ETCDRAFT, KAFKA, consenters, of_channel};
+use super::consensus::{BFT, ETCDRAFT, KAFKA, consensus_type_of, consenters};
 use super::orgs::{all_orgs, msp_of};
 use crate::crypto::{MspFolder, Revocations, key_fingerprint};
 use fabkube_model::network::Role;
@@ -11,23 +11,26 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The consenters and the peer organizations in a channel's configuration.
 #[derive(Clone, Debug, Default)]
 pub struct Membership {
-    /// `OrdererType`.
+    /// The channel's `OrdererType`, such as `etcdraft` or `BFT`.
     pub consensus: String,
     /// The fingerprint of each consenter's TLS key; empty if its certificate is invalid.
     pub consenters: Vec<String>,
     /// The number of anchor peers, by the name of the organization.
     pub anchor_peers: BTreeMap<String, usize>,
-    /// The [`Revocations::names`] of each member, by MSP ID.
+    /// The certificates that each member has revoked, as [`Revocations::names`] names them, by MSP
+    /// ID.
     pub revoked: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Membership {
-    /// Missing and invalid values count as empty.
+    /// Reads the membership from a channel's configuration. Missing and invalid values count as
+    /// empty.
     pub fn of(config: &Config) -> Self {
         let group = config.channel_group.as_ref();
         group.map(Self::of_group).unwrap_or_default()
     }
 
+    /// Reads the membership from the root group of a configuration.
     pub(in crate::channel) fn of_group(group: &ConfigGroup) -> Self {
         let keys = consenters(group)
             .into_iter()
@@ -42,7 +45,7 @@ impl Membership {
         });
         Self {
             revoked: revoked.collect(),
-            consensus: of_channel(group).unwrap_or_default().r#type,
+            consensus: consensus_type_of(group).unwrap_or_default().r#type,
             consenters: keys.map(Option::unwrap_or_default).collect(),
             anchor_peers: anchor_peers.collect(),
         }
@@ -74,7 +77,7 @@ impl Membership {
         self.quorum_of(self.consenters.len())
     }
 
-    /// The same for another number of consenters.
+    /// How many consenters must agree if the channel has `all` of them; `None` for Solo and Kafka.
     pub fn quorum_of(&self, all: usize) -> Option<usize> {
         match &*self.consensus {
             ETCDRAFT => Some(raft_quorum(all)),
@@ -84,11 +87,13 @@ impl Membership {
     }
 }
 
+/// How many of this number of Raft consenters must agree: a majority.
 pub(crate) fn raft_quorum(consenters: usize) -> usize {
     consenters / 2 + 1
 }
 
-/// fabric `common/policies/bft.go`, ComputeBFTQuorum.
+/// How many of this number of BFT consenters must agree (fabric `common/policies/bft.go`,
+/// ComputeBFTQuorum).
 pub(crate) fn bft_quorum(consenters: usize) -> usize {
     (consenters + consenters.saturating_sub(1) / 3 + 1).div_ceil(2)
 }

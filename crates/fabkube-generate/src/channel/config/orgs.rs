@@ -8,7 +8,8 @@ use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig}
 use prost::Message;
 use std::collections::BTreeSet;
 
-/// Finds an org by its MSP ID, because its group can have any name.
+/// The MSP that a configuration has for `org` in the group at the path `section`; `None` if the org
+/// is not there. It is found by MSP ID, because the org's group can have any name.
 pub(crate) fn stored_msp(
     group: &ConfigGroup,
     section: &[&str],
@@ -24,7 +25,7 @@ pub(crate) fn stored_msp(
         .find(|msp| msp.name == org.msp_id)
 }
 
-/// An org's CAs in a block.
+/// The root certificates of an org's CAs and TLS CAs, as a block contains them.
 #[derive(Clone, Debug)]
 pub struct KnownRoots {
     pub msp_id: String,
@@ -41,9 +42,10 @@ impl KnownRoots {
         }
     }
 
-    /// The kinds of CAs of which a block and an MSP folder have none in common. `former` has the
-    /// fingerprints of the CAs that the org has replaced.
-    pub fn others_than(&self, folder: &MspFolder, former: &[String]) -> Vec<&'static str> {
+    /// The kinds of CAs (`CA`, `TLS CA`) for which the block and an MSP folder have no key in
+    /// common. Empty if they match. `former` has the fingerprints of the CAs that the org has
+    /// replaced.
+    pub fn mismatched_ca_kinds(&self, folder: &MspFolder, former: &[String]) -> Vec<&'static str> {
         let kinds = [
             ("CA", &self.roots, &folder.cacerts),
             ("TLS CA", &self.tls_roots, &folder.tlscacerts),
@@ -60,18 +62,18 @@ impl KnownRoots {
     }
 }
 
-/// How the nodes of a channel read its MSPs.
+/// The MSP version with which nodes read a channel's MSPs. The channel's capabilities decide it.
 pub(crate) fn msp_version(root: &ConfigGroup) -> MspVersion {
     let found: Capabilities = root.value("Capabilities").unwrap_or_default();
     MspVersion::of(found.capabilities.keys().map(String::as_str))
 }
 
-/// The MSP in an org's group.
+/// The X.509 MSP in an org's group; `None` if it is missing, invalid or of another type.
 pub(crate) fn msp_of(group: &ConfigGroup) -> Option<FabricMspConfig> {
     group.value::<MspConfig>("MSP")?.fabric()
 }
 
-/// The MSP ID of an org's group, for every type of MSP.
+/// The MSP ID of an org's group, also for Idemix; `None` if the group has no readable MSP.
 pub(crate) fn msp_id_of(group: &ConfigGroup) -> Option<String> {
     let config: MspConfig = group.value("MSP")?;
     match config.r#type {
@@ -109,7 +111,7 @@ pub(crate) fn all_orgs(root: &ConfigGroup) -> impl Iterator<Item = &ConfigGroup>
         .flat_map(|section| root.groups_at(&section).values())
 }
 
-/// Like [`all_orgs`], with the path of each org below `/Channel`.
+/// The groups of the orgs in all sections, each with its path below `/Channel`.
 pub(crate) fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGroup)> {
     let mut orgs = Vec::new();
     for section in sections(root) {
@@ -122,7 +124,8 @@ pub(crate) fn orgs_with_paths(root: &ConfigGroup) -> Vec<(Vec<String>, &ConfigGr
     orgs
 }
 
-/// A certificate's public key. Returns the bytes themselves if they are not a certificate.
+/// The fingerprint of a PEM certificate's public key, for comparing keys. Returns the bytes
+/// themselves if they are not a certificate.
 pub(crate) fn key_of(certificate: &[u8]) -> Vec<u8> {
     key_fingerprint(certificate).map_or_else(|| certificate.to_vec(), String::into_bytes)
 }

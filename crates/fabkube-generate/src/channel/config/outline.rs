@@ -1,6 +1,6 @@
 //! The members, consenters and policies of a running channel, for people.
 
-use super::consensus::{BFT, bft_options, consenters, of_channel};
+use super::consensus::{BFT, bft_options, consensus_type_of, consenters};
 use super::orgs::{msp_id_of, orgs_in};
 use super::policy::read_policy;
 use fabric_proto::configtx::Config;
@@ -9,22 +9,26 @@ use fabric_proto::smartbft::Consenter;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The main facts of a configuration. Missing and invalid values are empty.
+/// The members, consenters, batch settings and policies of a channel's configuration, for display.
+/// Missing and invalid values are empty.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Outline {
-    /// MSP IDs.
+    /// The MSP IDs of the orgs in the Application section.
     pub members: Vec<String>,
+    /// The MSP IDs of the orgs in the Orderer section.
     pub orderer_orgs: Vec<String>,
-    /// `OrdererType`.
+    /// The channel's `OrdererType`, such as `etcdraft` or `BFT`.
     pub consensus: String,
-    /// `host:port`.
+    /// The address of each consenter, as `host:port`.
     pub consenters: Vec<String>,
-    /// How long orderers wait for a block to fill. [`Self::batch_timeout_key`] names its setting.
+    /// How long orderers wait for a block to fill, such as `2s`. [`Self::batch_timeout_key`] names
+    /// its setting.
     pub batch_timeout: String,
-    /// In transactions.
+    /// The maximum number of transactions in a block: `MaxMessageCount`.
     pub batch_size: u32,
-    /// By path below `/Channel`, without those of single organizations.
+    /// The rule of each policy as text, by its path below `/Channel`, such as `Application/Admins`.
+    /// The policies of single organizations are left out.
     pub policies: BTreeMap<String, String>,
 }
 
@@ -49,7 +53,7 @@ impl Outline {
         let orderer = root.at(&["Orderer"]);
         let timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
         let size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
-        let consensus = of_channel(root).unwrap_or_default().r#type;
+        let consensus = consensus_type_of(root).unwrap_or_default().r#type;
         let batch_timeout = match &*consensus {
             BFT => bft_options(root).request_batch_max_interval,
             _ => timeout.unwrap_or_default().timeout,
@@ -65,8 +69,8 @@ impl Outline {
         }
     }
 
-    /// The key in configtx.yaml. BFT ignores `BatchTimeout` (fabric
-    /// `orderer/consensus/smartbft/util.go`).
+    /// The key in configtx.yaml that sets [`Self::batch_timeout`]. BFT ignores `BatchTimeout`
+    /// (fabric `orderer/consensus/smartbft/util.go`).
     pub fn batch_timeout_key(&self) -> &'static str {
         match &*self.consensus {
             BFT => "RequestBatchMaxInterval",

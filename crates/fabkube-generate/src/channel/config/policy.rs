@@ -40,13 +40,15 @@ fn of_signatures(policy: &SignaturePolicyEnvelope) -> Policy {
     }
 }
 
-/// The endorsement policy in a chaincode's definition. By default, peers use the channel's own
-/// policy (fabric `core/chaincode/lifecycle/lifecycle.go`, SetChaincodeDefinitionDefaults).
+/// Encodes the endorsement policy for a chaincode's definition, as an `ApplicationPolicy`. For
+/// `None`, peers use the channel's own policy (fabric `core/chaincode/lifecycle/lifecycle.go`,
+/// SetChaincodeDefinitionDefaults).
 pub fn endorsement(endorsement: Option<&Endorsement>) -> Vec<u8> {
     application_policy(endorsement).encode_to_vec()
 }
 
-/// Like [`endorsement`], but not yet encoded.
+/// The endorsement policy of a chaincode or a collection as Fabric's message. For `None`, it refers
+/// to `/Channel/Application/Endorsement`.
 pub(crate) fn application_policy(endorsement: Option<&Endorsement>) -> ApplicationPolicy {
     let mut policy = ApplicationPolicy::default();
     match endorsement {
@@ -74,8 +76,8 @@ pub(crate) fn accept_all() -> Policy {
     })
 }
 
-/// The signatures of a quorum of BFT's consenters, by their identities (fabric
-/// `common/policies/bft.go`).
+/// The policy `BlockValidation` for BFT: the signatures of a quorum of these consenters, by their
+/// identities (fabric `common/policies/bft.go`).
 pub(crate) fn bft_block_validation(consenters: &[Consenter]) -> Policy {
     let total = consenters.len();
     let faulty = total.saturating_sub(1) / 3;
@@ -105,7 +107,7 @@ fn n_out_of(n: impl TryInto<i32>, rules: Vec<SignaturePolicy>) -> SignaturePolic
     }
 }
 
-/// Needs the signature of the identity at this index.
+/// A rule that needs the signature of the identity at this index.
 fn signed_by(index: usize) -> SignaturePolicy {
     SignaturePolicy {
         signed_by: Some(i32::try_from(index).unwrap_or(i32::MAX)),
@@ -113,6 +115,7 @@ fn signed_by(index: usize) -> SignaturePolicy {
     }
 }
 
+/// Converts a signature rule of configtx.yaml to Fabric's message.
 pub(crate) fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
     let mut identities = Vec::new();
     SignaturePolicyEnvelope {
@@ -122,8 +125,9 @@ pub(crate) fn signature_policy(rule: &Rule) -> SignaturePolicyEnvelope {
     }
 }
 
-/// Numbers identities in the same order as Fabric's expression library: first those of inner gates,
-/// then those of the gate itself. An identity that is named twice gets two numbers.
+/// Encodes a rule, and appends its principals to `identities`. Numbers them in the same order as
+/// Fabric's expression library: first those of inner gates, then those of the gate itself. An
+/// identity that is named twice gets two numbers.
 fn new_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePolicy {
     match rule {
         Rule::SignedBy(Principal { msp_id, role }) => {
@@ -171,8 +175,8 @@ pub(crate) fn read_policy(policy: &Policy) -> Option<fabkube_model::network::Pol
     }
 }
 
-/// A policy of a configuration, with the path of its group. `name` is absolute, or relative to the
-/// group at `path`.
+/// Finds a policy in a configuration, and returns it with the path of its group; `None` if it is
+/// missing. `name` is absolute, or relative to the group at `path`.
 pub(crate) fn find<'a>(
     root: &'a ConfigGroup,
     path: &[&'a str],
@@ -187,8 +191,9 @@ pub(crate) fn find<'a>(
     Some((path, policy))
 }
 
-/// The signatures that satisfy a policy; see [`find`]. Nothing satisfies a missing one. One that
-/// cannot be read needs no signature, so that orderers decide.
+/// The rule that signatures must meet to satisfy the policy `name`, which is absolute, or relative
+/// to the group at `path`. Nothing satisfies a missing policy. One that cannot be read needs no
+/// signature, so that orderers decide.
 pub(crate) fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     resolve(root, path, name, &|policy| match read_policy(policy) {
         Some(fabkube_model::network::Policy::Signature(rule)) => rule,
@@ -196,7 +201,9 @@ pub(crate) fn required(root: &ConfigGroup, path: &[&str], name: &str) -> Rule {
     })
 }
 
-/// Follows `ImplicitMeta` policies down to the others, which `read` turns into rules.
+/// Turns the policy `name` into a single rule: follows `ImplicitMeta` policies down to the others,
+/// which `read` converts. `name` is absolute, or relative to the group at `path`. Nothing satisfies
+/// a missing policy.
 pub(crate) fn resolve<P>(
     root: &ConfigGroup,
     path: &[&str],
@@ -307,7 +314,8 @@ fn read_role(principal: &MspPrincipal) -> Option<Principal> {
     })
 }
 
-/// Decodes a rule, with the `principal` for each index.
+/// Decodes a signature rule. `principal` returns the principal at an index of the policy's
+/// identities. `None` if the rule is malformed, or `principal` returns `None`.
 pub(crate) fn read_rule<P>(
     rule: &SignaturePolicy,
     principal: &impl Fn(usize) -> Option<P>,

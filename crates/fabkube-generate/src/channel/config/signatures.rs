@@ -9,11 +9,13 @@ use fabric_proto::msp::SerializedIdentity;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// Each signature covers the whole content, so the work for one transaction needs limits.
+/// The most signatures that are verified in one transaction. Each covers the whole content, so the
+/// work needs a limit.
 const MOST_SIGNATURES: usize = 1000;
+/// The most signed bytes that are verified in one transaction, over all its signatures.
 const MOST_BYTES: usize = 256 << 20;
 
-/// Whether somebody has really signed.
+/// The result of verifying one signature against the MSPs of a channel.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Verdict {
@@ -25,7 +27,8 @@ pub enum Verdict {
     Unverified,
 }
 
-/// One verdict for each of a transaction's signatures, by the configuration before its block.
+/// Verifies a transaction's signatures, and returns one verdict for each, in their order. `config`
+/// is the channel's configuration before the transaction's block.
 pub fn verdicts(transaction: &BlockTransaction, config: &Config) -> Vec<Verdict> {
     let mut verdicts = vec![Verdict::Unverified; transaction.signatures.len()];
     let Some(root) = &config.channel_group else {
@@ -52,8 +55,8 @@ pub fn verdicts(transaction: &BlockTransaction, config: &Config) -> Vec<Verdict>
     verdicts
 }
 
-/// The certificate of `signer`, if it has signed the message with a key that the channel supports.
-/// The caller asks the MSP for its roles.
+/// Verifies that `signer` has signed the message with a key that the channel supports, and returns
+/// its certificate, or else the verdict. The caller must still ask the MSP for its roles.
 pub(crate) fn verify(
     signer: &SerializedIdentity,
     message: &[u8],

@@ -18,9 +18,9 @@ pub(super) fn check(block: &[u8]) -> Result<(), String> {
 /// Where a message is in its block.
 #[derive(Clone, Copy, Default)]
 struct Position<'a> {
-    /// The path of its group below `/Channel`.
+    /// The path below `/Channel` of the group that contains the message.
     group: &'a [&'a str],
-    /// The type of the configuration value that it belongs to.
+    /// The type of the configuration value that the message belongs to; `None` outside of values.
     value: Option<SchemaOf>,
     depth: usize,
 }

@@ -10,7 +10,8 @@ use sha2::{Digest, Sha256};
 pub enum Wrapping {
     /// A `ConfigUpdateEnvelope`: the update and its signatures.
     Signatures,
-    /// An `Envelope` around it, signed as a whole by the last signer. Orderers need this format.
+    /// An `Envelope` around the update and its signatures, signed as a whole by the last signer.
+    /// Orderers need this format.
     Envelope,
 }
 
@@ -21,7 +22,9 @@ pub(crate) struct FoundUpdate {
     pub wrapping: Wrapping,
 }
 
-/// These messages look alike on the wire; only their content shows the type.
+/// Reads an update from an `Envelope`, a `ConfigUpdateEnvelope` or a bare `ConfigUpdate`; `None` if
+/// the bytes are none of them. These messages look alike on the wire, so only their content shows
+/// the type.
 pub(crate) fn read(bytes: &[u8]) -> Option<FoundUpdate> {
     in_envelope(bytes)
         .or_else(|| with_signatures(ConfigUpdateEnvelope::decode(bytes).ok()?))
@@ -33,7 +36,7 @@ pub(crate) fn read(bytes: &[u8]) -> Option<FoundUpdate> {
         })
 }
 
-/// `sha256:` and the SHA-256 of the bytes that signatures cover.
+/// The fingerprint of an update: `sha256:` and the hex SHA-256 of the bytes that signatures cover.
 pub(crate) fn fingerprint(update: &ConfigUpdateEnvelope) -> String {
     format!(
         "sha256:{}",

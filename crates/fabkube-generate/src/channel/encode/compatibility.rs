@@ -15,14 +15,15 @@ use std::path::Path;
 /// What a channel reads from an MSP about roles.
 #[derive(Clone, Copy, Debug)]
 struct Roles {
-    /// Certificates in `admincerts`.
+    /// Whether `admincerts` contains a certificate.
     has_admins: bool,
     has_node_ous: bool,
     makes_admins: bool,
     makes_orderers: bool,
 }
 
-/// Checks the MSP of an org of this network, as it is stored or will be generated.
+/// Checks that the channel recognizes the administrators in the MSP of one of this network's orgs,
+/// as it is stored or will be generated.
 pub(super) fn check_org(
     channel: &Channel,
     member: &MemberOrg,
@@ -40,7 +41,7 @@ pub(super) fn check_org(
 }
 
 impl Roles {
-    /// Those of an MSP that fabkube generates.
+    /// The roles of the MSP that fabkube would generate for an org.
     fn of_new(org: &Org) -> Self {
         let is_on = org.node_ous == NodeOus::On;
         Roles {
@@ -73,8 +74,8 @@ fn msp_version(channel: &Channel) -> MspVersion {
     MspVersion::of(capabilities.map(String::as_str))
 }
 
-/// Checks an MSP from another folder. If it could not be read, it is empty, and the error has been
-/// reported.
+/// Checks that the channel recognizes the administrators of an MSP from outside the store. If the
+/// MSP could not be read, it is empty, and the error has been reported.
 pub(super) fn check_msp_config(
     channel: &Channel,
     member: &MemberOrg,
@@ -94,7 +95,8 @@ pub(super) fn check_msp_config(
     problems.extend(check(channel, member, roles));
 }
 
-/// An MSP needs administrators that the channel recognizes (fabric `msp/mspimplsetup.go`).
+/// The problem of an MSP that has no administrators that the channel recognizes (fabric
+/// `msp/mspimplsetup.go`).
 fn check(channel: &Channel, org: &MemberOrg, roles: Roles) -> Option<Problem> {
     let name = &org.name;
     let newer = "set the `Capabilities` of the channel itself, not those of `Orderer` or \
@@ -131,8 +133,8 @@ fn check(channel: &Channel, org: &MemberOrg, roles: Roles) -> Option<Problem> {
     )
 }
 
-/// Nobody satisfies a policy that requires a role if certificates have no roles. Orderers would
-/// answer peers FORBIDDEN.
+/// Reports the project's peer orgs whose policies require roles, although their certificates have
+/// none or the channel ignores them. Orderers would answer their peers with FORBIDDEN.
 pub(super) fn check_policies(
     network: &Network,
     channel: &Channel,
@@ -225,8 +227,8 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
     })
 }
 
-/// The certificate of an external consenter must contain its host. Consenters of this network are
-/// checked together with their keys.
+/// Reports an external consenter whose TLS certificate, `bytes`, does not contain its host.
+/// Consenters of this network are checked together with their keys.
 pub(super) fn check_names(
     consenter: &Consenter,
     path: &Path,
@@ -237,7 +239,7 @@ pub(super) fn check_names(
     let Ok(certificate) = Certificate::parse(bytes) else {
         return;
     };
-    if certificate.names(&address.host) {
+    if certificate.is_valid_for_host(&address.host) {
         return;
     }
     let message = format!(

@@ -14,8 +14,8 @@ use fabric_proto::smartbft::{self, Orderers};
 use prost::Message;
 use std::path::Path;
 
-/// The `ConsensusType` value. It contains whole certificate files, unchanged (fabric
-/// `common/channelconfig`, `MarshalEtcdRaftMetadata`).
+/// Builds the `ConsensusType` value of a channel, and reports missing certificates. It contains
+/// whole certificate files, unchanged (fabric `common/channelconfig`, `MarshalEtcdRaftMetadata`).
 pub(super) fn consensus_type(
     consensus: &Consensus,
     encoding: Encoding<'_>,
@@ -132,7 +132,9 @@ fn bft_options(options: &BftOptions) -> smartbft::Options {
     }
 }
 
-/// A consenter's certificate, from a file that can be anywhere. See [`only_certificates`].
+/// Reads a consenter's certificate from a file that can be anywhere, and keeps only what
+/// [`only_certificates`] allows. If the file is missing or is not a PEM certificate, reports that
+/// and returns `None`.
 pub(super) fn certificate_file(
     path: &Path,
     place: &Place,

@@ -30,7 +30,7 @@ pub(crate) fn channel_creation(channel: &Channel) -> Result<Vec<u8>, Stop> {
         )));
     };
     let mut whole = groups::new_application_outline(application);
-    // Only the names of its orgs, which are the same on both sides.
+    // The update needs only the names of the orgs, which are the same in its read and write sets.
     whole.groups = application
         .orgs
         .iter()
@@ -75,27 +75,30 @@ pub(crate) fn without_time(transaction: &[u8]) -> Result<Vec<u8>, Stop> {
 /// A file for the folder of artifacts, such as a transaction.
 #[derive(Clone, Debug)]
 pub struct ArtifactFile {
+    /// The file's name, such as `mychannel.tx`.
     pub file: String,
     pub bytes: Vec<u8>,
 }
 
 /// Selects the org whose anchor peers a transaction sets.
 #[derive(Clone, Copy)]
-pub(crate) struct AnchorsOf<'a> {
+pub(crate) struct AnchorPeersRequest<'a> {
     pub network: &'a Network,
-    /// Its name in crypto-config.yaml or configtx.yaml, or its MSP ID.
+    /// The org's name in crypto-config.yaml or configtx.yaml, or its MSP ID.
     pub org: &'a str,
+    /// Whether the addresses of anchor peers are encoded as deployed or as written.
     pub hosts: AddressForm,
-    /// Whether the channel was created by a transaction.
+    /// Whether a transaction creates the channel, so that its genesis block lacks the anchor peers.
     pub was_created: bool,
 }
 
 /// The transaction that sets the anchor peers of an org, in the format of the version's
-/// configtxgen. The channel must have been created by a transaction and not changed since.
-/// Problems: FK0279, FK0281, FK0601, and an org without anchor peers.
+/// configtxgen. The channel must have been created by a transaction and not changed since. Fails if
+/// the channel needs no such transaction, or if the org is not a member, is marked `SkipAsForeign`
+/// or has no anchor peers.
 pub(crate) fn anchor_peers(
     channel: &Channel,
-    of: &AnchorsOf<'_>,
+    of: &AnchorPeersRequest<'_>,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
     check_needs_anchor_transaction(channel, of, problems);
@@ -133,7 +136,11 @@ pub(crate) fn anchor_peers(
 }
 
 /// Reports a channel whose genesis block already has the anchor peers.
-fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problems: &mut Problems) {
+fn check_needs_anchor_transaction(
+    channel: &Channel,
+    of: &AnchorPeersRequest<'_>,
+    problems: &mut Problems,
+) {
     let version = of.network.fabric_version;
     // The configtxgen of Fabric 3 does not generate these transactions either.
     if version.is_from(3, 0) {
@@ -165,10 +172,10 @@ fn check_needs_anchor_transaction(channel: &Channel, of: &AnchorsOf<'_>, problem
 
 fn find_member<'a>(
     channel: &'a Channel,
-    of: &AnchorsOf<'_>,
+    of: &AnchorPeersRequest<'_>,
     problems: &mut Problems,
 ) -> Result<&'a MemberOrg, Stop> {
-    let AnchorsOf { network, org, .. } = *of;
+    let AnchorPeersRequest { network, org, .. } = *of;
     let members = channel.config.application_orgs();
     for member in members {
         let known_as = member.org().map(|id| network.org(id));
@@ -210,8 +217,9 @@ fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut 
 /// The policies that configtxgen 1.4 assumes for every org.
 const OF_EVERY_ORG: [&str; 3] = ["Readers", "Writers", "Admins"];
 
-/// As configtxgen 2.x: the difference between the org without and with its anchor peers, in a
-/// channel of version 1 (`cmd/configtxgen/main.go`, `doOutputAnchorPeersUpdate`).
+/// The anchor peer update of configtxgen 2.x: the difference between the org without and with its
+/// anchor peers, in a channel of version 1 (`cmd/configtxgen/main.go`,
+/// `doOutputAnchorPeersUpdate`).
 fn computed(channel_id: &str, org: &MemberOrg, hosts: AddressForm) -> Option<ConfigUpdate> {
     let with = groups::new_application_org_with(org, &MspConfig::default(), hosts);
     let mut without = with.clone();
@@ -223,8 +231,8 @@ fn computed(channel_id: &str, org: &MemberOrg, hosts: AddressForm) -> Option<Con
     )
 }
 
-/// As configtxgen 1.4: built by hand, with exactly three policies for every org (fabric 1.4
-/// `common/tools/configtxgen/main.go`).
+/// The anchor peer update of configtxgen 1.4: built by hand, with exactly three policies for every
+/// org (fabric 1.4 `common/tools/configtxgen/main.go`).
 fn by_hand(channel_id: &str, org: &MemberOrg, hosts: AddressForm) -> ConfigUpdate {
     let policies = OF_EVERY_ORG.map(|name| (name.to_owned(), ConfigPolicy::default()));
     let read = ConfigGroup {

@@ -12,7 +12,8 @@ use fabric_proto::rpc::lifecycle::{
 };
 use prost::Message;
 
-/// The definition with the defaults that peers fill in. Its sequence is 0 unless the files set one.
+/// The definition of a chaincode in a channel, with the defaults that peers fill in. Its sequence
+/// is 0 unless the files set one.
 pub(crate) fn definition(chaincode: &Chaincode, channel: &ChaincodeChannel) -> Definition {
     let plugins = &chaincode.plugins;
     Definition {
@@ -90,7 +91,8 @@ fn collection(collection: &Collection) -> CollectionConfig {
     }
 }
 
-/// Lets serde write a definition as its protobuf message in base64: `#[serde(with = "…")]`.
+/// Lets serde read and write a chaincode definition as its protobuf message in base64:
+/// `#[serde(with = "…")]`.
 pub(crate) mod as_base64 {
     use base64::prelude::{BASE64_STANDARD, Engine as _};
     use fabric_proto::rpc::lifecycle::Definition;

@@ -7,8 +7,9 @@ use fabric_proto::policies::{SignaturePolicy, SignaturePolicyEnvelope};
 use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
 use serde_json::{Value, json};
 
-/// The same as `definition` in `templates/job/_compare.jq`, with sorted keys. For Fabric 1.4,
-/// `peer` shows only the version.
+/// A chaincode definition as JSON with sorted keys, equal to what `definition` in
+/// `templates/job/_compare.jq` computes from the output of `peer`. For Fabric 1.4, `peer` shows
+/// only the version.
 pub(crate) fn definition_json(definition: &Definition, lifecycle: Lifecycle) -> Value {
     if lifecycle == Lifecycle::Instantiation {
         return json!({"version": definition.version});

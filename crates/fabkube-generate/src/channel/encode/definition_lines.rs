@@ -7,8 +7,8 @@ use fabric_proto::rpc::lifecycle::{Definition, StaticCollectionConfig};
 use prost::Message;
 use serde_json::{Value, json};
 
-/// The keys of a chaincode's entry that its definition in a channel consists of. Other companies have
-/// chosen the values, so they are written as JSON.
+/// The YAML lines for a chaincode's entry in network.yaml that lead to this definition in a
+/// channel. Other companies have chosen the values, so they are written as JSON.
 pub fn definition_lines(definition: &Definition, channel: &str) -> String {
     let mut of_channel = format!("name: {channel}");
     if definition.validation_parameter != endorsement(None) {

@@ -5,7 +5,8 @@ use fabkube_model::network::{Chaincode, Language};
 use fabric_proto::peer::{ChaincodeDeploymentSpec, ChaincodeId, ChaincodeInput, ChaincodeSpec};
 use prost::Message;
 
-/// Encodes the message. `code` is a gzipped tar file; Go sources also need their import path.
+/// Encodes the install package of Fabric 1.4, a `ChaincodeDeploymentSpec`. `code` is a gzipped tar
+/// file; Go sources also need their import path.
 pub(crate) fn deployment(
     chaincode: &Chaincode,
     language: Language,
@@ -27,7 +28,7 @@ pub(crate) fn deployment(
 /// The description of a chaincode, without arguments.
 pub(super) fn spec(id: ChaincodeId, language: Language) -> ChaincodeSpec {
     ChaincodeSpec {
-        // `ChaincodeSpec.Type`.
+        // These are the numbers of `ChaincodeSpec.Type`.
         r#type: match language {
             Language::Golang => 1,
             Language::Node => 2,

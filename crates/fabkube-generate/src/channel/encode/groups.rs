@@ -4,7 +4,7 @@
 
 use super::input::{AddressForm, Encoding};
 use super::{consensus, msp};
-use crate::channel::config::consensus::validate_by_consenters;
+use crate::channel::config::consensus::set_bft_block_validation;
 use crate::channel::config::policy;
 use fabkube_model::diag::{Problem, Problems, Stop};
 use fabkube_model::guard;
@@ -22,7 +22,7 @@ use fabric_proto::orderer::{BatchSize, BatchTimeout, ChannelRestrictions, KafkaB
 use fabric_proto::peer::{self, Acls, AnchorPeers, ApiResource};
 use prost::Message;
 
-/// The policy that controls nearly all changes.
+/// The name of the policy that controls nearly all changes: the usual `mod_policy`.
 pub(super) const ADMINS: &str = "Admins";
 
 /// The key of an org's MSP.
@@ -45,7 +45,8 @@ pub(crate) fn usual_mod_policy(path: &[&str], value: Option<&str>) -> &'static s
     }
 }
 
-/// The root: `/Channel`.
+/// Builds the whole configuration of a channel: the root group `/Channel`. Reports missing MSPs and
+/// certificates, and fails if the result contains a private key.
 pub(crate) fn new_channel_group(
     channel: &Channel,
     encoding: Encoding<'_>,
@@ -85,7 +86,7 @@ pub(crate) fn new_channel_group(
         group.groups.insert("Consortiums".to_owned(), consortiums);
     }
 
-    // Blocks, updates and bundles are all made from this.
+    // Blocks, updates and bundles are all built from this group, so one check covers them all.
     if guard::holds_key(&group.encode_to_vec()) {
         let what = format!("the configuration of `{}`", channel.name);
         problems.push(Problem::private_key(&what).at(&channel.place));
@@ -94,7 +95,7 @@ pub(crate) fn new_channel_group(
     Ok(group)
 }
 
-/// `/Channel/Orderer`.
+/// Builds the group `/Channel/Orderer` with its orgs.
 pub(super) fn new_orderer_group(
     orderer: &OrdererConfig,
     encoding: Encoding<'_>,
@@ -132,8 +133,8 @@ pub(super) fn new_orderer_group(
         Consensus::Bft { consenters, .. } => {
             let orderers = consensus::orderers(consenters, encoding, problems)?;
             group.add_value("Orderers", &orderers, ADMINS);
-            // Replaces the policy in the file.
-            validate_by_consenters(&mut group);
+            // BFT needs its own `BlockValidation`, so this replaces the one from configtx.yaml.
+            set_bft_block_validation(&mut group);
         }
     }
     let consensus = consensus::consensus_type(consensus, encoding, problems)?;
@@ -145,7 +146,7 @@ pub(super) fn new_orderer_group(
     Ok(group)
 }
 
-/// `/Channel/Orderer/<org>`.
+/// Builds the group `/Channel/Orderer/<org>`: an org's MSP, policies and endpoints.
 pub(super) fn new_orderer_org_group(
     org: &MemberOrg,
     encoding: Encoding<'_>,
@@ -159,7 +160,7 @@ pub(super) fn new_orderer_org_group(
     Ok(group)
 }
 
-/// `/Channel/Application`.
+/// Builds the group `/Channel/Application` with its orgs.
 pub(super) fn new_application_group(
     application: &ApplicationConfig,
     encoding: Encoding<'_>,
@@ -173,7 +174,7 @@ pub(super) fn new_application_group(
     Ok(group)
 }
 
-/// `/Channel/Application` without its orgs.
+/// Builds the group `/Channel/Application` without its orgs.
 pub(super) fn new_application_outline(application: &ApplicationConfig) -> ConfigGroup {
     let ApplicationConfig {
         capabilities,
@@ -196,7 +197,7 @@ pub(super) fn new_application_outline(application: &ApplicationConfig) -> Config
     group
 }
 
-/// `/Channel/Application/<org>`.
+/// Builds the group `/Channel/Application/<org>`: an org's MSP, policies and anchor peers.
 pub(super) fn new_application_org_group(
     org: &MemberOrg,
     encoding: Encoding<'_>,
@@ -206,7 +207,7 @@ pub(super) fn new_application_org_group(
     Ok(new_application_org_with(org, &msp, encoding.hosts))
 }
 
-/// `/Channel/Application/<org>` with this MSP.
+/// Builds the group `/Channel/Application/<org>` with the given MSP, without reading the org's own.
 pub(super) fn new_application_org_with(
     org: &MemberOrg,
     msp: &MspConfig,
@@ -227,8 +228,8 @@ pub(super) fn new_application_org_with(
     group
 }
 
-/// `/Channel/Consortiums`. Its Admins policy only counts within the channel's Admins policy, and
-/// always agrees.
+/// Builds the group `/Channel/Consortiums` of a system channel. Its Admins policy only counts
+/// within the channel's Admins policy, and always agrees.
 pub(super) fn new_consortiums_group(
     consortiums: &[fabkube_model::network::Consortium],
     encoding: Encoding<'_>,
@@ -251,7 +252,7 @@ pub(super) fn new_consortiums_group(
     Ok(group)
 }
 
-/// `/Channel/Consortiums/<consortium>`.
+/// Builds the group `/Channel/Consortiums/<consortium>` with its orgs.
 pub(super) fn new_consortium_group(
     consortium: &fabkube_model::network::Consortium,
     encoding: Encoding<'_>,
@@ -301,7 +302,8 @@ fn new_group(policies: &[(String, Policy)]) -> ConfigGroup {
     }
 }
 
-/// Adds nothing if the file has no map of capabilities, and an empty value if all of them are off.
+/// Adds the value `Capabilities` to a group. Adds nothing if the file has no map of capabilities,
+/// and an empty value if all of them are off.
 fn add_capabilities(group: &mut ConfigGroup, capabilities: &fabkube_model::network::Capabilities) {
     if let Some(names) = capabilities {
         let capabilities = names

@@ -5,11 +5,14 @@ use fabkube_model::network::Network;
 
 pub use fabkube_model::project::AddressForm;
 
-/// The input for encoding a configuration.
+/// The input for encoding a channel's configuration: the network, its certificates, and the form of
+/// addresses.
 #[derive(Clone, Copy)]
 pub(crate) struct Encoding<'a> {
     pub network: &'a Network,
+    /// The certificates and MSP folders of the network's orgs, without private keys.
     pub public: &'a PublicMaterial,
+    /// Whether addresses are encoded as deployed or as written in the files.
     pub hosts: AddressForm,
 }
 

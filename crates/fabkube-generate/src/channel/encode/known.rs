@@ -2,16 +2,17 @@
 
 use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
-use crate::channel::config::trial::{Identity, IdentityKind, Known};
+use crate::channel::config::trial::{Identity, IdentityKind, TrialInputs};
 use crate::crypto::MemberCerts;
 use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role, defined};
 use std::collections::BTreeMap;
 
-/// Policies seldom tell clients apart, and an organization can have thousands.
+/// The most clients of one organization with which a configuration is tried. Policies seldom tell
+/// clients apart, and an organization can have thousands.
 const MOST_CLIENTS: usize = 2;
 
 /// Collects the project's identities and endorsement policies for a channel.
-pub(crate) fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
+pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialInputs {
     let network = encoding.network;
     let mut identities = Vec::new();
     for org in &network.orgs {
@@ -58,11 +59,11 @@ pub(crate) fn known(channel: &Channel, encoding: Encoding<'_>) -> Known {
     let mut chaincodes = BTreeMap::new();
     for defined in defined(&installed, Some(&channel.name)) {
         if defined.chaincode.lifecycle != Lifecycle::Instantiation && channel.takes_definitions() {
-            let policy = endorsement(defined.of.endorsement.as_ref());
+            let policy = endorsement(defined.channel.endorsement.as_ref());
             chaincodes.insert(defined.chaincode.name.clone(), policy);
         }
     }
-    Known {
+    TrialInputs {
         identities,
         chaincodes,
     }

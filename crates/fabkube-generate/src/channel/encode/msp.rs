@@ -15,7 +15,7 @@ use fabric_proto::msp::{
 use prost::Message;
 use std::path::{Path, PathBuf};
 
-/// The MSP of an org, from the store or from a folder elsewhere.
+/// Encodes the MSP of an org, from the store or from a folder elsewhere. Reports missing files.
 pub(super) fn new_msp_config(
     org: &MemberOrg,
     encoding: Encoding<'_>,
@@ -38,8 +38,9 @@ pub(super) fn new_msp_config(
     }
 }
 
-/// The public keys of an Idemix issuer (fabric `msp/configbuilder.go`, `GetIdemixMspConfig`).
-/// configtxgen would also publish a signer's secret from this folder; fabkube leaves it out.
+/// Encodes the MSP of an Idemix issuer from the public keys in `dir` (fabric
+/// `msp/configbuilder.go`, `GetIdemixMspConfig`). configtxgen would also publish a signer's secret
+/// from this folder; fabkube leaves it out.
 pub(super) fn idemix_msp_config(
     org: &MemberOrg,
     dir: &Path,
@@ -91,7 +92,8 @@ pub(super) fn no_msp_folder(org: &MemberOrg, dir: &Path) -> Problem {
     Problem::new(Code::MissingMsp, message).at(&org.place)
 }
 
-/// The verifying MSP in a folder.
+/// Encodes the verifying MSP in a folder outside the store. If the folder is missing, reports that
+/// and returns an empty MSP.
 pub(super) fn msp_config(
     org: &MemberOrg,
     dir: &Path,
@@ -120,10 +122,11 @@ pub(super) fn msp_config(
 /// The MSP folder of an org, ready for encoding.
 struct Verifying<'a> {
     pub org: &'a MemberOrg,
-    /// Its path, for messages.
+    /// The path of the MSP folder, for messages.
     pub dir: PathBuf,
     pub folder: &'a MspFolder,
-    /// Its folder, if it is not in the store. `config.yaml` can name certificates anywhere in it.
+    /// The opened folder, or `None` if the MSP is in the store. `config.yaml` can name certificates
+    /// anywhere in it.
     pub elsewhere: Option<&'a Dir>,
 }
 
@@ -222,8 +225,8 @@ impl Verifying<'_> {
         })
     }
 
-    /// Returns `None` without a name. If the certificate is missing, leaves it out, and Fabric
-    /// accepts any CA of the MSP.
+    /// Encodes the OU of one role; `None` if it has no name. If the certificate is missing, leaves
+    /// it out, and Fabric accepts any CA of the MSP.
     fn node_ou(
         &self,
         identifier: Option<OuIdentifier>,

@@ -15,8 +15,9 @@ use fabric_proto::schema::Major;
 use prost::Message;
 use std::path::Path;
 
-/// The group as JSON, in the form of the network's Fabric version. Reads only the MSP folder of the
-/// org; for an org of the network, this is below `keys`. Generates nothing.
+/// The configuration group of an org as JSON, in the form of the network's Fabric version. Reads
+/// only the MSP folder of the org; for an org of the network, this is below `keys`. Generates
+/// nothing.
 pub(crate) fn organization(
     network: &Network,
     keys: &NamedPath,

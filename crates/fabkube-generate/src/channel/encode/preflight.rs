@@ -99,7 +99,7 @@ fn warn_of_another_folder(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let dir = &member.msp_dir;
-    // An unreadable folder is ignored.
+    // An unreadable `MSPDir` gets no warning, because only the store's folder is used.
     let own = keys.dir().real().join(org.dir()).join("msp");
     if !Dir::anywhere(dir).is_ok_and(|named| named.real() != own) {
         return Ok(());

@@ -13,12 +13,13 @@ use fabric_proto::schema::{Major, Schema};
 /// How many omitted fields and parts are reported individually.
 const NAMED: usize = 20;
 
-/// A decoded message.
+/// A decoded block, transaction, update or configuration, which `channel inspect` prints as JSON or
+/// as a summary.
 #[derive(Clone, Debug)]
 pub struct Inspection {
     message: &'static Schema,
     decoded: Decoded,
-    /// If it is a config update.
+    /// The fingerprint of the config update; `None` for other messages.
     fingerprint: Option<String>,
 }
 

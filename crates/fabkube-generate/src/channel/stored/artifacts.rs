@@ -19,22 +19,24 @@ use std::path::Path;
 /// The stored genesis blocks of a network.
 #[derive(Clone, Debug)]
 pub struct Artifacts {
-    /// In the order of [`Network::channels_with_block`].
+    /// The genesis block of each channel, in the order of [`Network::channels_with_block`].
     pub blocks: Vec<ChannelBlock>,
-    /// The new files, to report to the user.
-    pub made: Vec<String>,
+    /// The paths of the block files that this run has created, to report to the user.
+    pub created_files: Vec<String>,
     /// How the orderers have changed since these blocks.
     pub orderers: OrdererHistory,
 }
 
 impl Artifacts {
-    /// See [`ChannelBlock::newest`].
+    /// The newest imported config block of a channel; `None` unless the channel belongs to other
+    /// companies.
     pub fn newest(&self, channel: &str) -> Option<&ReceivedBlock> {
         let block = self.blocks.iter().find(|block| block.channel == channel)?;
         block.newest.as_ref()
     }
 
-    /// The orderers of all followed channels.
+    /// The orderers of all channels that belong to other companies, from their newest imported
+    /// blocks.
     pub fn imported_orderers(&self) -> Vec<followed::ImportedOrderer> {
         let newest = self.blocks.iter().filter_map(|block| block.newest.as_ref());
         newest
@@ -42,7 +44,7 @@ impl Artifacts {
             .collect()
     }
 
-    /// Adds the blocks to the lock file.
+    /// Records the hash of each genesis block in the lock file, and marks it as checked.
     pub fn remember(&self, lock: &mut Lock) {
         for known in &self.blocks {
             let entry = ChannelLock {
@@ -58,12 +60,13 @@ impl Artifacts {
 #[derive(Clone, Debug)]
 pub struct ChannelBlock {
     pub channel: String,
-    /// Its file in the store: `mychannel.block`.
+    /// The name of the block's file in the store, such as `mychannel.block`.
     pub file: String,
     pub bytes: Vec<u8>,
     /// `sha256:` and the hex SHA-256 of the file.
     pub sha256: String,
-    /// For a followed channel, the newest config block that was imported. It can be this one.
+    /// The newest imported config block, which can be the genesis block. `None` unless the channel
+    /// belongs to other companies.
     pub newest: Option<ReceivedBlock>,
 }
 
@@ -80,7 +83,8 @@ impl ChannelBlock {
     }
 }
 
-/// Returns the genesis block of every channel. Stages missing ones in `store`.
+/// Returns the genesis block of every channel, and stages missing ones in `store`. Fails if nodes
+/// cannot work with a stored block, or if a missing one must not be created here.
 pub(crate) fn encode(
     network: &Network,
     public: &PublicMaterial,
@@ -134,13 +138,13 @@ pub(crate) fn encode(
     problems.stop_on_errors()?;
     Ok(Artifacts {
         blocks,
-        made,
+        created_files: made,
         orderers,
     })
 }
 
-/// Orderers may have created the channel through a system channel. A second genesis block would
-/// split it.
+/// The problem of a channel without a block that orderers may have created through the former
+/// system channel. A second genesis block would split it.
 fn may_run(channel: &Channel, system: &str, store: &Store) -> Problem {
     let name = &channel.name;
     let file = store.path(Path::new(&channel.file()));

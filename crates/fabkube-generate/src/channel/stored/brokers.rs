@@ -5,8 +5,8 @@
 //! genesis block. So the names in this block must keep working, even if a config update changes the
 //! brokers.
 
-use super::genesis::Stored;
-use crate::channel::config::consensus::{KAFKA, of_channel};
+use super::genesis::StoredGenesis;
+use crate::channel::config::consensus::{KAFKA, consensus_type_of};
 use fabkube_model::diag::{Code, Place, Problems, start_again_or};
 use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
 use fabric_proto::orderer::KafkaBrokers;
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 /// Reports brokers in a block that the network's Kafka does not have (FK0414). If the network runs
 /// no Kafka, the brokers are external.
 pub(super) fn check(
-    stored: &Stored,
+    stored: &StoredGenesis,
     channel: &Channel,
     network: &Network,
     problems: &mut Problems,
@@ -49,10 +49,10 @@ fn place_of_brokers(channel: &Channel) -> &Place {
 }
 
 /// The Kafka brokers in a block. Empty for other consensus types.
-fn of_block(stored: &Stored) -> Vec<String> {
+fn of_block(stored: &StoredGenesis) -> Vec<String> {
     let orderer = stored.group.at(&["Orderer"]);
     let brokers = orderer.and_then(|orderer| orderer.value::<KafkaBrokers>("KafkaBrokers"));
-    match (of_channel(&stored.group), brokers) {
+    match (consensus_type_of(&stored.group), brokers) {
         (Some(consensus), Some(brokers)) if consensus.r#type == KAFKA => brokers.brokers,
         _ => Vec::new(),
     }
@@ -92,7 +92,7 @@ mod tests {
     use fabric_proto::orderer::ConsensusType;
 
     /// The genesis block of a network with Kafka.
-    fn block(brokers: &[&str]) -> Stored {
+    fn block(brokers: &[&str]) -> StoredGenesis {
         let consensus = ConsensusType {
             r#type: KAFKA.to_owned(),
             ..ConsensusType::default()
@@ -105,7 +105,7 @@ mod tests {
         orderer.add_value("KafkaBrokers", &brokers, "");
         let mut group = ConfigGroup::default();
         group.groups.insert("Orderer".to_owned(), orderer);
-        Stored {
+        StoredGenesis {
             is_unchecked: false,
             newest: None,
             path: "mychannel.block".into(),

@@ -1,6 +1,6 @@
-//! A genesis block in words. A channel starts with its block, not with the files, and a pull request
-//! can bring any block with a lock file to match. So reviewers get to read all that Fabric acts on;
-//! `block::read` has refused the rest.
+//! A genesis block in words. A channel starts with its block, not with the files, and a pull
+//! request can bring any block with a lock file to match. So reviewers get to read all that Fabric
+//! acts on; `block::read` has refused the rest.
 
 use super::genesis::BlockContent;
 use crate::channel::config::orgs::msp_of;
@@ -11,8 +11,8 @@ use fabkube_model::yaml::Mapping;
 use fabric_proto::configtx::ConfigGroup;
 
 impl BlockContent {
-    /// Its whole configuration, in the form of [`WantedConfig::in_words`]. It does not depend on the
-    /// files, so their edits never change it.
+    /// The block's whole configuration as YAML for people, in the form of
+    /// [`WantedConfig::in_words`]. It does not depend on the files, so their edits never change it.
     pub fn in_words(&self) -> Mapping {
         let mut lines = unusual(&self.group, &[]);
         if self.sequence != 0 {
@@ -27,8 +27,9 @@ impl BlockContent {
         all
     }
 
-    /// How its rights differ from those in the files. In the whole description, a reviewer would
-    /// overlook a missing revocation, or another CA with the same name.
+    /// Lists the rights that only the block or only the files give; empty if they agree. In the
+    /// whole description, a reviewer would overlook a missing revocation, or another CA with the
+    /// same name.
     pub(crate) fn other_rights_than(&self, files: &WantedConfig) -> Mapping {
         let mut all = Mapping::new();
         for (heading, one, other) in [

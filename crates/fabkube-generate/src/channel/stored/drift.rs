@@ -1,8 +1,8 @@
 //! Checks that nodes can work with a stored block. It may differ from the files: updates lead from
 //! one to the other, and stored blocks are never changed.
 
-use super::genesis::Stored;
-use crate::channel::config::addresses::of_orderers;
+use super::genesis::StoredGenesis;
+use crate::channel::config::addresses::orderer_addresses;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
 use fabkube_model::diag::{Code, Place, Problems, Severity, start_again_or};
@@ -10,9 +10,10 @@ use fabkube_model::network::addresses::is_loopback;
 use fabkube_model::network::{Channel, MspSource, Network};
 use std::collections::BTreeSet;
 
-/// Reports errors if nodes cannot work with the block.
+/// Reports errors if nodes cannot work with a stored genesis block: it has other CAs than the
+/// store, or names orderers that do not resolve.
 pub(super) fn check(
-    stored: &Stored,
+    stored: &StoredGenesis,
     channel: &Channel,
     encoding: Encoding<'_>,
     problems: &mut Problems,
@@ -24,13 +25,19 @@ pub(super) fn check(
     }
 }
 
-/// Nodes start with the addresses in the genesis block, even if config updates have changed them.
-fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: &mut Problems) {
-    let addresses = of_orderers(&stored.group);
+/// Reports orderer hosts in a block that do not resolve in the cluster. Nodes start with the
+/// addresses in the genesis block, even if config updates have changed them.
+fn check_hosts(
+    stored: &StoredGenesis,
+    channel: &Channel,
+    network: &Network,
+    problems: &mut Problems,
+) {
+    let addresses = orderer_addresses(&stored.group);
     let lost: BTreeSet<&str> = addresses
         .iter()
         .map(|address| address.host.as_str())
-        .filter(|host| network.is_lost(host))
+        .filter(|host| network.is_unresolvable_node_host(host))
         .collect();
     if lost.is_empty() {
         return;
@@ -59,10 +66,10 @@ fn check_hosts(stored: &Stored, channel: &Channel, network: &Network, problems: 
     problems.report_at(Code::UnresolvableBlockHosts, &place, message, help);
 }
 
-/// A channel recognizes the nodes and users of an org by the root certificates in its block. The
-/// store must have the same ones.
+/// Reports orgs that have other CAs in a block than in the store. A channel recognizes the nodes
+/// and users of an org by the root certificates in its block.
 fn check_roots(
-    stored: &Stored,
+    stored: &StoredGenesis,
     channel: &Channel,
     encoding: Encoding<'_>,
     problems: &mut Problems,
@@ -75,7 +82,9 @@ fn check_roots(
             continue;
         };
         let public = encoding.public.org(id);
-        for kind in KnownRoots::of(known).others_than(&public.msp, &public.former_keys()) {
+        for kind in KnownRoots::of(known)
+            .mismatched_ca_kinds(&public.msp, &public.retired_ca_fingerprints())
+        {
             let message = format!(
                 "the genesis block of channel `{}` has another {kind} for `{}` than `{}`",
                 channel.name,

@@ -1,7 +1,7 @@
 //! The blocks of a channel that belongs to other companies: its genesis block, and the newest
 //! configuration that they have sent.
 
-use super::genesis::{BlockContent, ReceivedBlock, config_block, sha256};
+use super::genesis::{BlockContent, ReceivedBlock, read_config_block, sha256};
 use super::overrides::{Endpoints, TlsRoots, endpoints};
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of};
@@ -14,12 +14,15 @@ use fabkube_model::{advice, command};
 use fabric_proto::configuration::Capabilities;
 use std::path::PathBuf;
 
-/// File names have at most 255 bytes, and those of blocks have a suffix.
+/// The longest name of an imported channel, in bytes. File names have at most 255 bytes, and those
+/// of blocks have a suffix.
 const LONGEST_NAME: usize = 200;
 
-/// A connection profile repeats the TLS CAs for each orderer, beside an entry of about this many
-/// bytes. Real channels stay far below the limit.
+/// The approximate size of an orderer's entry in a connection profile, in bytes, without the TLS
+/// CAs that it repeats.
 const ENTRY_SIZE: usize = 1 << 10;
+/// The most bytes that a channel's orderers may take in a connection profile. Real channels stay
+/// far below this limit.
 const LARGEST_ORDERERS: usize = 4 << 20;
 
 /// The file of the newest config block, as `peer channel fetch config` names it. No genesis block
@@ -28,11 +31,11 @@ pub(crate) fn newest_file(channel: &str) -> PathBuf {
     format!("{channel}_config.block").into()
 }
 
-/// An orderer in the newest block of a followed channel.
+/// An orderer in the newest imported block of a channel that belongs to other companies.
 #[derive(Clone, Debug)]
 pub struct ImportedOrderer {
     pub channel: String,
-    /// `HOST:PORT`.
+    /// The address at which peers and clients dial the orderer, as `HOST:PORT`.
     pub address: String,
     pub roots: TlsRoots,
 }
@@ -48,7 +51,7 @@ impl BlockContent {
             })
     }
 
-    /// The orderers that peers and clients dial.
+    /// The addresses at which peers and clients dial the block's orderers, each with its TLS CAs.
     pub(crate) fn orderers(&self) -> Endpoints {
         endpoints(&self.group)
     }
@@ -59,10 +62,11 @@ impl BlockContent {
         has("Application") && !has("Consortiums") && !self.orderers().is_empty()
     }
 
-    /// Why a block from another company is unfit for files, output or nodes.
+    /// Why a block from another company is unsafe to use in files, output or nodes; `None` if it is
+    /// safe.
     pub(crate) fn defect(&self) -> Option<&'static str> {
         let is_plain = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
-        if self.channel.len() > LONGEST_NAME || !self.summary().members.iter().all(is_plain) {
+        if self.channel.len() > LONGEST_NAME || !self.lock_entry().members.iter().all(is_plain) {
             return Some("the channel's name is too long, or an MSP ID has odd characters");
         }
         for msp in all_orgs(&self.group).filter_map(msp_of) {
@@ -81,8 +85,9 @@ impl BlockContent {
         (sizes.sum::<usize>() > LARGEST_ORDERERS).then_some("it has too many orderers or TLS CAs")
     }
 
-    /// The entry for the lock file, without the digests of blocks.
-    pub(crate) fn summary(&self) -> ImportedChannel {
+    /// The channel's entry for the lock file: its members and whether it uses BFT, without the
+    /// digests of blocks.
+    pub(crate) fn lock_entry(&self) -> ImportedChannel {
         ImportedChannel {
             members: all_orgs(&self.group).filter_map(msp_id_of).collect(),
             bft: is_bft(&self.group),
@@ -104,8 +109,8 @@ impl BlockContent {
     }
 }
 
-/// The newest block of an imported channel; `None` if its file is missing or has changed. `first` is
-/// its genesis block.
+/// The newest block of an imported channel; `None` if its file is missing or has changed. `first`
+/// is its genesis block.
 pub(crate) fn stored_newest(
     name: &str,
     imported: &ImportedChannel,
@@ -119,12 +124,14 @@ pub(crate) fn stored_newest(
         stored.filter(|bytes| sha256(bytes) == imported.newest)
     };
     Ok(bytes.and_then(|bytes| {
-        let content = config_block(&bytes).ok()?;
+        let content = read_config_block(&bytes).ok()?;
         (content.channel == name).then_some(ReceivedBlock { bytes, content })
     }))
 }
 
-/// The newest block of a channel, if it is followed. `first` is its genesis block.
+/// Reads the newest imported block of a channel that belongs to other companies; `None` for other
+/// channels. `first` is its genesis block. Reports a missing or changed file, which also gives
+/// `None`, and a capability that the peers lack.
 pub(super) fn newest(
     channel: &Channel,
     first: &[u8],
@@ -158,7 +165,8 @@ pub(super) fn newest(
     Ok(Some(newest))
 }
 
-/// The orderers of all followed channels, for a command that reads no other block.
+/// Reads the orderers of all channels that belong to other companies from the store, for a command
+/// that reads no other block.
 pub(crate) fn imported_orderers(
     network: &Network,
     store: &Store,

@@ -9,12 +9,13 @@ use fabkube_model::{advice, command};
 /// Reports channels with external members that have no block yet: a block created here could start
 /// a second channel beside theirs.
 pub(crate) fn check_founders(network: &Network, history: &History, problems: &mut Problems) {
-    for channel in history.absent(network) {
+    for channel in history.channels_without_block(network) {
         check_founder(channel, problems);
     }
 }
 
-/// Like [`check_founders`], for one channel.
+/// Reports a channel whose genesis block must not be generated automatically, because it is shared
+/// with another company.
 pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
     if let Some(other) = shared_with(channel) {
         let message = format!(
@@ -34,10 +35,11 @@ pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
     }
 }
 
-/// A member of the channel whose certificates are not generated here.
+/// The name of an org, or else the address of a consenter, that is in the channel but whose
+/// certificates are not generated here. `None` if the channel is not shared.
 pub(crate) fn shared_with(channel: &Channel) -> Option<String> {
     if channel.followed.is_some() {
-        return channel.others().pop_first();
+        return channel.external_msp_ids().pop_first();
     }
     for (_, org) in channel.config.orgs() {
         if matches!(org.msp, MspSource::Folder(_)) {

@@ -9,13 +9,15 @@ use sha2::{Digest, Sha256};
 use std::path::PathBuf;
 
 /// A genesis block in the store.
-pub(super) struct Stored {
+pub(super) struct StoredGenesis {
     pub path: PathBuf,
     pub bytes: Vec<u8>,
+    /// The root group of the block's configuration: `/Channel`.
     pub group: ConfigGroup,
-    /// See [`fabkube_model::lock::ChannelLock::unchecked`].
+    /// Whether the block was imported, and still has to be compared with configtx.yaml.
     pub is_unchecked: bool,
-    /// For a followed channel, the newest config block that was imported. It can be this one.
+    /// The newest imported config block, which can be the genesis block. `None` unless the channel
+    /// belongs to other companies.
     pub newest: Option<ReceivedBlock>,
 }
 
@@ -30,21 +32,25 @@ pub struct ReceivedBlock {
 #[derive(Clone, Debug)]
 pub struct BlockContent {
     pub channel: String,
-    /// 0 for a genesis block.
+    /// The block's number; 0 for a genesis block.
     pub number: u64,
+    /// The addresses of all consenters, orderer endpoints and anchor peers in the block.
     pub addresses: Vec<HostPort>,
+    /// The MSP ID and the root CAs of each org in the block.
     pub orgs: Vec<KnownRoots>,
+    /// The number of updates that have led to this configuration.
     pub(super) sequence: u64,
+    /// The root group of the block's configuration: `/Channel`.
     pub(super) group: ConfigGroup,
 }
 
 /// Reads a genesis block, or returns why the bytes are not one.
-pub fn first_block(bytes: &[u8]) -> Result<BlockContent, String> {
+pub fn read_genesis_block(bytes: &[u8]) -> Result<BlockContent, String> {
     content(block::read(bytes)?)
 }
 
 /// Reads a config block with any number, or returns why the bytes are not one.
-pub(crate) fn config_block(bytes: &[u8]) -> Result<BlockContent, String> {
+pub(crate) fn read_config_block(bytes: &[u8]) -> Result<BlockContent, String> {
     content(block::read_received(bytes)?)
 }
 
@@ -67,8 +73,8 @@ fn content(block: block::ConfigBlock) -> Result<BlockContent, String> {
     })
 }
 
-/// A genesis block as it was created, even if it was fetched from a peer. Only its header
-/// identifies a block, and covers all of its data; a peer adds its verdicts beside these.
+/// Restores a block to the bytes with which it was created, by removing the metadata that a peer
+/// adds. The header and the data, which identify the block, stay the same.
 pub(crate) fn as_created(bytes: Vec<u8>) -> Vec<u8> {
     let mut block = Block::from_bytes(&bytes).unwrap_or_default();
     if block.remove_additions() {
@@ -78,7 +84,8 @@ pub(crate) fn as_created(bytes: Vec<u8>) -> Vec<u8> {
     }
 }
 
-/// How the lock file identifies a block, [`as_created`]: `sha256:` and the hex SHA-256.
+/// `sha256:` and the hex SHA-256 of the bytes. The lock file identifies a block by this digest of
+/// its bytes [`as_created`].
 pub(crate) fn sha256(bytes: &[u8]) -> String {
     format!("sha256:{}", hex::encode(Sha256::digest(bytes)))
 }

@@ -1,7 +1,7 @@
 //! Reads the stored genesis blocks and checks them against `fabkube.lock` and the channels in the
 //! files. `drift` checks whether their content still matches the files.
 
-use super::genesis::{Stored, as_created, sha256};
+use super::genesis::{StoredGenesis, as_created, sha256};
 use super::{brokers, followed};
 use crate::channel::config::consensus::consenters;
 use crate::channel::config::{block, orgs};
@@ -19,8 +19,9 @@ use std::path::{Path, PathBuf};
 pub(crate) struct History {
     /// The channels that have no block yet, not even one that was refused.
     absent: Vec<String>,
-    /// In the order of [`Network::channels_with_block`].
-    pub(super) blocks: Vec<Option<Stored>>,
+    /// The stored genesis block of each channel, in the order of [`Network::channels_with_block`].
+    /// `None` if it is missing or was refused.
+    pub(super) blocks: Vec<Option<StoredGenesis>>,
     /// The keys of this network's consenters in the stored blocks. They cannot be replaced, because
     /// the blocks contain their certificates.
     pub consenter_keys: Vec<KeyInBlock>,
@@ -28,14 +29,15 @@ pub(crate) struct History {
     pub orgs_in_blocks: Vec<OrgInBlock>,
     /// The name of the network's former system channel, if the files no longer define one.
     pub(super) former_system: Option<String>,
-    /// See [`Lock::orderer_history`].
+    /// How the orderers have changed since each genesis block, by channel name: a copy of
+    /// [`Lock::orderer_history`].
     pub(super) orderers: BTreeMap<String, OrdererStates>,
 }
 
 impl History {
     /// Reports the channels without a block, for a command that must not create one.
     pub(crate) fn require_all(&self, network: &Network, store: &Store, problems: &mut Problems) {
-        for channel in self.absent(network) {
+        for channel in self.channels_without_block(network) {
             let message = format!(
                 "the genesis block of channel `{}` does not exist yet: `{}`",
                 channel.name,
@@ -52,13 +54,16 @@ impl History {
     }
 
     /// The channels that have never had a block.
-    pub(super) fn absent<'n>(&self, network: &'n Network) -> impl Iterator<Item = &'n Channel> {
+    pub(super) fn channels_without_block<'n>(
+        &self,
+        network: &'n Network,
+    ) -> impl Iterator<Item = &'n Channel> {
         network
             .channels_with_block()
             .filter(|channel| self.absent.contains(&channel.name))
     }
 
-    /// Adds the stored blocks to the lock file.
+    /// Records the hash of each stored genesis block in the lock file.
     pub(crate) fn remember(&self, network: &Network, lock: &mut Lock) {
         for (channel, stored) in network.channels_with_block().zip(&self.blocks) {
             if let Some(stored) = stored {
@@ -97,7 +102,7 @@ pub(crate) fn history(
         if bytes.is_none() {
             match known {
                 Some(_) => problems.push(lost(channel, &path)),
-                // Nothing may create it, so only a command that needs it reports it.
+                // fabkube never creates this block, so only a command that needs it reports it.
                 None if channel.followed.is_some() => {}
                 None => history.absent.push(channel.name.clone()),
             }
@@ -124,7 +129,7 @@ pub(crate) fn history(
     Ok(history)
 }
 
-/// The name of the system channel whose genesis block is stored.
+/// The name of the system channel whose genesis block is stored; `None` if there is no such block.
 pub(crate) fn stored_system_channel(store: &Store) -> Result<Option<String>, Stop> {
     let bytes = store.read(Path::new(SYSTEM_BLOCK))?;
     let block = bytes.and_then(|bytes| block::read(&bytes).ok());
@@ -159,7 +164,7 @@ fn stored(
     bytes: Vec<u8>,
     known: Option<&ChannelLock>,
     problems: &mut Problems,
-) -> Option<Stored> {
+) -> Option<StoredGenesis> {
     let at = Place::file(&path);
     let bytes = as_created(bytes);
     let hash = sha256(&bytes);
@@ -185,7 +190,7 @@ fn stored(
         command::fabkube("render")
     );
     match block::read(&bytes) {
-        Ok(block) if block.channel_id == channel.name => Some(Stored {
+        Ok(block) if block.channel_id == channel.name => Some(StoredGenesis {
             path,
             bytes,
             group: block.group,
@@ -197,7 +202,7 @@ fn stored(
                 "this block belongs to channel `{}`, not to `{}`",
                 other.channel_id, channel.name
             );
-            // The name is only on configtxgen's command line, not in any file.
+            // The channel's name is only on configtxgen's command line, not in any file.
             let help = match channel.created_by {
                 CreatedBy::SystemBlock => start_again_or(format!(
                     "write `network: {{systemChannelID: {}}}` in network.yaml",
@@ -219,7 +224,7 @@ fn stored(
 
 /// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's
 /// address in the files, else by their names.
-fn consenter_keys(network: &Network, channel: &Channel, stored: &Stored) -> Vec<KeyInBlock> {
+fn consenter_keys(network: &Network, channel: &Channel, stored: &StoredGenesis) -> Vec<KeyInBlock> {
     let mut found = Vec::new();
     for named in consenters(&stored.group) {
         let same =
@@ -257,7 +262,7 @@ fn consenter_keys(network: &Network, channel: &Channel, stored: &Stored) -> Vec<
 }
 
 /// The orgs of this network that have an MSP in the block.
-fn orgs_in_blocks(channel: &Channel, stored: &Stored) -> Vec<OrgInBlock> {
+fn orgs_in_blocks(channel: &Channel, stored: &StoredGenesis) -> Vec<OrgInBlock> {
     channel
         .config
         .orgs()

@@ -1,6 +1,6 @@
 //! Finds what a genesis block from another company lets others do, beyond what the files say.
 
-use super::genesis::{BlockContent, Stored, sha256};
+use super::genesis::{BlockContent, StoredGenesis, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{all_orgs, msp_of, orgs_with_paths};
 use crate::channel::config::policy::required;
@@ -14,7 +14,7 @@ use fabkube_model::network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
 
 impl BlockContent {
-    /// The ID and the certificates of each MSP.
+    /// The MSP ID and the certificates of each org in the block.
     pub fn msps(&self) -> Vec<(String, MspFolder)> {
         all_orgs(&self.group)
             .filter_map(msp_of)
@@ -22,7 +22,8 @@ impl BlockContent {
             .collect()
     }
 
-    /// The policies through which others could act for an MSP, or change it.
+    /// The names of the policies through which others could act for an MSP in this block, or change
+    /// it. Empty if only its own identities satisfy them.
     pub fn foreign_policies(&self, msp_id: &str) -> Vec<String> {
         let mut found = Vec::new();
         for (path, org) in orgs_with_paths(&self.group) {
@@ -47,11 +48,11 @@ impl BlockContent {
     }
 }
 
-/// Compares an imported block with the configuration in the files, in all that decides who may do
-/// what. A running channel can have changed since its first block, so only the first run does this,
-/// and `import --trust` skips it.
+/// The problem of an imported genesis block that gives other rights than `files`, the configuration
+/// from configtx.yaml. A running channel can have changed since its genesis block, so only the
+/// first run compares them, and `import --trust` skips that.
 pub(super) fn check(
-    stored: &Stored,
+    stored: &StoredGenesis,
     channel: &Channel,
     network: &Network,
     mut files: ConfigGroup,
@@ -126,8 +127,8 @@ fn shifts_control(change: &ConfigChange) -> bool {
     }
 }
 
-/// A consenter's key gives rights, but its address does not, and configtxgen writes other addresses
-/// than fabkube.
+/// Gives the consenters in `files` the addresses that they have in `block`. A consenter's key gives
+/// rights, but its address does not, and configtxgen writes other addresses than fabkube.
 fn use_addresses_of_block(block: &ConfigGroup, files: &mut ConfigGroup) {
     let known = consenters(block);
     let mut list = consenters(files);

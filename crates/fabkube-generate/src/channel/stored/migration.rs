@@ -37,7 +37,8 @@ pub(crate) fn check_migration(
             found.extend(obstacle(network, channel, &stored.group, &stored.path));
         }
     }
-    // Kafka needs a system channel, so after a change to Kafka, the old blocks are no longer in use.
+    // Kafka needs a system channel, so after a change to Kafka, the old blocks are no longer in
+    // use.
     for channel in &network.channels {
         let file = PathBuf::from(format!("{}.block", channel.name));
         if channel.created_by == CreatedBy::Transaction

@@ -18,9 +18,10 @@ const REMOVED: &str = "removed";
 /// The CAs with which peers verify an orderer.
 #[derive(Clone, Debug)]
 pub struct TlsRoots {
-    /// A digest of their certificates. A renewal changes it too, because those in old blocks
-    /// expire.
+    /// An ID for this set of CAs: `ca-` and a digest of their certificates. A renewal changes it
+    /// too, because those in old blocks expire.
     pub id: String,
+    /// The TLS root and intermediate certificates, as one PEM file.
     pub pem: Arc<[u8]>,
 }
 
@@ -49,10 +50,11 @@ impl TlsRoots {
     }
 }
 
-/// By address.
+/// The orderers of one configuration: the TLS CAs of each, by its `host:port`.
 pub(crate) type Endpoints = BTreeMap<String, TlsRoots>;
 
-/// The orderers that peers dial (fabric `internal/pkg/peer/orderers`).
+/// The orderers that peers dial in a configuration: the endpoints of its orgs, or else the
+/// channel's `OrdererAddresses`. Skips invalid addresses (fabric `internal/pkg/peer/orderers`).
 pub(super) fn endpoints(group: &ConfigGroup) -> Endpoints {
     let mut found = Endpoints::new();
     for org in orgs_in(group, "Orderer") {
@@ -67,7 +69,8 @@ pub(super) fn endpoints(group: &ConfigGroup) -> Endpoints {
             found.insert(address.to_string(), roots.clone());
         }
     }
-    // Other companies can write any text, and these addresses become arguments of the Job's commands.
+    // Other companies can write any text, and these addresses become arguments of the Job's
+    // commands.
     found.retain(|address, _| {
         let parsed = address.parse::<HostPort>();
         parsed.is_ok_and(|address| addresses::check_host(&address.host).is_ok())
@@ -75,14 +78,20 @@ pub(super) fn endpoints(group: &ConfigGroup) -> Endpoints {
     found
 }
 
-/// An entry of `addressOverrides`. If the address is still in use, `from` equals `to`.
+/// An entry of a peer's `addressOverrides`, which redirects an orderer address in old blocks. If
+/// the address is still in use, `from` equals `to`.
 #[derive(Clone, Debug)]
 pub struct AddressOverride<'a> {
+    /// The `host:port` that an old configuration names.
     pub from: &'a str,
+    /// The `host:port` of the current orderer that the peer dials instead.
     pub to: &'a str,
+    /// The TLS CAs with which the peer verifies the orderer at `to`.
     pub roots: &'a TlsRoots,
 }
 
+/// The orderers of one channel: in its genesis block, now, and in all states after the genesis
+/// block.
 #[derive(Clone, Debug)]
 struct ChannelOrderers {
     first: Endpoints,
@@ -109,7 +118,7 @@ impl ChannelOrderers {
         }
     }
 
-    /// Whether any of its configurations has had an address.
+    /// Whether any configuration of the channel has had this orderer address.
     fn has_had(&self, address: &str) -> bool {
         self.first.contains_key(address) || self.later.contains_key(address)
     }
@@ -123,15 +132,16 @@ impl ChannelOrderers {
 /// The past and current orderers of each channel with a stored block.
 #[derive(Clone, Debug, Default)]
 pub struct OrdererHistory {
-    /// The channels that the files define.
+    /// The orderers of the channels that the files define, by channel name.
     own: BTreeMap<String, ChannelOrderers>,
+    /// The orderers of the channels that belong to other companies, by channel name.
     followed: BTreeMap<String, ChannelOrderers>,
-    /// The addresses in the files, also of channels without a stored block.
+    /// The orderer addresses in the files, also of channels without a stored block.
     written: BTreeSet<String>,
 }
 
 impl OrdererHistory {
-    /// Without channels.
+    /// A history that has no channels yet, and knows only the orderer addresses in the files.
     pub(crate) fn new(network: &Network) -> Self {
         let channels = network.channels.iter();
         let addresses = channels.flat_map(|channel| channel.config.endpoints());
@@ -153,8 +163,8 @@ impl OrdererHistory {
         self.own.insert(channel.to_owned(), orderers);
     }
 
-    /// Adds or replaces a channel of other companies, with the orderers of its first and its newest
-    /// block.
+    /// Adds or replaces a channel of other companies, with the orderers of its genesis block, its
+    /// entry in the lock file, and the orderers of its newest block.
     pub(crate) fn follow(
         &mut self,
         channel: &str,
@@ -166,7 +176,7 @@ impl OrdererHistory {
         self.followed.insert(channel.to_owned(), orderers);
     }
 
-    /// Records what the genesis blocks do not show.
+    /// Records in the lock file how each channel's orderers have changed since its genesis block.
     pub fn remember(&self, lock: &mut Lock) {
         for (name, channel) in self.own.iter().chain(&self.followed) {
             if !channel.later.is_empty() {
@@ -176,16 +186,18 @@ impl OrdererHistory {
         }
     }
 
-    /// One entry for each address that has had more than one state.
+    /// The `addressOverrides` for peers: one for each orderer address that has left a channel or
+    /// got other TLS CAs, if a current orderer can take its place.
     pub fn overrides(&self) -> Vec<AddressOverride<'_>> {
         let mut all = self.own_overrides();
         all.extend(self.followed_overrides());
         all
     }
 
-    /// An override applies to all channels of a peer, and others choose the addresses of a followed
-    /// channel. So such a channel never redirects an address of our own channels, and leads only to
-    /// an orderer of every channel that has had the address.
+    /// The overrides for channels of other companies. An override applies to all channels of a
+    /// peer, and others choose the addresses of a followed channel. So such a channel never
+    /// redirects an address of our own channels, and leads only to an orderer of every channel that
+    /// has had the address.
     fn followed_overrides(&self) -> Vec<AddressOverride<'_>> {
         let mut overrides = BTreeMap::new();
         for channel in self.followed.values() {
@@ -243,8 +255,8 @@ impl OrdererHistory {
         found
     }
 
-    /// A followed channel other than `channel` that would lose an override in `after`, with that
-    /// address.
+    /// Finds an override that this history has and `after` lacks, for a followed channel other than
+    /// `channel`. Returns the name of that channel and the address.
     pub(crate) fn lost_override(&self, after: &Self, channel: &str) -> Option<(&String, &str)> {
         let kept: BTreeSet<_> = after.overrides().iter().map(|kept| kept.from).collect();
         let mut lost = self.overrides().into_iter().map(|known| known.from);
@@ -275,8 +287,9 @@ impl OrdererHistory {
         overrides
     }
 
-    /// An override applies to all channels of a peer. So an address that any channel still uses is
-    /// its own successor, and others get the orderers that serve most of their channels.
+    /// The current orderers to which an address may be redirected. An override applies to all
+    /// channels of a peer. So an address that any channel still uses is its own successor, and
+    /// others get the orderers that serve most of their channels.
     fn successors(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
         let mut channels: Vec<_> = self.own.values().collect();
         for &channel in &channels {

@@ -24,7 +24,8 @@ fn validated(network: &Network, block: &[u8]) -> Problems {
 #[test]
 fn a_genesis_block_needs_a_valid_channel_name() {
     let network = raft_two_orgs();
-    let named = |name: &str| first_block(&block_of(name, group(&network, AddressForm::Deployed)));
+    let named =
+        |name: &str| read_genesis_block(&block_of(name, group(&network, AddressForm::Deployed)));
     assert!(named("mychannel").is_ok());
     assert!(named("../../mychannel").is_err());
 }

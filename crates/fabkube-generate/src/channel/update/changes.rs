@@ -22,7 +22,7 @@ pub struct ConfigChange {
     pub kind: ChangeKind,
 }
 
-/// What changes in a group.
+/// The element of a configuration group that a change concerns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChangedElement {
     /// The group itself. The content of an added group follows as further changes.
@@ -44,7 +44,8 @@ pub enum ChangeKind {
     },
     /// The bytes differ, but their meaning does not.
     Reencoded,
-    /// The content differs, but its summary does not.
+    /// The content differs, but its summary does not: only in order, or in details that are not
+    /// shown.
     Unlisted,
     /// Another policy controls changes of the element. If it is new, `old` is the usual one.
     ModPolicy {
@@ -54,7 +55,8 @@ pub enum ChangeKind {
 }
 
 impl ConfigChange {
-    /// As a plan shows it: with `~` if the element is neither added nor removed.
+    /// The change as a line of a plan, which begins with `~` if the element is neither added nor
+    /// removed.
     pub fn as_in_plan(&self) -> String {
         let line = self.to_string();
         line.strip_prefix(' ')
@@ -100,7 +102,7 @@ impl fmt::Display for ConfigChange {
     }
 }
 
-/// The changes, ordered by path. Versions are ignored.
+/// The changes from one channel configuration to another, ordered by path. Versions are ignored.
 pub fn between(original: &ConfigGroup, updated: &ConfigGroup) -> Vec<ConfigChange> {
     of_group(&[], Some(original), Some(updated))
 }
@@ -126,13 +128,13 @@ fn of_group(
 
     let empty = ConfigGroup::default();
     let original = original.unwrap_or(&empty);
-    for key in both(original.values.keys(), updated.values.keys()) {
+    for key in union_of_keys(original.values.keys(), updated.values.keys()) {
         changes.compare_value(key, original.values.get(key), updated.values.get(key));
     }
-    for key in both(original.policies.keys(), updated.policies.keys()) {
+    for key in union_of_keys(original.policies.keys(), updated.policies.keys()) {
         changes.compare_policy(key, original.policies.get(key), updated.policies.get(key));
     }
-    for key in both(original.groups.keys(), updated.groups.keys()) {
+    for key in union_of_keys(original.groups.keys(), updated.groups.keys()) {
         let path = [path, &[key.as_str()]].concat();
         let below = of_group(&path, original.groups.get(key), updated.groups.get(key));
         changes.list.extend(below);
@@ -165,7 +167,7 @@ impl Changes<'_> {
         };
         let before = old.map_or_else(Facts::new, |old| all_facts(self.path, key, &old.value));
         let after = new.map_or_else(Facts::new, |new| all_facts(self.path, key, &new.value));
-        for name in both(before.keys(), after.keys()) {
+        for name in union_of_keys(before.keys(), after.keys()) {
             let part = (!name.is_empty()).then(|| name.clone());
             self.compare_text(element(part), before.get(name), after.get(name));
         }
@@ -246,7 +248,8 @@ impl Changes<'_> {
     }
 }
 
-/// The facts of a value. An unknown or unreadable value is shown by its digest.
+/// Describes the encoded value `key` of the group at this path below `/Channel`. An unknown or
+/// unreadable value is shown by its digest.
 pub(crate) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     json::decode_value(value, group, key).map_or_else(
         || Facts::from([(String::new(), digest(value))]),
@@ -254,7 +257,7 @@ pub(crate) fn facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     )
 }
 
-/// Like [`facts`], with everything that they omit.
+/// The [`facts`] of a value, together with all fields that they omit.
 fn all_facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     let mut all = facts(group, key, value);
     if let Some(decoded) = json::decode_value(value, group, key) {
@@ -268,12 +271,12 @@ fn all_facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     all
 }
 
-/// A policy as configtx.yaml has it, or its digest.
+/// Formats a policy as configtx.yaml writes it, or by its digest if it is unreadable.
 pub(super) fn policy(policy: Option<&Policy>) -> String {
     described(policy, summary::policy)
 }
 
-/// Like [`policy`], with the fields that its notation omits.
+/// Formats a policy as configtx.yaml writes it, followed by the fields that this notation omits.
 pub(crate) fn whole_policy(policy: Option<&Policy>) -> String {
     // The search for such fields is slow, and there are none if the notation gives the same bytes.
     let again = policy.and_then(read_policy).map(|read| new_policy(&read));
@@ -293,8 +296,8 @@ fn described(policy: Option<&Policy>, describe: fn(&serde_json::Value) -> String
         .map_or_else(|_| digest(&bytes), |decoded| describe(&decoded.value))
 }
 
-/// The keys that one of two maps has.
-pub(crate) fn both<K: Ord>(
+/// The keys that occur in either of two maps, sorted and without duplicates.
+pub(crate) fn union_of_keys<K: Ord>(
     one: impl Iterator<Item = K>,
     other: impl Iterator<Item = K>,
 ) -> BTreeSet<K> {

@@ -2,7 +2,7 @@
 
 use super::changes;
 use super::current::{RunningConfig, TargetConfig};
-use crate::channel::config::consensus::of_channel;
+use crate::channel::config::consensus::consensus_type_of;
 use crate::channel::config::orgs::{msp_id_of, orgs_with_paths};
 use crate::channel::config::policy::read_policy;
 use fabkube_model::diag::{Code, Problem, Problems};
@@ -17,7 +17,7 @@ fn refusal(from: &RunningConfig, to: &TargetConfig, message: String, help: &str)
         .help(help)
 }
 
-/// Reports sections and MSP IDs that no update can change.
+/// Reports changes of sections and MSP IDs that no update can make.
 pub(super) fn report_refused_structure(
     from: &RunningConfig,
     to: &TargetConfig,
@@ -57,12 +57,14 @@ pub(super) fn report_refused_structure(
     }
 }
 
-/// Reports changes that Fabric refuses, whatever the steps.
+/// Reports changes that orderers refuse even in several steps: of sections and MSP IDs, of the
+/// consensus type outside maintenance mode, and of the state together with other settings.
 pub(super) fn report_refused(from: &RunningConfig, to: &TargetConfig, problems: &mut Problems) {
     report_refused_structure(from, to, problems);
 
     let mut refused = |message, help| problems.push(refusal(from, to, message, help));
-    let (Some(old), Some(new)) = (of_channel(&from.group), of_channel(&to.group)) else {
+    let (Some(old), Some(new)) = (consensus_type_of(&from.group), consensus_type_of(&to.group))
+    else {
         return;
     };
     if old.r#type != new.r#type && (old.state, new.state) != (1, 1) {
@@ -91,7 +93,8 @@ pub(super) fn report_refused(from: &RunningConfig, to: &TargetConfig, problems: 
     }
 }
 
-/// Reports all orgs that leave, because one forgotten line in a file can cause this.
+/// Reports all orgs that the update removes from the channel, because one forgotten line in a file
+/// can cause this.
 pub(super) fn report_leaving(from: &RunningConfig, to: &TargetConfig, problems: &mut Problems) {
     let after = orgs(&to.group);
     for path in orgs(&from.group)
@@ -117,7 +120,7 @@ fn orgs(group: &ConfigGroup) -> BTreeMap<String, Option<String>> {
         .collect()
 }
 
-/// The MSP IDs of all orgs, and those in all policies.
+/// The MSP IDs of all orgs in and below a group, and those that its policies name.
 pub(super) fn named_msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
     let mut ids: BTreeSet<_> = group.groups.values().flat_map(named_msp_ids).collect();
     ids.extend(msp_id_of(group));

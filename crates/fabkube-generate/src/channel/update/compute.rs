@@ -4,7 +4,7 @@
 use super::changes::{self, ConfigChange};
 use super::current::{RunningConfig, TargetConfig};
 use super::{checks, normalize, order};
-use crate::channel::config::trial::{Known, Places};
+use crate::channel::config::trial::{Places, TrialInputs};
 use crate::channel::config::{block, delta};
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
@@ -12,12 +12,13 @@ use fabkube_model::fs::NamedPath;
 use fabric_proto::configtx::{Config, ConfigUpdateEnvelope};
 use prost::Message;
 
-/// One update. If there are several, each follows the previous one.
+/// One config update of a channel, with its changes. If there are several, each builds on the
+/// previous one.
 #[derive(Clone, Debug)]
 pub struct ChannelUpdate {
-    /// What it changes, ordered by path.
+    /// What the update changes, ordered by path.
     pub changes: Vec<ConfigChange>,
-    /// A `ConfigUpdate`, or an envelope around it.
+    /// The encoded `ConfigUpdate`, or an unsigned envelope around it, depending on the [`Form`].
     pub bytes: Vec<u8>,
 }
 
@@ -31,7 +32,8 @@ pub enum Form {
 }
 
 impl RunningConfig {
-    /// The configuration from another block, or from a `Config` message.
+    /// Reads the configuration that the channel should get from a file: a config block or a
+    /// `Config` message. Fails for other files, and for a block of another channel.
     pub fn target_of_file(
         &self,
         path: &NamedPath,
@@ -59,7 +61,7 @@ impl RunningConfig {
         Ok(TargetConfig {
             group,
             places: Places::only(&place),
-            known: Known::default(),
+            known: TrialInputs::default(),
         })
     }
 
@@ -94,7 +96,7 @@ impl RunningConfig {
                 changes: changes::between(&group, &step),
                 bytes,
             });
-            group = delta::after(&group, &step);
+            group = delta::with_new_versions(&group, &step);
         }
         checks::report_leaving(self, &TargetConfig { group, ..target }, problems);
         Ok(updates)

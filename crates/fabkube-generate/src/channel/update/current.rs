@@ -1,7 +1,7 @@
 //! The running configuration of a channel, and the one that it should get.
 
 use crate::channel::config::block;
-use crate::channel::config::trial::{Known, Objections, Places, objections};
+use crate::channel::config::trial::{Objections, Places, TrialInputs, objections};
 use crate::channel::file::file_bytes;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::NamedPath;
@@ -15,9 +15,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug)]
 pub struct RunningConfig {
     pub channel: String,
-    /// The number of the block.
+    /// The number of the config block; 0 if the configuration comes from a node's answer.
     pub number: u64,
     pub(super) group: ConfigGroup,
+    /// The source of the configuration, for messages.
     pub(super) place: Place,
 }
 
@@ -25,12 +26,15 @@ pub struct RunningConfig {
 #[derive(Clone, Debug)]
 pub struct TargetConfig {
     pub(super) group: ConfigGroup,
+    /// Where the channel and its orgs are defined, for messages.
     pub(super) places: Places,
-    /// Empty if it does not come from the files.
-    pub(super) known: Known,
+    /// The identities and chaincodes with which the configuration is tried. Empty if it does not
+    /// come from the files.
+    pub(super) known: TrialInputs,
 }
 
-/// `ConsensusType.State`, which configtx.yaml does not have.
+/// Whether a channel is in maintenance mode: `ConsensusType.State`, which configtx.yaml does not
+/// have.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize, Deserialize,
 )]
@@ -42,7 +46,8 @@ pub enum ConsensusState {
 }
 
 impl RunningConfig {
-    /// From a node's answer, which has no block number.
+    /// Wraps the configuration that a node has returned. That has no block number, so `number` is
+    /// 0.
     pub fn new(channel: &str, config: Config) -> Self {
         Self {
             channel: channel.to_owned(),
@@ -78,7 +83,8 @@ impl RunningConfig {
         }
     }
 
-    /// Reports a file of another channel.
+    /// Reports an error and fails if `other`, the channel of the file at `place`, is not this
+    /// channel.
     pub(super) fn check_same(
         &self,
         other: &str,
@@ -98,9 +104,9 @@ impl RunningConfig {
         Err(Stop::Reported)
     }
 
-    /// Changes only the state of the consensus. Orderers accept no other change in the same update,
-    /// and need the capability V1_4_2 or later (fabric
-    /// `orderer/common/msgprocessor/maintenancefilter.go`).
+    /// The running configuration with only its consensus state changed. Fails if the orderers do
+    /// not support maintenance mode. Orderers accept no other change in the same update, and need
+    /// the capability V1_4_2 or later (fabric `orderer/common/msgprocessor/maintenancefilter.go`).
     pub fn target_of_state(
         &self,
         state: ConsensusState,
@@ -132,12 +138,12 @@ impl RunningConfig {
         Ok(TargetConfig {
             group,
             places: Places::only(&self.place),
-            known: Known::default(),
+            known: TrialInputs::default(),
         })
     }
 
-    /// The reasons not to change to this configuration.
-    pub(super) fn objections(&self, after: &ConfigGroup, known: &Known) -> Objections {
+    /// The reasons not to change the channel from this configuration to `after`.
+    pub(super) fn objections(&self, after: &ConfigGroup, known: &TrialInputs) -> Objections {
         objections(&self.group, after, known)
     }
 }

@@ -13,18 +13,20 @@ use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What one update changes.
+/// The part of a channel's configuration that one update changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Edit {
-    /// These settings become as in the files.
+    /// Sets these settings to what the files say.
     Settings(Vec<SettingKey>),
-    /// Removes the consenter with this TLS key, even if the files have it.
+    /// Removes the consenter whose TLS key has this fingerprint, even if the files have it.
     RemoveConsenter(String),
+    /// Enters or leaves maintenance mode.
     State(ConsensusState),
 }
 
 impl RunningConfig {
-    /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing. Fails if it is fatal.
+    /// The encoded `ConfigUpdate` of an edit; `None` if it changes nothing. Fails if the edit
+    /// cannot be made, or would break the channel.
     pub fn update(
         &self,
         wanted: &WantedConfig,
@@ -69,7 +71,8 @@ impl RunningConfig {
     }
 }
 
-/// `current`, with some settings as in `target`.
+/// A copy of `current` in which the settings `keys` are as in `target`. Those that `target` lacks
+/// are removed.
 pub(super) fn edited(
     current: &ConfigGroup,
     target: &ConfigGroup,
@@ -93,7 +96,7 @@ pub(super) fn edited(
         };
         match &key.part {
             SettingPart::Group => {
-                copy(&key.group[parent.group.len()], &from.groups, &mut to.groups)
+                copy(&key.group[parent.group.len()], &from.groups, &mut to.groups);
             }
             SettingPart::Value(name) => copy(name, &from.values, &mut to.values),
             SettingPart::Policy(name) => copy(name, &from.policies, &mut to.policies),
@@ -127,7 +130,7 @@ mod tests {
     use super::*;
     use crate::channel::AddressForm;
     use crate::channel::testing::group;
-    use crate::channel::update::changes::both;
+    use crate::channel::update::changes::union_of_keys;
     use crate::channel::update::settings::{ChannelSettings, settings};
     use crate::channel::update::tests::change;
     use fabkube_model::network::sample::raft_two_orgs;
@@ -136,7 +139,7 @@ mod tests {
     fn differences(one: &ConfigGroup, other: &ConfigGroup) -> Vec<SettingKey> {
         let one = settings(one);
         let other = settings(other);
-        let keys = both(one.keys(), other.keys()).into_iter();
+        let keys = union_of_keys(one.keys(), other.keys()).into_iter();
         let digest = |of: &ChannelSettings, key| of.get(key).map(|setting| setting.digest.clone());
         keys.filter(|key| digest(&one, key) != digest(&other, key))
             .cloned()

@@ -7,7 +7,7 @@ use fabric_proto::configtx::ConfigGroup;
 
 const APPLICATION: &str = "Application";
 
-/// A configuration with nothing but its members.
+/// Reduces a configuration to the orgs of its Application section.
 pub(super) fn only_members(mut root: ConfigGroup) -> ConfigGroup {
     let application = root.groups.remove(APPLICATION).unwrap_or_default();
     let members = ConfigGroup {
@@ -20,8 +20,8 @@ pub(super) fn only_members(mut root: ConfigGroup) -> ConfigGroup {
     }
 }
 
-/// The running configuration, with the definitions of the members in the `files`. Only the others
-/// can admit one that it lacks. `own` has our MSP IDs.
+/// The running configuration, with our members defined as in the `files`. A member that the channel
+/// lacks is left out, because only the other companies can admit it. `own` has our MSP IDs.
 pub(super) fn with_own_members(
     current: &ConfigGroup,
     mut files: ConfigGroup,

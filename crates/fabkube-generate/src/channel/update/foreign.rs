@@ -14,10 +14,10 @@ use fabric_proto::smartbft;
 use prost::Message;
 use std::path::Path;
 
-/// What an update copies from the running channel, because the files only name it. It is part of
-/// `Wanted`.
+/// The orgs and consenters that an update copies from the running channel, because the files only
+/// name them. It is part of a `WantedConfig`.
 #[derive(Clone, PartialEq, Message)]
-pub(super) struct Elsewhere {
+pub(super) struct ForeignParts {
     #[prost(message, repeated, tag = "1")]
     orgs: Vec<OrgElsewhere>,
     #[prost(message, repeated, tag = "2")]
@@ -37,18 +37,19 @@ struct OrgElsewhere {
 
 #[derive(Clone, PartialEq, Message)]
 struct ConsenterElsewhere {
-    /// `host:port`, as deployed and as written in the files: a channel has one of them.
+    /// The consenter's `host:port`, as deployed and as written in the files: a channel has one of
+    /// them.
     #[prost(string, repeated, tag = "1")]
     addresses: Vec<String>,
-    /// Only BFT has an ID and an MSP ID.
+    /// The consenter's ID. Only BFT has an ID and an MSP ID; for Raft, they are 0 and empty.
     #[prost(uint32, tag = "2")]
     id: u32,
     #[prost(string, tag = "3")]
     msp_id: String,
 }
 
-impl Elsewhere {
-    /// A line for each org and each consenter.
+impl ForeignParts {
+    /// A line for people that names each of these orgs and consenters.
     pub(super) fn names(&self) -> Vec<String> {
         let mut lines = Vec::new();
         for org in &self.orgs {
@@ -65,9 +66,9 @@ impl Elsewhere {
         lines
     }
 
-    /// Removes orgs and consenters without local definition from a channel, with a note for each.
-    /// If the running channel is known and does not have them either, they stay, and the
-    /// encoder reports what is missing.
+    /// Removes the orgs and consenters without local definition from a channel, and returns them.
+    /// Reports a note for each. If the running channel is known and does not have them either, they
+    /// stay, and the encoder reports what is missing.
     pub(super) fn take(
         channel: &mut Channel,
         current: Option<&RunningConfig>,
@@ -188,9 +189,9 @@ impl Elsewhere {
         Ok(true)
     }
 
-    /// Adds the removed orgs and consenters to the encoded configuration, as the channel has them.
-    /// Returns those that the channel does not have. The caller updates BFT's BlockValidation
-    /// policy afterwards.
+    /// Adds the removed orgs and consenters to the encoded configuration `fresh`, as `current` has
+    /// them. Returns descriptions of those that the channel does not have. The caller updates BFT's
+    /// BlockValidation policy afterwards.
     pub(super) fn put_back(self, current: &ConfigGroup, fresh: &mut ConfigGroup) -> Vec<String> {
         let mut unknown = Vec::new();
         for org in self.orgs {
@@ -236,7 +237,7 @@ impl ConsenterElsewhere {
         }
     }
 
-    /// This consenter in a channel's configuration.
+    /// Finds this consenter in a channel's configuration, by its address, ID and MSP ID.
     fn known(&self, group: &ConfigGroup) -> Option<smartbft::Consenter> {
         consenters(group).into_iter().find(|known| {
             known.id == self.id
@@ -260,7 +261,8 @@ fn missing_certificate<'a>(
     Ok(None)
 }
 
-/// The key of an org's group. Finds it by MSP ID, or by name if the files do not have the ID.
+/// The key of an org's group in the section at this path; `None` if the org is not there. Finds it
+/// by MSP ID, or by name if `msp_id` is empty.
 pub(super) fn key_in(
     group: &ConfigGroup,
     section: &[String],

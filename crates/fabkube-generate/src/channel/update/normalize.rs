@@ -4,7 +4,7 @@
 //! consortium in which the channel was created.
 
 use crate::channel::config::consensus::{
-    consenters, of_channel, replace_consenters, validate_by_consenters,
+    consensus_type_of, consenters, replace_consenters, set_bft_block_validation,
 };
 use crate::channel::config::orgs::key_of;
 use crate::channel::config::policy::read_policy;
@@ -17,10 +17,12 @@ use fabric_proto::smartbft::Consenter;
 use prost::Message;
 use std::collections::BTreeSet;
 
-/// Turns `fresh`, encoded from the files, into a change of `current`. `renewed` has the IDs of MSPs
-/// whose renewed certificates are part of it; other MSPs keep certificates with the same keys.
+/// Adapts `fresh`, encoded from the files, to the running configuration `current`, so that only
+/// real changes remain. `renewed` has the IDs of MSPs whose renewed certificates are part of it;
+/// other MSPs keep certificates with the same keys.
 pub(crate) fn normalize(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &[String]) {
-    // It has no effect after the channel's creation, so members should not need to sign a change.
+    // The consortium has no effect after the channel's creation, so members should not need to sign
+    // a change.
     if let Some(consortium) = current.values.get("Consortium") {
         fresh
             .values
@@ -30,13 +32,14 @@ pub(crate) fn normalize(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed:
     consensus(current, fresh);
     normalize_elements(current, fresh, renewed);
     normalize_values(current, fresh);
-    // Last, because it replaces the policy that the channel has.
+    // This comes last, because it replaces the policy that the channel has.
     if let Some(orderer) = fresh.groups.get_mut("Orderer") {
-        validate_by_consenters(orderer);
+        set_bft_block_validation(orderer);
     }
 }
 
-/// Keeps every value that has the same content in other bytes: tools write maps in any order.
+/// Gives each value in `fresh` its bytes from `current` if both have the same content, because
+/// tools write maps in any order.
 pub(super) fn normalize_values(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     values_below(&mut Vec::new(), current, fresh);
 }
@@ -86,13 +89,15 @@ fn normalize_elements(current: &ConfigGroup, fresh: &mut ConfigGroup, renewed: &
     }
 }
 
-/// Tools number the identities of a rule differently.
+/// Whether two policies have the same meaning, although tools number the identities of a rule
+/// differently. `false` if one of them cannot be read.
 pub(super) fn is_same_policy(one: &ConfigPolicy, other: &ConfigPolicy) -> bool {
     let meaning = |policy: &ConfigPolicy| policy.policy.as_ref().and_then(read_policy);
     meaning(one).is_some_and(|one| meaning(other) == Some(one))
 }
 
-/// Keeps the channel's certificates if the new ones have the same keys and are not renewed.
+/// The `fresh` MSP with the channel's certificates wherever the new ones have the same keys and are
+/// not renewed. `None` unless both are X.509 MSPs.
 fn msp(known: &MspConfig, fresh: &MspConfig, renewed: &[String]) -> Option<MspConfig> {
     let mut known = known.fabric()?;
     let mut msp = fresh.fabric()?;
@@ -162,10 +167,12 @@ fn keep(known: &[impl AsRef<[u8]>], certificate: &mut Vec<u8>) {
     }
 }
 
-/// Remaining consenters keep their certificates and their order; new ones come last. A change to
-/// BFT requires this too. The state stays, because the files do not contain it.
+/// Adapts the consenters in `fresh` to those in `current`. Remaining consenters keep their
+/// certificates and their order; new ones come last. A change to BFT requires this too. The state
+/// stays, because the files do not contain it.
 fn consensus(current: &ConfigGroup, fresh: &mut ConfigGroup) {
-    let (Some(known), Some(consensus)) = (of_channel(current), of_channel(fresh)) else {
+    let (Some(known), Some(consensus)) = (consensus_type_of(current), consensus_type_of(fresh))
+    else {
         return;
     };
     if let Some(orderer) = fresh.groups.get_mut("Orderer") {
@@ -196,8 +203,8 @@ fn position(list: &[Consenter], wanted: &Consenter) -> Option<usize> {
     by_key.or_else(|| list.iter().position(|known| has_same_place(known, wanted)))
 }
 
-/// BFT identifies orderers by their signing certificate, Raft by their client certificate (fabric
-/// `orderer/consensus/etcdraft/membership.go`).
+/// Whether two consenters have the same key. BFT identifies orderers by their signing certificate,
+/// Raft by their client certificate (fabric `orderer/consensus/etcdraft/membership.go`).
 fn has_same_key(one: &Consenter, other: &Consenter) -> bool {
     if one.msp_id.is_empty() {
         key_of(&one.client_tls_cert) == key_of(&other.client_tls_cert)
@@ -206,7 +213,8 @@ fn has_same_key(one: &Consenter, other: &Consenter) -> bool {
     }
 }
 
-/// Consenters of BFT keep their IDs when their address changes.
+/// Whether two consenters have the same address for Raft, or the same ID for BFT, whose consenters
+/// keep their IDs when their address changes.
 fn has_same_place(one: &Consenter, other: &Consenter) -> bool {
     if one.msp_id.is_empty() {
         one.address() == other.address()

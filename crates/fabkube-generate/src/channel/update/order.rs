@@ -30,7 +30,8 @@ pub enum UpdateGroup {
     AfterConsensus,
 }
 
-/// What happens to a setting. Consenters change in this order, which keeps the most votes.
+/// Whether a setting is added, replaced or removed. Consenters change in this order, which keeps
+/// the most votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Operation {
     Add,
@@ -49,8 +50,10 @@ impl Operation {
     }
 }
 
-/// All differences that a channel is to get. The group of each one depends on the others.
+/// Assigns each difference between a channel and the files to an [`UpdateGroup`]. It holds all
+/// differences, because the group of each one depends on the others.
 pub struct UpdateOrder<'a> {
+    /// Each setting that differs, with what must happen to it.
     pub differences: Vec<(&'a SettingKey, Operation)>,
     /// Whether the channel gets another consensus type.
     pub is_migration: bool,
@@ -106,8 +109,9 @@ fn is_part_of_migration(key: &SettingKey) -> bool {
         || matches!(&key.part, SettingPart::Policy(name) if name == "BlockValidation")
 }
 
-/// The configurations from `current` to `target`, with one for each consenter that differs. People
-/// sign these by hand, so earlier groups share the first update, and later groups the last.
+/// The configurations that lead from `current` to `target`, one for each consenter that differs.
+/// The last is `target`. People sign these updates by hand, so earlier groups share the first
+/// update, and later groups the last.
 pub(super) fn steps(current: &ConfigGroup, target: ConfigGroup) -> Vec<ConfigGroup> {
     if orderer_type(current) != orderer_type(&target) {
         return vec![target];

@@ -14,22 +14,24 @@ use prost::Message;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The values of everyday edits. All policies and new members belong to these edits too.
+/// The keys of the values that a Job's scripts may edit. They may also edit all policies, and add
+/// members.
 const VALUES: [&str; 4] = ["BatchSize", "BatchTimeout", "ACLs", "AnchorPeers"];
 
-/// A value, a policy or a member, as the files have it.
+/// A value, a policy or a member that a Job's scripts can set in a channel, as the files define it.
 pub(crate) struct EditablePart {
     pub key: SettingKey,
-    /// Its place in a `common.Config`.
+    /// The JSON keys that lead to the part in a `common.Config`, beginning with `channel_group`.
     pub path: Vec<String>,
-    /// `null` if the files do not have it.
+    /// The part in configtxlator's JSON; `null` if the files do not have it.
     pub element: Value,
-    /// Who must sign its change.
+    /// Who must sign a change of the part.
     pub guard: Rule,
 }
 
 impl WantedConfig {
-    /// A text that identifies each setting, by its name. Parts that the files only name share one.
+    /// A text that identifies the content of each setting, by the setting's name, for detecting
+    /// changes. The orgs and consenters that the files only name share one entry.
     pub fn subjects(&self) -> BTreeMap<String, String> {
         let mut all = subjects(self.group());
         all.insert(
@@ -39,8 +41,8 @@ impl WantedConfig {
         all
     }
 
-    /// The parts that may differ in a channel that began with `first`. A member comes before its
-    /// content.
+    /// The parts that a Job's scripts may have to set in a channel that began with the
+    /// configuration `first`. A member comes before its content.
     pub(super) fn editable_parts(&self, first: &ConfigGroup) -> Vec<EditablePart> {
         let root = self.group();
         let mut keys = &editable_keys(root, &[]) | &editable_keys(first, &[]);
@@ -55,7 +57,8 @@ impl WantedConfig {
     }
 }
 
-/// For each consenter, by the name of its setting: what a renewal does not change.
+/// The identity of each consenter as JSON, by the name of its setting: its address, IDs and key
+/// fingerprints, which a renewal of certificates does not change.
 pub(crate) fn consenter_identities(root: &ConfigGroup) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for consenter in consenters(root) {
@@ -115,7 +118,7 @@ fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
     keys
 }
 
-/// `None` if the files do not have its group.
+/// The part with this key in `root`; `None` if the files do not have the group that contains it.
 fn editable_part(root: &ConfigGroup, key: SettingKey) -> Option<EditablePart> {
     let mut path = vec!["channel_group"];
     path.extend(key.group.iter().flat_map(|name| ["groups", name]));
@@ -159,7 +162,8 @@ fn element(root: &ConfigGroup, key: &SettingKey) -> Option<Value> {
     }
 }
 
-/// The same as `content` in `templates/job/_compare.jq`, with sorted keys.
+/// The content of a value or a policy with sorted keys, equal to what `content` in
+/// `templates/job/_compare.jq` computes.
 fn content(element: &Value) -> Value {
     let policy = &element["policy"];
     let mut content = if policy["type"] == POLICY_SIGNATURE {

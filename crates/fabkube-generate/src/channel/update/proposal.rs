@@ -10,7 +10,7 @@ use super::signing::Signable;
 use super::wanted::WantedConfig;
 use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
 use crate::channel::config::policy::required;
-use crate::channel::config::trial::{Known, objections};
+use crate::channel::config::trial::{TrialInputs, objections};
 use crate::crypto::{Certificate, ChannelMsp};
 use fabkube_model::diag::{Code, Problem, Problems, alike_msp_ids};
 use fabkube_model::network::{PrincipalRole, Rule};
@@ -21,26 +21,31 @@ use std::collections::{BTreeMap, BTreeSet};
 /// How an update relates to the running channel.
 #[derive(Clone, Debug)]
 pub enum Standing {
+    /// The update can still be applied, and would have these effects.
     Open(Review),
-    /// The channel has all its changes.
+    /// The channel already has all changes of the update.
     Done,
-    /// Orderers would refuse it, because it was made for another version of the element with this
-    /// path.
+    /// Orderers would refuse the update, because it was made for another version of the element
+    /// with this path.
     Outdated(String),
 }
 
-/// What an update would do.
+/// What a proposed update would do to the running channel, and who has signed it.
 #[derive(Clone, Debug)]
 pub struct Review {
-    /// From the running configuration.
+    /// What the update changes in the running configuration.
     pub changes: Vec<ConfigChange>,
-    /// From the files, in the elements that it changes.
+    /// How the result differs from the files, in the elements that the update changes. Without
+    /// files, it is compared with the running configuration. Empty for a channel of other
+    /// companies.
     pub deviations: Vec<ConfigChange>,
-    /// Why it needs consent.
+    /// The reasons why signing the update needs the user's consent. Empty if it needs none.
     pub hazards: BTreeSet<String>,
-    /// Why it must not be signed.
+    /// Why the update would break the channel and must not be signed; `None` if there is no such
+    /// reason.
     pub fatal: Option<String>,
-    /// Each must be met by its signatures.
+    /// The rules that the update's signatures must all satisfy: the `mod_policy` of each existing
+    /// element that it writes.
     pub guards: Vec<Rule>,
     /// The fingerprints of the administrators' keys whose signatures are valid, by MSP ID.
     pub signers: BTreeMap<String, BTreeSet<String>>,
@@ -48,7 +53,7 @@ pub struct Review {
 
 impl Review {
     /// The MSP IDs that can contribute a missing signature; `None` if none is missing.
-    pub fn missing(&self) -> Option<BTreeSet<&str>> {
+    pub fn missing_signers(&self) -> Option<BTreeSet<&str>> {
         let orgs = self.signers.iter();
         let admins: Vec<_> = orgs
             .flat_map(|(id, keys)| vec![&**id; keys.len()])
@@ -56,11 +61,14 @@ impl Review {
         Rule::missing_admins(&self.guards, &admins)
     }
 
-    /// Whether the signature of an administrator would fill a gap.
-    pub fn needs(&self, msp_id: &str, admin: &Certificate) -> bool {
+    /// Whether the update still needs a signature from this MSP, and this administrator has not
+    /// signed yet.
+    pub fn needs_signature_of(&self, msp_id: &str, admin: &Certificate) -> bool {
         let keys = self.signers.get(msp_id);
         keys.is_none_or(|keys| !keys.contains(&admin.key_fingerprint))
-            && self.missing().is_some_and(|ids| ids.contains(msp_id))
+            && self
+                .missing_signers()
+                .is_some_and(|ids| ids.contains(msp_id))
     }
 }
 
@@ -103,7 +111,7 @@ impl RunningConfig {
         }
         let objections = self.objections(
             &after,
-            wanted.map_or(&Known::default(), WantedConfig::known),
+            wanted.map_or(&TrialInputs::default(), WantedConfig::known),
         );
         hazards.extend(objections.doubts.into_values());
         Standing::Open(Review {
@@ -116,15 +124,17 @@ impl RunningConfig {
         })
     }
 
-    /// Whether one of our own certificates is that of an administrator of a member.
-    pub fn accepts(&self, msp_id: &str, certificate: &Certificate) -> bool {
+    /// Whether the channel accepts a certificate as that of an administrator of `msp_id`. Use it
+    /// only for our own certificates, because it may believe the name of the issuer.
+    pub fn accepts_admin(&self, msp_id: &str, certificate: &Certificate) -> bool {
         self.has_msp(msp_id, |msp| {
             msp.roles(certificate).contains(&PrincipalRole::Admin)
         })
     }
 
-    /// The same for a certificate that anybody may have written.
-    pub(super) fn certainly_accepts(&self, msp_id: &str, certificate: &Certificate) -> bool {
+    /// Whether a certificate that anybody may have written is certainly that of an administrator of
+    /// `msp_id`: one of the MSP's CAs has signed it, or `admincerts` lists it.
+    pub(super) fn certainly_accepts_admin(&self, msp_id: &str, certificate: &Certificate) -> bool {
         self.has_msp(msp_id, |msp| {
             msp.roles(certificate).contains(&PrincipalRole::Admin) && msp.vouches_for(certificate)
         })
@@ -139,7 +149,8 @@ impl RunningConfig {
 }
 
 impl WantedConfig {
-    /// The worst objection to an update, tried on the files in place of the running channel.
+    /// The worst objection to an update, tried on the files in place of the running channel. `None`
+    /// if there is none, or if the channel belongs to other companies.
     pub fn doubt(&self, update: &Signable) -> Option<Problem> {
         if self.is_followed() {
             return None;
@@ -200,7 +211,8 @@ fn overlaps(one: &ConfigChange, other: &ConfigChange) -> bool {
     is_same && one.group == other.group || contains(one, other) || contains(other, one)
 }
 
-/// Applies an update. An element is written if the read set does not have it with the same version.
+/// Applies an update to a configuration, and collects the policies that it must satisfy. An element
+/// is written if the read set does not have it with the same version.
 struct Walk<'a> {
     root: &'a ConfigGroup,
     guards: Vec<Rule>,
@@ -256,7 +268,8 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// A new element has version 0, and the signatures for its group cover it.
+    /// Checks the version of a written element, and adds its `mod_policy` to the guards. A new
+    /// element has version 0, and the signatures for its group cover it.
     fn write(&mut self, path: &[&str], key: &str, old: Option<Stamp<'_>>, version: u64) {
         if old.map_or(0, |(old_version, _)| old_version.wrapping_add(1)) != version {
             self.note_outdated(path, key);
@@ -314,7 +327,8 @@ impl<'a> Walk<'a> {
         after
     }
 
-    /// `maps` are those of the channel, the read set and the write set.
+    /// The values or policies of a group after the update. `maps` are those of the channel, the
+    /// read set and the write set.
     fn elements<T: Clone>(
         &mut self,
         path: &[&str],
@@ -354,13 +368,13 @@ mod tests {
             "BatchTimeout",
             |batch: &mut BatchTimeout| batch.timeout = timeout.into(),
         );
-        delta::after(base, &new)
+        delta::with_new_versions(base, &new)
     }
 
     fn without_org2(base: &ConfigGroup) -> ConfigGroup {
         let mut new = base.clone();
         at(&mut new, &["Application"]).groups.remove("Org2MSP");
-        delta::after(base, &new)
+        delta::with_new_versions(base, &new)
     }
 
     fn standing(channel: &ConfigGroup, update: &ConfigUpdate) -> Standing {
@@ -408,7 +422,10 @@ mod tests {
                 .collect::<Vec<_>>(),
             ["- /Channel/Application/Org2MSP"]
         );
-        assert_eq!(review.missing(), Some(["Org1MSP", "Org2MSP"].into()));
+        assert_eq!(
+            review.missing_signers(),
+            Some(["Org1MSP", "Org2MSP"].into())
+        );
     }
 
     fn review(channel: &ConfigGroup, after: &ConfigGroup) -> Review {

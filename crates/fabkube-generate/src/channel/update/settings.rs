@@ -20,10 +20,11 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// Identifies a setting. It prints as `/Channel/Orderer BatchSize`.
+/// Identifies a setting of a channel's configuration: a group, a value, a policy or a consenter. It
+/// prints as `/Channel/Orderer BatchSize`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct SettingKey {
-    /// The path of its group below `/Channel`.
+    /// The path of the setting's group below `/Channel`.
     pub group: Vec<String>,
     pub part: SettingPart,
 }
@@ -33,48 +34,54 @@ pub struct SettingKey {
 pub enum SettingPart {
     /// The group itself. Adding or removing it includes its content.
     Group,
-    /// `ConsensusType` is without its state and its consenters.
+    /// The value with this key. `ConsensusType` does not include its state and its consenters.
     Value(String),
     Policy(String),
-    /// By the fingerprint of its TLS key.
+    /// A consenter, identified by the fingerprint of its TLS key.
     Consenter(String),
 }
 
-/// The content of a setting.
+/// The content of one group, value, policy or consenter of a channel, and who may change it.
 #[derive(Clone, Debug)]
 pub struct Setting {
-    /// Its parts by name, as `channel inspect --summary` shows them.
+    /// The setting's parts as texts, by name, as `channel inspect --summary` shows them.
     pub facts: Facts,
-    /// Equal for equal content. Records and hazard IDs contain it, so no release may change it.
+    /// A digest that is equal for equal content. Records and hazard IDs contain it, so no release
+    /// may change it.
     pub digest: String,
-    /// For an MSP, the fingerprints of the keys of its root CAs.
+    /// For an MSP, the key fingerprints of its root CAs and TLS root CAs. Empty for other settings.
     pub roots: BTreeSet<String>,
-    /// For an MSP, the fingerprint of the CA behind each fact of a revocation.
+    /// For an MSP, the key fingerprint of the CA that issued each revocation, by the name of the
+    /// revocation's fact. Empty for other settings.
     pub revokers: BTreeMap<String, String>,
-    /// Who must sign a change of it. For a group: who must sign to add or remove an element.
+    /// Who must sign a change of the setting. For a group: who must sign to add or remove an
+    /// element.
     pub guard: Rule,
 }
 
 /// All settings of a configuration.
 pub type ChannelSettings = BTreeMap<SettingKey, Setting>;
 
-/// A channel's configuration beside the one in the files.
+/// The running configuration of a channel beside the one in the files, setting by setting.
 #[derive(Clone, Debug)]
 pub struct Comparison {
     pub running: ChannelSettings,
-    /// Organizations of other companies are as the channel has them.
+    /// The settings that the files ask for. Organizations of other companies are as the channel has
+    /// them.
     pub wanted: ChannelSettings,
-    /// Of the running configuration.
+    /// The consenters, anchor peers and revocations in the running configuration.
     pub membership: Membership,
-    /// The new TLS keys of consenters that still have an old one. [`Self::running`] and
-    /// [`Self::membership`] list these consenters by their new keys.
-    pub replaced: BTreeSet<String>,
+    /// The fingerprints of the new TLS keys of consenters that still have an old key in the
+    /// channel. [`Self::running`] and [`Self::membership`] list these consenters by their new keys.
+    pub new_tls_keys: BTreeSet<String>,
+    /// Whether the running channel is in maintenance mode.
     pub state: ConsensusState,
     /// Whose peers must endorse the commit of a chaincode definition.
     pub commit_policy: Rule,
     /// Who must endorse a member's approvals, by MSP ID.
     pub approval_policies: BTreeMap<String, Rule>,
-    /// Why the change to the files needs consent. The keys stay the same across releases.
+    /// The reasons why changing the channel to match the files needs consent, each by a key that
+    /// stays the same across releases.
     pub doubts: BTreeMap<String, String>,
 }
 
@@ -87,7 +94,7 @@ impl SettingKey {
         }
     }
 
-    /// The group that contains it; `None` for `/Channel` itself.
+    /// The key of the group that contains this setting; `None` for `/Channel` itself.
     pub fn parent(&self) -> Option<Self> {
         let group = match self.part {
             SettingPart::Group => self.group.split_last()?.1,
@@ -96,22 +103,22 @@ impl SettingKey {
         Some(Self::new(group, SettingPart::Group))
     }
 
-    /// Whether it has the addresses at which peers and clients reach orderers.
+    /// Whether this setting has the addresses at which peers and clients reach orderers.
     pub fn lists_orderers(&self) -> bool {
         self.is_value("Endpoints") || self.is_value("OrdererAddresses")
     }
 
-    /// Whether it is an entry in the list of consenters.
+    /// Whether this setting is an entry in the list of consenters.
     pub fn is_consenter(&self) -> bool {
         matches!(self.part, SettingPart::Consenter(_))
     }
 
-    /// Whether it is the group of an ordering organization, or of all of them.
+    /// Whether this setting is the group of an ordering organization, or of all of them.
     pub fn is_ordering_org(&self) -> bool {
         self.part == SettingPart::Group && self.group.first().is_some_and(|name| name == "Orderer")
     }
 
-    /// Whether it is a value with this name.
+    /// Whether this setting is a value with this name.
     pub fn is_value(&self, name: &str) -> bool {
         matches!(&self.part, SettingPart::Value(key) if key == name)
     }
@@ -150,7 +157,7 @@ pub enum SettingHazard {
 }
 
 impl Setting {
-    /// A setting without root CAs.
+    /// A setting without root CAs or revocations, whose digest is computed from `facts`.
     pub fn new(facts: Facts, guard: Rule) -> Self {
         Self {
             digest: digest_of(&facts),
@@ -161,7 +168,8 @@ impl Setting {
         }
     }
 
-    /// Why a change from `old` to `new` needs consent, whoever makes it.
+    /// Why a change from `old` to `new` needs consent, whoever makes it; empty if it needs none.
+    /// `None` means that the setting does not exist on that side.
     pub fn hazards(key: &SettingKey, old: Option<&Self>, new: Option<&Self>) -> Vec<SettingHazard> {
         let name = key.group.last().cloned().unwrap_or_default();
         match (&key.part, old, new) {
@@ -185,8 +193,8 @@ impl Setting {
         }
     }
 
-    /// For an MSP: whether an older version has revoked more. Revocations by a CA that this version
-    /// has dropped do not count, because all certificates of that CA are invalid.
+    /// Whether this MSP lacks a revocation that its older version `old` has. Revocations by a CA
+    /// that this version has dropped do not count, because all certificates of that CA are invalid.
     pub fn lacks_revocations_of(&self, old: &Self) -> bool {
         let is_dropped = |ca: &String| old.roots.contains(ca) && !self.roots.contains(ca);
         old.facts.keys().any(|fact| {
@@ -196,7 +204,8 @@ impl Setting {
         })
     }
 
-    /// For an MSP: whether it differs from another version only in revocations and administrators.
+    /// Whether this MSP differs from its older version `old` only in revocations and
+    /// administrators.
     pub fn only_revokes(&self, old: &Self) -> bool {
         let is_other = |(fact, _): &(&String, &String)| {
             !is_revocation(fact) && !fact.starts_with("admincerts ")
@@ -238,7 +247,8 @@ impl Comparison {
 }
 
 impl RunningConfig {
-    /// Compares it with the files. Fails with the reasons why no update can lead to them.
+    /// Compares the running configuration with the files. Fails with the reasons why no update can
+    /// lead to them.
     pub fn compare(&self, wanted: &WantedConfig) -> Result<Comparison, Vec<Problem>> {
         let mut problems = Problems::new();
         let target = wanted.clone().target(self, &mut problems);
@@ -260,7 +270,9 @@ impl RunningConfig {
             return Err(vec![refusal.help(help)]);
         }
 
-        let state = consensus::of_channel(&self.group).unwrap_or_default().state;
+        let state = consensus::consensus_type_of(&self.group)
+            .unwrap_or_default()
+            .state;
         let mut membership = Membership::of_group(&self.group);
         let replaced = replaced_keys(&self.group, &target.group);
         for (new, old) in &replaced {
@@ -272,7 +284,7 @@ impl RunningConfig {
             running: running_settings(&self.group, &target.group),
             wanted: settings(&target.group),
             membership,
-            replaced: replaced.into_keys().collect(),
+            new_tls_keys: replaced.into_keys().collect(),
             state: state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.group),
             approval_policies: implicit_collection_policies(&self.group),
@@ -280,7 +292,7 @@ impl RunningConfig {
         })
     }
 
-    /// Reports MSPs that would lose a revocation.
+    /// Reports MSPs that would lose a revocation if the channel changed to `target`.
     pub fn check_revocations(&self, target: &TargetConfig, problems: &mut Problems) {
         let wanted = settings(&target.group);
         for (key, old) in &settings(&self.group) {
@@ -299,7 +311,8 @@ impl RunningConfig {
     }
 }
 
-/// The old TLS key of each consenter that has a new one at the same address, by the new one.
+/// The consenters that get a new TLS key at the same address in `target`: the fingerprint of each
+/// old key, by that of the new one.
 pub(super) fn replaced_keys(
     current: &ConfigGroup,
     target: &ConfigGroup,
@@ -338,6 +351,7 @@ pub(super) fn running_settings(current: &ConfigGroup, target: &ConfigGroup) -> C
     running
 }
 
+/// Flattens a configuration into its settings: one for each group, value, policy and consenter.
 pub(super) fn settings(root: &ConfigGroup) -> ChannelSettings {
     let mut all = ChannelSettings::new();
     add_group(root, &[], &mut all);
@@ -425,6 +439,8 @@ fn add_group(root: &ConfigGroup, path: &[&str], all: &mut ChannelSettings) {
     }
 }
 
+/// The fingerprint of a consenter's TLS server key, or a digest of its certificate if that is
+/// unreadable.
 pub(super) fn tls_key(consenter: &Consenter) -> String {
     let certificate = &consenter.server_tls_cert;
     key_fingerprint(certificate).unwrap_or_else(|| digest(certificate))

@@ -20,11 +20,11 @@ use prost::Message;
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A config update to sign.
+/// A config update with the signatures that it has so far, to review, sign or send.
 #[derive(Clone, Debug)]
 pub struct Signable {
     pub channel: String,
-    /// Where it was read.
+    /// The source of the update, for messages.
     pub place: Place,
     update: ConfigUpdateEnvelope,
     wrapping: Wrapping,
@@ -37,7 +37,8 @@ impl Signable {
         Self::from_bytes(&file_bytes(path, problems)?, Place::file(path), problems)
     }
 
-    /// Like [`Signable::read`], without a file. `place` names the source in messages.
+    /// Decodes an update with its signatures. Fails if the bytes are not an update, or contain a
+    /// private key. `place` names the source in messages.
     pub fn from_bytes(bytes: &[u8], place: Place, problems: &mut Problems) -> Result<Self, Stop> {
         let Some(found) = update_file::read(bytes) else {
             let message = "this is not a config update";
@@ -62,7 +63,7 @@ impl Signable {
         })
     }
 
-    /// The MSP IDs of the signers, in order.
+    /// The MSP IDs of the signers, in order. Their signatures are not verified.
     pub fn signers(&self) -> Vec<String> {
         let creators = self.update.signatures.iter().filter_map(creator);
         let mut signers: Vec<String> = creators.map(|identity| identity.mspid).collect();
@@ -70,7 +71,7 @@ impl Signable {
         signers
     }
 
-    /// The update itself. [`Signable::from_bytes`] has checked that it can be decoded.
+    /// The decoded `ConfigUpdate`. [`Signable::from_bytes`] has checked that it can be decoded.
     pub(super) fn config_update(&self) -> ConfigUpdate {
         ConfigUpdate::decode(self.update.config_update.as_slice()).unwrap_or_default()
     }
@@ -80,7 +81,8 @@ impl Signable {
         &self.update
     }
 
-    /// `trade-1a2b3c4d.pb`, which is the same for all copies of an update.
+    /// A file name from the channel and a digest, such as `trade-1a2b3c4d.pb`. It is the same for
+    /// all copies of an update.
     pub fn file_name(&self) -> String {
         let digest = Sha256::digest(&self.update.config_update);
         format!("{}-{}.pb", self.channel, hex::encode(&digest[..4]))
@@ -91,8 +93,8 @@ impl Signable {
         update_file::fingerprint(&self.update)
     }
 
-    /// Everything that a signature covers, for people. Warns of MSP IDs in it that look like each
-    /// other, or like `known` ones.
+    /// Describes for people everything that a signature of the update covers. Warns of MSP IDs in
+    /// it that look like each other, or like `known` ones.
     pub fn summary(&self, known: &[String], problems: &mut Problems) -> Result<String, Stop> {
         let ids = named_msp_ids(&self.config_update().write_set.unwrap_or_default());
         let alike = alike_msp_ids(
@@ -107,7 +109,8 @@ impl Signable {
         Ok(Inspection::from_bytes(&bytes, place, Some(message), None, problems)?.summary())
     }
 
-    /// Takes the signatures of another copy. Returns false if that is another update.
+    /// Adds the signatures from another copy of this update. Returns `false`, and adds nothing, if
+    /// `other` is a different update.
     pub fn merge(&mut self, other: &Self) -> bool {
         if self.update.config_update != other.update.config_update {
             return false;
@@ -134,7 +137,8 @@ impl Signable {
         signers
     }
 
-    /// Whether an identity has already signed.
+    /// Whether one of the update's signatures names this identity as its signer. It is not
+    /// verified.
     pub fn is_signed_by(&self, identity: &SigningIdentity) -> bool {
         let mut signers = self.update.signatures.iter().filter_map(creator);
         signers.any(|known| {
@@ -144,8 +148,8 @@ impl Signable {
         })
     }
 
-    /// Refuses to give NodeOUs to an org whose administrator has no role yet. Its nodes have none
-    /// either, and would stop.
+    /// Fails if the update gives NodeOUs to an org whose administrator, among `identities`, has no
+    /// role in its certificate yet. The org's nodes have none either, and would stop.
     pub fn check_roles(
         &self,
         identities: &[SigningIdentity],
@@ -198,7 +202,8 @@ impl Signable {
         self.add_signature(identity)
     }
 
-    /// Like [`Signable::sign`], even if the file claims that this identity has signed.
+    /// Adds the signature of an identity. Unlike [`Signable::sign`], it also does so if the file
+    /// claims that this identity has signed.
     pub fn add_signature(
         &mut self,
         identity: &dyn fabric_proto::signer::Signer,
@@ -219,8 +224,8 @@ impl Signable {
         transaction(&self.channel, &self.update, Some(now()))
     }
 
-    /// The content of the file, in its original format or as an envelope. The identity signs the
-    /// envelope as its sender.
+    /// Encodes the update with its signatures. The result is an envelope, which `identity` signs as
+    /// its sender, if the update was read from one or `wrapping` asks for one.
     pub fn into_bytes(
         self,
         wrapping: Wrapping,
@@ -236,14 +241,15 @@ impl Signable {
     }
 }
 
-/// Somebody who has signed.
+/// An administrator of a channel whose signature of an update is valid.
 pub(super) struct ValidSigner {
     pub msp_id: String,
-    /// Its fingerprint.
+    /// The fingerprint of the administrator's key.
     key: String,
 }
 
-/// The signer, if the signature of the update is right and that of a channel's administrator.
+/// Verifies a signature of the encoded `update`, and returns its signer. `None` if it is invalid,
+/// or not from an administrator of the channel.
 pub(super) fn valid_signer(
     update: &[u8],
     signature: &ConfigSignature,
@@ -253,7 +259,7 @@ pub(super) fn valid_signer(
     let message = [signature.signature_header.as_slice(), update].concat();
     let certificate = verify(&signer, &message, &signature.signature, &channel.group).ok()?;
     channel
-        .certainly_accepts(&signer.mspid, &certificate)
+        .certainly_accepts_admin(&signer.mspid, &certificate)
         .then(|| ValidSigner {
             msp_id: signer.mspid,
             key: certificate.key_fingerprint.clone(),

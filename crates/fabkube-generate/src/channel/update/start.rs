@@ -1,6 +1,6 @@
 //! The way from the configuration with which a channel starts to the one in the files.
 
-use super::changes::both;
+use super::changes::union_of_keys;
 use super::current::RunningConfig;
 use super::edit::edited;
 use super::parts::{EditablePart, consenter_identities, subjects};
@@ -18,18 +18,22 @@ const ANCHOR_PEERS: &str = "AnchorPeers";
 
 /// What the scripts of a Job need to bring a channel up to date.
 #[derive(Default)]
-pub(crate) struct Start {
-    /// The [`WantedConfig::subjects`] with which a new channel differs; `None` if it lacks them.
+pub(crate) struct ChannelStart {
+    /// The [`WantedConfig::subjects`] in which a newly created channel differs from the files: the
+    /// text that the channel has for each, by name. `None` if it lacks the subject.
     pub differences: BTreeMap<String, Option<String>>,
-    /// The [`consenter_identities`] in its block.
+    /// The [`consenter_identities`] in the channel's block. Empty if a transaction creates the
+    /// channel.
     pub consenters: BTreeMap<String, String>,
+    /// The values, policies and members that the scripts can set, as the files define them.
     pub parts: Vec<EditablePart>,
-    /// For BFT, by MSP ID: an unsigned transaction that gives an org its first anchor peers.
+    /// The unsigned transaction that gives each org its first anchor peers, by MSP ID. Empty unless
+    /// the channel uses BFT.
     pub anchors: BTreeMap<String, Vec<u8>>,
 }
 
-impl Start {
-    /// For a channel that starts with this block.
+impl ChannelStart {
+    /// Computes what the scripts need for a channel that starts with this block.
     pub(crate) fn of_block(block: &RunningConfig, wanted: &WantedConfig) -> Self {
         let Ok(target) = wanted.clone().target(block, &mut Problems::new()) else {
             return Self {
@@ -66,8 +70,8 @@ impl Start {
         }
     }
 
-    /// For a channel that a transaction creates. It starts without anchor peers, and with the
-    /// Orderer section of the system channel.
+    /// Computes what the scripts need for a channel that a transaction creates. Such a channel
+    /// starts without anchor peers, and with the Orderer section of the system channel.
     pub(crate) fn of_transaction(system: Option<&WantedConfig>, wanted: &WantedConfig) -> Self {
         let mut first = wanted.group().clone();
         if let Some(orderer) = system.and_then(|system| system.group().at(&["Orderer"])) {
@@ -111,7 +115,7 @@ fn differences(first: &ConfigGroup, target: &ConfigGroup) -> BTreeMap<String, Op
     }
 
     let [old, new] = [first, target].map(subjects);
-    for subject in both(old.keys(), new.keys()) {
+    for subject in union_of_keys(old.keys(), new.keys()) {
         // An org's first anchor peers are part of the set-up, even where scripts make no edits.
         let is_set_up = subject.starts_with('/')
             && subject.ends_with(ANCHOR_PEERS)

@@ -3,15 +3,15 @@
 //! pod that only has this configuration as a file. It contains no secrets.
 
 use super::current::{RunningConfig, TargetConfig};
-use super::foreign::{Elsewhere, key_in};
+use super::foreign::{ForeignParts, key_in};
 use super::settings::{SettingKey, SettingPart};
 use super::{followed, normalize};
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{key_of, msp_id_of, msp_of, sections};
-use crate::channel::config::trial::{self, Known, Objections, Places};
+use crate::channel::config::trial::{self, Objections, Places, TrialInputs};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
-use crate::channel::encode::known::known;
+use crate::channel::encode::known::trial_inputs;
 use crate::crypto::{Certificate, MspFolder, OwnCertificates, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Severity, Stop};
 use fabkube_model::network::{Channel, CreatedBy, Network, Role};
@@ -20,10 +20,11 @@ use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 
-/// The first field of the file. A change of the format needs a new number.
+/// The format's name in the first field of an encoded [`WantedConfig`]. A change of the format
+/// needs a new number.
 const KIND: &str = "fabkube channel 1";
 
-/// A channel as the files define it.
+/// A channel's configuration as the files define it, before it is adapted to the running channel.
 #[derive(Clone, Debug)]
 pub struct WantedConfig {
     content: Content,
@@ -39,8 +40,8 @@ struct Content {
     #[prost(message, required, tag = "3")]
     group: ConfigGroup,
     #[prost(message, required, tag = "4")]
-    elsewhere: Elsewhere,
-    /// Only the sections in the files change, because a system channel defined the rest.
+    elsewhere: ForeignParts,
+    /// Whether only the sections in the files change, because a system channel defined the rest.
     #[prost(bool, tag = "5")]
     keeps_root: bool,
     /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates
@@ -52,23 +53,26 @@ struct Content {
     #[prost(bytes = "vec", repeated, tag = "8")]
     consenter_keys: Vec<Vec<u8>>,
     #[prost(message, required, tag = "9")]
-    known: Known,
+    known: TrialInputs,
     /// Whether the channel belongs to other companies. The group then has only our own members.
     #[prost(bool, tag = "10")]
     is_followed: bool,
 }
 
-/// What would fail in a channel.
+/// What would fail in a channel that has the configuration in the files.
 #[derive(Debug)]
 pub struct Faults {
+    /// The problems of the channel's configuration and of its chaincodes, to report to the user.
     pub problems: Vec<Problem>,
-    /// The reason not to create it. Only the cluster shows whether it is new.
+    /// The error that forbids creating the channel; `None` if no fault is fatal. The caller reports
+    /// it, because only the cluster shows whether the channel is new.
     pub refusal: Option<Problem>,
     objections: Objections,
 }
 
 impl Faults {
-    /// Why a change to this value of the files may harm the channel.
+    /// Why changing the setting `key` to match the files may harm the channel; `None` if no fault
+    /// concerns it.
     pub(crate) fn risk(&self, key: &SettingKey) -> Option<&String> {
         let Objections { fatal, doubts } = &self.objections;
         let is_about_rights = !matches!(key.part, SettingPart::Value(_)) || key.is_value("ACLs");
@@ -85,13 +89,14 @@ impl Faults {
 /// Channels without the orgs and consenters that are defined elsewhere.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalParts {
+    /// The channels, with only the orgs and consenters whose certificates are available here.
     pub channels: Vec<Channel>,
-    /// What each of them lacks.
-    elsewhere: Vec<Elsewhere>,
+    /// The orgs and consenters that were removed from each channel, in the order of `channels`.
+    elsewhere: Vec<ForeignParts>,
 }
 
-/// Leaves out orgs and consenters that are defined elsewhere. If the running channel is known,
-/// leaves out only those that it has.
+/// Removes the orgs and consenters that are defined elsewhere from these channels. If the running
+/// channel is known, removes only those that it has.
 pub(crate) fn local_parts(
     mut channels: Vec<Channel>,
     current: Option<&RunningConfig>,
@@ -99,7 +104,7 @@ pub(crate) fn local_parts(
 ) -> Result<LocalParts, Stop> {
     let taken = channels
         .iter_mut()
-        .map(|channel| Elsewhere::take(channel, current, problems));
+        .map(|channel| ForeignParts::take(channel, current, problems));
     let elsewhere = taken.collect::<Result<_, _>>()?;
     Ok(LocalParts {
         channels,
@@ -107,7 +112,8 @@ pub(crate) fn local_parts(
     })
 }
 
-/// The configuration of each channel, in their order.
+/// Encodes the configuration of each channel in `local`, in their order. Fails if an MSP or a
+/// certificate is missing.
 pub(crate) fn wanted(
     encoding: Encoding<'_>,
     local: LocalParts,
@@ -122,8 +128,9 @@ pub(crate) fn wanted(
 }
 
 impl TargetConfig {
-    /// The same, to be tried with the identities and chaincodes in the files, if there are any.
-    pub fn for_users_of(self, files: Option<&WantedConfig>) -> Self {
+    /// Sets the identities and chaincodes with which this configuration is tried to those in
+    /// `files`, or to none.
+    pub fn with_trial_inputs_of(self, files: Option<&WantedConfig>) -> Self {
         let known = files.map(WantedConfig::known).cloned().unwrap_or_default();
         Self { known, ..self }
     }
@@ -133,7 +140,7 @@ impl WantedConfig {
     fn new(
         channel: &Channel,
         encoding: Encoding<'_>,
-        elsewhere: Elsewhere,
+        elsewhere: ForeignParts,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let mut group = groups::new_channel_group(channel, encoding, problems)?;
@@ -160,7 +167,7 @@ impl WantedConfig {
             keeps_root,
             own: network.orgs.iter().map(|org| org.msp_id.clone()).collect(),
             consenter_keys,
-            known: known(channel, encoding),
+            known: trial_inputs(channel, encoding),
             is_followed,
         };
         Ok(Self {
@@ -180,11 +187,12 @@ impl WantedConfig {
         })
     }
 
-    /// For the bundle of agents.
+    /// Encodes the configuration for the bundle that agents get. [`WantedConfig::read`] decodes it.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.content.encode_to_vec()
     }
 
+    /// The channel's name.
     pub fn channel(&self) -> &str {
         &self.content.channel
     }
@@ -194,7 +202,7 @@ impl WantedConfig {
         self.content.is_followed
     }
 
-    /// The encoded list of the parts that the files only name.
+    /// The encoded list of the orgs and consenters that the files only name.
     pub(super) fn elsewhere(&self) -> Vec<u8> {
         self.content.elsewhere.encode_to_vec()
     }
@@ -209,12 +217,13 @@ impl WantedConfig {
         all
     }
 
-    /// The group `/Channel`.
+    /// The root group of the configuration: `/Channel`.
     pub(crate) fn group(&self) -> &ConfigGroup {
         &self.content.group
     }
 
-    pub(super) fn known(&self) -> &Known {
+    /// The project's identities and endorsement policies, with which a configuration is tried.
+    pub(super) fn known(&self) -> &TrialInputs {
         &self.content.known
     }
 
@@ -237,15 +246,15 @@ impl WantedConfig {
                 &identities,
                 certificates,
             ));
-            let without_chaincodes = Known {
+            let without_chaincodes = TrialInputs {
                 identities,
-                ..Known::default()
+                ..TrialInputs::default()
             };
             objections = trial::try_config(None, root, &without_chaincodes, certificates);
         }
         let mut reported = objections.clone();
         if !found.is_empty() {
-            // The problems of a chaincode say this more exactly.
+            // The problems of a chaincode describe failing endorsements more exactly.
             reported
                 .doubts
                 .retain(|key, _| !key.starts_with(trial::ENDORSERS));
@@ -272,7 +281,7 @@ impl WantedConfig {
     fn is_complete(&self) -> bool {
         !self.content.keeps_root
             && !self.is_followed()
-            && self.content.elsewhere == Elsewhere::default()
+            && self.content.elsewhere == ForeignParts::default()
     }
 
     /// Gives a channel that the system channel creates the parts that it gets from there: the
@@ -313,7 +322,7 @@ impl WantedConfig {
     }
 
     /// The configuration that the running channel should get. Unchanged parts keep the channel's
-    /// encoding.
+    /// encoding. Fails if the files only name an org or a consenter that the channel does not have.
     pub fn target(
         self,
         current: &RunningConfig,
@@ -364,8 +373,8 @@ impl WantedConfig {
     }
 }
 
-/// Other companies update their organizations and consenters themselves, and their exports may be
-/// old.
+/// Resets the orgs and consenters of other companies in `fresh` to those in `current`. Other
+/// companies update their organizations and consenters themselves, and their exports may be old.
 fn keep_other_companies(
     current: &ConfigGroup,
     fresh: &mut ConfigGroup,
@@ -410,7 +419,7 @@ fn keep_other_companies(
     }
 }
 
-/// Orgs without anchor peers in the files keep those that `fabkube apply` has given them.
+/// Lets orgs without anchor peers in the files keep those that `fabkube apply` has given them.
 fn keep_anchor_peers(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     let orgs = fresh.at_mut(&["Application"]).into_iter();
     for (name, org) in orgs.flat_map(|application| &mut application.groups) {
@@ -423,7 +432,7 @@ fn keep_anchor_peers(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     }
 }
 
-/// Gives orgs the names that the channel uses for their MSP IDs.
+/// Renames the orgs in `fresh` to the names that `current` uses for their MSP IDs.
 pub(in crate::channel) fn use_names_of_channel(current: &ConfigGroup, fresh: &mut ConfigGroup) {
     for section in sections(fresh) {
         let Some(group) = fresh.at_mut(&section) else {

@@ -5,8 +5,8 @@ use crate::channel::inspect::summary::Facts;
 use fabkube_model::yaml::{Mapping, Value};
 use fabric_proto::configtx::ConfigGroup;
 
-/// A group at this path below `/Channel`: its values, its `Policies`, and the groups in it. It has
-/// the same facts that a plan compares.
+/// Describes the group at this path below `/Channel` as YAML: its values, its `Policies`, and the
+/// groups in it. It has the same facts that a plan compares.
 pub(crate) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
     let mut all = Mapping::new();
     for (key, value) in &group.values {
@@ -46,7 +46,7 @@ pub(crate) fn of_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
     all
 }
 
-/// A single value, a map, or a list if some facts have only a name.
+/// Converts facts to YAML: a single value, a map, or a list if some facts have only a name.
 fn of_facts(facts: Facts) -> Value {
     if let Some(only) = facts.get("")
         && facts.len() == 1

@@ -7,10 +7,10 @@ use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::Code;
 use time::{Duration, OffsetDateTime};
 
-/// Go gives up after this many signatures.
+/// The number of signatures that Go verifies before it gives up building a chain.
 const MOST_SIGNATURES: usize = 100;
 
-/// The CAs of an MSP.
+/// The signing CAs or the TLS CAs of an MSP, without duplicates.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Authorities {
     pub roots: Vec<Certificate>,
@@ -20,16 +20,16 @@ pub(crate) struct Authorities {
 /// Certificates, each issued by the next.
 pub(crate) type Chain<'c> = Vec<&'c Certificate>;
 
-/// Why there is no chain, or not exactly one.
+/// The reason why a certificate does not have exactly one chain to a root CA.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Fault {
-    /// None of the CAs issued it.
-    Stranger,
-    /// A CA above it, with this name, becomes valid later.
-    NotYet(String),
-    /// A CA above it, with this name, had expired before.
-    Ended(String),
-    /// The number of chains to a root.
+    /// No chain of the MSP's CAs leads from the certificate to a root.
+    UnknownIssuer,
+    /// The CA with this common name was not valid yet on the certificate's start date.
+    CaNotYetValid(String),
+    /// The CA with this common name had expired before the certificate's start date.
+    CaExpired(String),
+    /// The certificate has this many chains to a root, but Fabric accepts only one.
     Several(usize),
 }
 
@@ -62,7 +62,7 @@ impl Authorities {
             at: certificate.not_before.saturating_add(Duration::SECOND),
             signatures: 0,
             found: Vec::new(),
-            fault: Fault::Stranger,
+            fault: Fault::UnknownIssuer,
         };
         walk.extend(&[certificate]);
         match walk.found.len() {
@@ -104,11 +104,11 @@ impl<'c> Walk<'c> {
                 continue;
             }
             if self.at < candidate.not_before {
-                self.fault = Fault::NotYet(candidate.common_name.clone());
+                self.fault = Fault::CaNotYetValid(candidate.common_name.clone());
                 continue;
             }
             if self.at > candidate.not_after {
-                self.fault = Fault::Ended(candidate.common_name.clone());
+                self.fault = Fault::CaExpired(candidate.common_name.clone());
                 continue;
             }
             let longer: Chain<'c> = chain.iter().copied().chain([candidate]).collect();
@@ -121,7 +121,8 @@ impl<'c> Walk<'c> {
     }
 }
 
-/// A CA, followed by those of the others that are above it.
+/// Builds a chain: the CA `own`, then its issuer among `others`, and so on towards the root. Empty
+/// if `own` is `None`.
 pub(crate) fn upwards<T>(
     own: Option<T>,
     mut others: Vec<T>,
@@ -153,8 +154,8 @@ fn unique(files: &[PemFile]) -> Vec<Certificate> {
 impl Fault {
     pub(crate) fn code(&self) -> Code {
         match self {
-            Fault::Stranger => Code::UnknownIssuer,
-            Fault::NotYet(_) | Fault::Ended(_) => Code::OlderThanCa,
+            Fault::UnknownIssuer => Code::UnknownIssuer,
+            Fault::CaNotYetValid(_) | Fault::CaExpired(_) => Code::OlderThanCa,
             Fault::Several(_) => Code::RefusedIdentity,
         }
     }
@@ -162,14 +163,14 @@ impl Fault {
     pub(crate) fn message(&self, certificate: &Certificate) -> String {
         let name = &certificate.common_name;
         match self {
-            Fault::Stranger => format!("`{name}` was not issued by a CA of the MSP"),
-            Fault::NotYet(ca) => {
+            Fault::UnknownIssuer => format!("`{name}` was not issued by a CA of the MSP"),
+            Fault::CaNotYetValid(ca) => {
                 format!(
                     "`{name}` is valid from an earlier date than its CA `{ca}`, so Fabric rejects \
                      it"
                 )
             }
-            Fault::Ended(ca) => format!(
+            Fault::CaExpired(ca) => format!(
                 "`{name}` is valid from a date after its CA `{ca}` expired, so Fabric rejects it"
             ),
             Fault::Several(chains) => {
@@ -180,11 +181,11 @@ impl Fault {
 
     pub(crate) fn help(&self) -> &'static str {
         match self {
-            Fault::Stranger => {
+            Fault::UnknownIssuer => {
                 "put its root CA's certificate into `cacerts` (TLS: `tlscacerts`), or move this \
                  certificate out of the folder"
             }
-            Fault::NotYet(_) | Fault::Ended(_) => {
+            Fault::CaNotYetValid(_) | Fault::CaExpired(_) => {
                 "have it reissued for the same key, with a start date on which all CAs above it \
                  are valid"
             }

@@ -14,13 +14,14 @@ use std::fmt;
 use std::path::{Component, Path};
 use std::sync::OnceLock;
 
-/// A public file of an MSP folder. It contains no private key.
+/// A public file of an MSP folder: a certificate or a revocation list, never a private key.
 #[derive(Clone)]
 pub struct PemFile {
+    /// The file name, without its folder. Empty if the content does not come from a file.
     pub name: String,
     /// The whole file, including text around the PEM blocks.
     pub bytes: Vec<u8>,
-    /// Parsed only once, because several checks need it.
+    /// The cached result of parsing the file, which several checks need.
     certificate: OnceLock<Result<Certificate, String>>,
 }
 
@@ -33,7 +34,7 @@ impl PemFile {
         }
     }
 
-    /// The first certificate in it, or the reason why it cannot be read.
+    /// The first certificate in the file, or the reason why it cannot be read.
     pub(crate) fn certificate(&self) -> Result<&Certificate, &str> {
         let read = self
             .certificate
@@ -102,7 +103,7 @@ pub struct MspFolder {
     pub tlscacerts: Vec<PemFile>,
     pub tlsintermediatecerts: Vec<PemFile>,
     pub signcerts: Vec<PemFile>,
-    /// `config.yaml`.
+    /// The content of `config.yaml`, which defines the OUs; `None` if the file does not exist.
     pub config: Option<Vec<u8>>,
 }
 
@@ -113,8 +114,8 @@ impl MspFolder {
         Self::default().read_similar(store, below, problems)
     }
 
-    /// Like [`MspFolder::read`]. The MSP of a node or a user mostly has the files of its org's,
-    /// which are not parsed and checked again.
+    /// Reads the MSP folder `below` of a store, and skips parsing and checking the certificates
+    /// that `self` also has. The MSP of a node or a user mostly has copies of its org's files.
     pub(crate) fn read_similar(
         &self,
         store: &Store,
@@ -124,14 +125,15 @@ impl MspFolder {
         self.read_folders(store, below, Some(problems), |_| true)
     }
 
-    /// Its readable certificate of a CA or an administrator with exactly these bytes.
+    /// The certificate of a CA or an administrator whose file has exactly these bytes; `None` if
+    /// this MSP has no such file, or it cannot be parsed.
     pub(crate) fn find(&self, bytes: &[u8]) -> Option<&Certificate> {
         let (_, file) = self.certificates().find(|(_, file)| file.bytes == bytes)?;
         file.certificate().ok()
     }
 
-    /// Reads a folder that configtx.yaml names. It can be anywhere, so only certificates and
-    /// revocation lists are kept: see [`only_certificates`].
+    /// Reads an MSP folder that configtx.yaml names. The folder can be anywhere, so everything
+    /// except certificates and revocation lists is removed from its PEM files.
     pub fn elsewhere(dir: &Path, problems: &mut Problems) -> Result<Self, Stop> {
         let store = Store::new(Dir::anywhere(dir)?);
         let mut msp = Self::read(&store, Path::new(""), problems)?;
@@ -145,7 +147,8 @@ impl MspFolder {
         Ok(msp)
     }
 
-    /// Reports unreadable certificates of CAs and administrators. `dir` is its path in the store.
+    /// Reports unreadable certificates of CAs and administrators. `dir` is the path of this MSP
+    /// folder in the store.
     pub(crate) fn check_readable(&self, store: &Store, dir: &Path, problems: &mut Problems) {
         for (folder, file) in self.certificates() {
             if let Err(reason) = file.certificate() {
@@ -155,7 +158,8 @@ impl MspFolder {
         }
     }
 
-    /// Like [`MspFolder::read`], but without reporting problems.
+    /// Reads the MSP folder `below` of a store without reporting problems. Files that contain a
+    /// private key are left out.
     pub fn read_unchecked(store: &Store, below: &Path) -> Result<Self, Stop> {
         Self::default().read_folders(store, below, None, |_| true)
     }
@@ -201,7 +205,8 @@ impl MspFolder {
         Ok(msp)
     }
 
-    /// The folder `msp` among public files, which are given by paths like `msp/cacerts/ca.pem`.
+    /// Builds an MSP folder from files in memory, with paths like `msp/cacerts/ca.pem`. Files
+    /// outside `msp` are ignored.
     pub fn from_files<'a>(files: impl Iterator<Item = (&'a Path, &'a [u8])>) -> Self {
         let mut msp = Self::default();
         for (path, bytes) in files {
@@ -219,7 +224,7 @@ impl MspFolder {
         msp
     }
 
-    /// The folders of which Fabric reads every file, with their files.
+    /// The name and the files of each subfolder of which Fabric reads every file.
     pub fn folders(&self) -> [(&'static str, &[PemFile]); 7] {
         [
             ("cacerts", &self.cacerts),
@@ -232,7 +237,7 @@ impl MspFolder {
         ]
     }
 
-    /// The path and the content of each file.
+    /// The path within the MSP folder and the content of each file, including `config.yaml`.
     pub(crate) fn files(&self) -> Vec<(String, &[u8])> {
         let mut files = Vec::new();
         for (folder, pem_files) in self.folders() {
@@ -258,7 +263,7 @@ impl MspFolder {
         ]
     }
 
-    /// The files of one of its folders.
+    /// The files of the subfolder with this name, such as `cacerts`; `None` for an unknown name.
     pub(crate) fn list_mut(&mut self, folder: &str) -> Option<&mut Vec<PemFile>> {
         self.folders_mut()
             .into_iter()
@@ -288,7 +293,8 @@ impl MspFolder {
         Some((files, name))
     }
 
-    /// A file that `config.yaml` names, if it is a certificate of this folder.
+    /// The certificate file at a path that `config.yaml` names; `None` if this MSP does not have
+    /// it.
     pub(crate) fn file(&self, path: &str) -> Option<&PemFile> {
         let (files, name) = self.at(path)?;
         files.iter().find(|file| name == file.name.as_str())
@@ -302,7 +308,8 @@ impl MspFolder {
             .filter_map(|file| file.certificate().ok())
     }
 
-    /// The signing CAs or the TLS CAs: the folder of root CAs, and that of intermediate CAs.
+    /// The name and the files of two subfolders of the signing CAs or the TLS CAs: first the root
+    /// CAs, then the intermediate CAs.
     pub(crate) fn authorities(&self, authority: Usage) -> [(&'static str, &[PemFile]); 2] {
         match authority {
             Usage::Identity => [
@@ -322,7 +329,7 @@ impl MspFolder {
         listed.any(|admin| admin.is_same_as(certificate))
     }
 
-    /// The certificates of CAs and administrators, with their folders.
+    /// The certificate files of CAs and administrators, each with the name of its subfolder.
     pub(crate) fn certificates(&self) -> impl Iterator<Item = (&'static str, &PemFile)> {
         self.folders()
             .into_iter()
@@ -370,7 +377,8 @@ pub(crate) fn split(path: &Path, bytes: &[u8]) -> Vec<PemFile> {
     files
 }
 
-/// A file of a folder with private keys, which may also be a certificate. Its memory is wiped.
+/// A file from a folder with private keys: a key, a certificate or anything else. Its memory is
+/// wiped.
 #[derive(Debug)]
 pub(crate) struct SecretFile {
     pub name: String,

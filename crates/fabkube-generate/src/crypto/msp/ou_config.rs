@@ -7,10 +7,11 @@ use serde::Deserialize;
 use serde_json::json;
 use std::path::Path;
 
-/// The file (fabric `msp/configbuilder.go`, `Configuration`).
+/// The content of an MSP's `config.yaml` (fabric `msp/configbuilder.go`, `Configuration`).
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct OuConfig {
+    /// The OUs of which every valid identity needs one. `None` or empty if no OU is required.
     #[serde(rename = "OrganizationalUnitIdentifiers")]
     pub organizational_unit_identifiers: Option<Vec<OuIdentifier>>,
     #[serde(rename = "NodeOUs")]
@@ -21,13 +22,14 @@ pub(crate) struct OuConfig {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct OuIdentifier {
+    /// The path of the CA's certificate in the MSP folder. `None` or empty allows any CA.
     #[serde(rename = "Certificate")]
     pub certificate: Option<String>,
     #[serde(rename = "OrganizationalUnitIdentifier")]
     pub organizational_unit_identifier: Option<String>,
 }
 
-/// The OUs of clients, peers, admins and orderers.
+/// The `NodeOUs` section of `config.yaml`: the OUs of clients, peers, admins and orderers.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct RoleOus {
@@ -44,14 +46,14 @@ pub(crate) struct RoleOus {
 }
 
 impl OuConfig {
-    /// Whether OUs define roles.
+    /// Whether NodeOUs are enabled, so that the OU of a certificate defines its role.
     pub(crate) fn has_node_ous(&self) -> bool {
         self.node_ous
             .as_ref()
             .is_some_and(|ous| ous.enable == Some(true))
     }
 
-    /// The effective node OUs: those with a name, or none if NodeOUs are not enabled.
+    /// Each role that has a named OU, with that OU. Empty if NodeOUs are not enabled.
     pub(crate) fn roles(&self) -> Vec<(PrincipalRole, &OuIdentifier)> {
         let ous = match &self.node_ous {
             Some(ous) if ous.enable == Some(true) => ous,
@@ -69,8 +71,8 @@ impl OuConfig {
         .collect()
     }
 
-    /// The file for an MSP in which the CA at this path issues identities too. A role can name only
-    /// one CA, so it names none.
+    /// The text of this `config.yaml` for an MSP in which the CA at `path` also issues identities.
+    /// A role can name only one CA, so the roles in the result name none.
     pub(crate) fn with_second_ca(&self, path: &str) -> Vec<u8> {
         let mut units = Vec::new();
         for unit in self.organizational_unit_identifiers.iter().flatten() {
@@ -96,13 +98,13 @@ impl OuIdentifier {
             .unwrap_or_default()
     }
 
-    /// The path of its certificate in the MSP folder; empty if any CA may have issued.
+    /// The path of the CA's certificate in the MSP folder; empty if any CA may issue this OU.
     pub(crate) fn path(&self) -> &str {
         self.certificate.as_deref().unwrap_or_default()
     }
 }
 
-/// Fabric ignores unknown keys, so we must, too.
+/// The rules by which Fabric reads `config.yaml`. It ignores unknown keys, so fabkube must too.
 const FABRIC: Rules = Rules {
     keys: KeyMatching::Exact,
     unknown: Unknown::Ignore,
@@ -113,14 +115,16 @@ const FABRIC: Rules = Rules {
 };
 
 impl OuConfig {
-    /// Reads the file, if there is one, and reports its errors. An unreadable one counts as empty.
+    /// Parses the content of `config.yaml`, and reports its errors at `file`. A missing or
+    /// unreadable file counts as empty.
     pub(crate) fn read(file: &Path, bytes: Option<&Vec<u8>>, problems: &mut Problems) -> Self {
         bytes
             .and_then(|bytes| parse(file, bytes, problems))
             .unwrap_or_default()
     }
 
-    /// The same for a file whose problems have been reported.
+    /// Parses the content of `config.yaml` without reporting problems. A missing or unreadable file
+    /// counts as empty.
     pub(crate) fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
         let mut reported_before = Problems::new();
         Self::read(Path::new("config.yaml"), bytes, &mut reported_before)

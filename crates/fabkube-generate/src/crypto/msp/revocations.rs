@@ -5,13 +5,13 @@ use super::folder::MspFolder;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::profile::Usage;
-use crate::crypto::x509::revocation_list::List;
+use crate::crypto::x509::revocation_list::RevocationList;
 use std::collections::BTreeMap;
 
-/// The certificates that an MSP has revoked. All its lists add up.
+/// The certificates that an MSP has revoked, in all its revocation lists together.
 #[derive(Clone, Debug, Default)]
 pub struct Revocations {
-    /// The CAs that have revoked each serial number.
+    /// The CAs that have revoked a serial number, by the bytes of that number.
     serials: BTreeMap<Vec<u8>, Vec<Certificate>>,
     /// The content of the lists that do not count, because none of the MSP's CAs is known to have
     /// signed them.
@@ -19,12 +19,12 @@ pub struct Revocations {
 }
 
 impl Revocations {
-    /// Those in the folder `crls`.
+    /// Reads the revocation lists in the `crls` folder of an MSP.
     pub fn of(msp: &MspFolder) -> Self {
         let mut all = Self::default();
         for file in &msp.crls {
             let mut authorities = msp.issuers(Usage::Identity);
-            if let Ok(list) = List::parse(&file.bytes)
+            if let Ok(list) = RevocationList::parse(&file.bytes)
                 && let Some(authority) = authorities.find(|ca| list.is_from(ca) == Signed::Yes)
             {
                 for serial in list.serials {
@@ -40,12 +40,13 @@ impl Revocations {
         all
     }
 
-    /// Those in the data of an org's Secret.
+    /// Reads the revocation lists in the data of an org's Secret, and verifies them with the CAs in
+    /// the same Secret.
     pub fn in_secret(secret: &BTreeMap<String, Vec<u8>>) -> Self {
         let (crls, cacerts) = secret
             .iter()
             .map(|(name, bytes)| crate::crypto::PemFile::new(name.clone(), bytes.clone()))
-            .partition(|file| List::parse(&file.bytes).is_ok());
+            .partition(|file| RevocationList::parse(&file.bytes).is_ok());
         Self::of(&MspFolder {
             cacerts,
             crls,
@@ -59,17 +60,20 @@ impl Revocations {
         authorities.is_some_and(|authorities| certificate.is_issued_by_one_of(authorities))
     }
 
-    /// Whether one of the [`Self::names`] has the serial number of a certificate.
+    /// Whether `name`, a text from [`Self::names`], has the serial number of this certificate. The
+    /// CA is not compared.
     pub fn is_name_of(name: &str, certificate: &Certificate) -> bool {
         name.split(' ').next() == Some(&hex::encode(&certificate.serial))
     }
 
-    /// A text for each: `4f2a… of ca.org1.example.com`, with the whole serial number in hex.
+    /// A name for each revoked certificate: its whole serial number in hex and its CA, as in `4f2a…
+    /// of ca.org1.example.com`.
     pub fn names(&self) -> impl Iterator<Item = String> {
         self.with_authorities().map(|(name, _)| name)
     }
 
-    /// The same, each with the CA that has revoked it.
+    /// The name of each revoked certificate, as in [`Self::names`], with the CA that has revoked
+    /// it.
     pub fn with_authorities(&self) -> impl Iterator<Item = (String, &Certificate)> {
         self.serials.iter().flat_map(|(serial, authorities)| {
             authorities.iter().map(move |authority| {

@@ -14,10 +14,13 @@ use std::fmt;
 /// A key that an MSP trusts. It prints as ``CA `ca.example.com` (sha256:…)``.
 #[derive(Clone, Debug)]
 pub struct Trusted {
-    /// `CA`, `TLS CA`, `administrator` and so on.
+    /// What the key is trusted as: `CA`, `TLS CA`, `administrator` and so on.
     pub kind: &'static str,
+    /// The common name of the certificate, or a label for a file that is not a readable
+    /// certificate.
     pub name: String,
-    /// Of the key, so it stays the same after a renewal.
+    /// The fingerprint of the public key, which stays the same after a renewal. For a file that is
+    /// not a readable certificate, the digest of its bytes.
     pub fingerprint: String,
 }
 
@@ -29,8 +32,8 @@ impl fmt::Display for Trusted {
 }
 
 impl Trusted {
-    /// All certificates in a file, because Go's TLS trusts all, even if an MSP reads only the
-    /// first.
+    /// An entry for every certificate in a file, because Go's TLS trusts all of them, even though
+    /// an MSP reads only the first. An unreadable file gets one entry with its digest.
     pub fn all(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
         let mut all: Vec<_> = Certificate::parse_all(bytes)
             .into_iter()
@@ -47,7 +50,7 @@ impl Trusted {
         all
     }
 
-    /// Something that only its digest identifies.
+    /// An entry for a file that is identified by the digest of its bytes, not by a key.
     pub fn file(kind: &'static str, name: &str, bytes: &[u8]) -> Self {
         Self {
             kind,
@@ -76,7 +79,7 @@ impl MspFolder {
         }
     }
 
-    /// Its CAs and its listed administrators.
+    /// The keys that this MSP trusts: those of its CAs, its TLS CAs and its `admincerts`.
     pub fn trusted(&self) -> Vec<Trusted> {
         let kinds = [
             ("CA", &self.cacerts),
@@ -101,7 +104,7 @@ impl MspFolder {
         trusted
     }
 
-    /// Those of them that another folder does not have.
+    /// The keys that this MSP trusts, and that `known` does not trust for the same purpose.
     pub fn trusted_beyond(&self, known: &Self) -> Vec<Trusted> {
         let mut all = self.trusted();
         let known = known.trusted();
@@ -113,20 +116,22 @@ impl MspFolder {
         all
     }
 
-    /// Whether one of its CAs has issued a certificate.
+    /// Whether one of this MSP's CAs for `usage` has issued the certificate.
     pub fn has_issued(&self, certificate: &Certificate, usage: Usage) -> bool {
         certificate.is_issued_by_one_of(self.issuers(usage))
     }
 }
 
-/// Decides on certificates as a channel with this MSP does (fabric `msp/mspimplvalidate.go`, and
-/// `satisfiesPrincipalInternalV142` in `msp/mspimpl.go`). Expiry is not its concern.
+/// An MSP in a channel's configuration, which gives certificates their roles as Fabric does (fabric
+/// `msp/mspimplvalidate.go`, and `satisfiesPrincipalInternalV142` in `msp/mspimpl.go`). It does not
+/// check expiry dates.
 pub(crate) struct ChannelMsp<'a> {
     config: &'a FabricMspConfig,
     folder: MspFolder,
     authorities: Authorities,
     revocations: Revocations,
-    /// Empty if it has no NodeOUs, or the channel's capabilities ignore them.
+    /// The OU of each role. Empty if the MSP has no NodeOUs, or the channel's capabilities ignore
+    /// them.
     node_ous: Vec<(PrincipalRole, &'a FabricOuIdentifier)>,
 }
 
@@ -178,7 +183,7 @@ impl<'a> ChannelMsp<'a> {
             || self.folder.lists_admin(certificate)
     }
 
-    /// The roles of a certificate; none if it is invalid here.
+    /// The roles that this MSP gives a certificate; empty if the MSP rejects it.
     pub(crate) fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
         let chain = self.authorities.chain(certificate).unwrap_or_default();
         let Some(issuer) = chain.get(1) else {

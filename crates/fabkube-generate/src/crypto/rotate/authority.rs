@@ -13,13 +13,14 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Whether a CA has this name. The certificate of a company's CA has a name of its own.
+/// Whether an org's CA for this usage has this name, in the user's files or in its certificate. The
+/// two can differ for a company's CA.
 pub(super) fn is_called(name: &str, org: &Org, found: &StoredOrg, authority: Usage) -> bool {
     let own = found.authority(authority).certificate();
     authority.ca_name(org) == name || own.is_some_and(|own| own.common_name == name)
 }
 
-/// The first CA of an org that has this name.
+/// The usage of the org's first CA with this name; `None` if neither CA has the name.
 pub(super) fn called(name: &str, org: &Org, found: &StoredOrg) -> Option<Usage> {
     Usage::BOTH
         .into_iter()
@@ -27,7 +28,9 @@ pub(super) fn called(name: &str, org: &Org, found: &StoredOrg) -> Option<Usage> 
 }
 
 impl Renewal<'_> {
-    /// The new certificates of an org's CAs, in the order of [`Usage::BOTH`].
+    /// Renews an org's chosen CAs in memory, and returns their new certificates in the order of
+    /// [`Usage::BOTH`]. `None` for a CA that was not chosen, or that cannot be renewed, which is
+    /// reported.
     pub(super) fn authorities(
         &self,
         org: &Org,
@@ -44,7 +47,7 @@ impl Renewal<'_> {
             let pair = found.authority(authority);
             let place = self.request.store.place(&pair.path);
             let renewed = match &pair.pair {
-                Pair::WithKey(old, key) => reissue::authority(
+                Pair::WithKey(old, key) => reissue::renew_root_ca(
                     old,
                     key,
                     &CertProfile::of_authority(org, authority),
@@ -58,7 +61,7 @@ impl Renewal<'_> {
             };
             match renewed {
                 Ok((old, new)) => {
-                    problems.push(self.of_channels(old, authority).at(&place));
+                    problems.push(self.old_ca_in_channels(old, authority).at(&place));
                     Some(new)
                 }
                 Err(reason) => {
@@ -96,8 +99,9 @@ impl Renewal<'_> {
         )
     }
 
-    /// Explains how to update the channels.
-    fn of_channels(&self, old: &Certificate, authority: Usage) -> Problem {
+    /// The problem that channels still contain a renewed CA's old certificate, with help on when to
+    /// update them.
+    fn old_ca_in_channels(&self, old: &Certificate, authority: Usage) -> Problem {
         let has_ended = old.not_after <= self.now;
         let message = format!(
             "channels still contain the old certificate of the CA `{}`, which {} on {}",
@@ -146,13 +150,16 @@ impl Replacement {
     }
 }
 
-/// The files of an org that can contain a CA's certificate, including chains after TLS
-/// certificates.
+/// The path and the content of each file of an org that can contain a CA's certificate, including
+/// chains after TLS certificates.
 pub(super) fn files<'f>(org: &'f Org, found: &'f StoredOrg) -> Vec<(PathBuf, &'f [u8])> {
     let mut files: Vec<(PathBuf, &[u8])> = Vec::new();
     for authority in Usage::BOTH {
         let dir = layout::authority_dir(org, authority);
-        let StoredCa { pair, above } = found.stored_ca(authority);
+        let StoredCa {
+            pair,
+            folder_certificates: above,
+        } = found.stored_ca(authority);
         for file in above {
             files.push((dir.join(&file.name), &file.bytes));
         }

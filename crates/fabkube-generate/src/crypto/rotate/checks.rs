@@ -10,7 +10,7 @@ use fabkube_model::network::{NodeOus, Org};
 use fabkube_model::{advice, command, lock};
 use std::iter::zip;
 
-/// The problem of a name on the command line.
+/// The problem of a name on the command line that belongs to no node or user.
 pub(super) fn unknown(name: &str) -> Problem {
     Problem::new(Code::UnknownName, format!("unknown node or user `{name}`")).help(advice!(
         "use the common name (`peer0.org1.example.com`, `Admin@org1.example.com`) or the name of \
@@ -55,7 +55,7 @@ fn authority_called<'f>(
 }
 
 impl Renewal<'_> {
-    /// Reports names that belong to no certificate.
+    /// Reports the names after `--node` and `--ca` that belong to no certificate.
     pub(super) fn check_names(&self, found: &[StoredOrg], problems: &mut Problems) {
         let store = self.request.store;
         let orgs = &self.request.network.orgs;
@@ -122,6 +122,8 @@ impl Renewal<'_> {
         }
     }
 
+    /// Reports what prevents the renewal of one certificate: an invalid name, a TLS certificate of
+    /// another server, or channels that would refuse the new certificate.
     pub(super) fn check(&self, job: &RenewalTask<'_>, problems: &mut Problems) {
         let place = self.request.store.place(job.path);
         if let Err(reason) = issue::check(&CertProfile::of_member(job.org, job.member, job.usage)) {
@@ -133,8 +135,11 @@ impl Renewal<'_> {
         if job.usage == Usage::Tls
             && !matches!(job.member, Member::User(_))
             && job.old.common_name != name
-            && !job.old.names(name)
-            && !job.member.dialled().any(|host| job.old.names(host))
+            && !job.old.is_valid_for_host(name)
+            && !job
+                .member
+                .dialled()
+                .any(|host| job.old.is_valid_for_host(host))
         {
             let message = format!(
                 "`{name}` cannot be renewed: its TLS certificate is that of `{}`",

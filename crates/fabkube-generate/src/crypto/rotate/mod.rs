@@ -43,18 +43,20 @@ const REISSUE_ELSEWHERE: &str = "run this command on the machine that has the CA
                                  (`fabric-ca-client reenroll --csr.keyrequest.reusekey`), and copy \
                                  it into the `crypto-config` folder";
 
-/// Which certificates to renew: those that match any of the first four fields.
+/// The certificates to renew: those that any of the fields except `old_names` selects.
 #[derive(Clone, Debug)]
 pub struct RenewalSelection<'a> {
-    /// Those that expire within this time, except CAs.
+    /// Selects the members' certificates that expire within this time; CAs are only reported.
+    /// `None` selects nothing by date.
     pub expiring: Option<Duration>,
-    /// Those of TLS without names by which their nodes are dialled.
+    /// Whether to renew the TLS certificates that lack a name by which their holder is dialled.
     pub missing_sans: bool,
-    /// Those of orgs that now have NodeOUs, but were generated without.
+    /// Whether to add NodeOUs to the orgs that enable them, but were generated without. Their
+    /// signing certificates are renewed with the OU of their role.
     pub missing_roles: bool,
-    /// Those of the nodes and users with these names.
+    /// The names of the nodes and users whose certificates are renewed.
     pub names: &'a [String],
-    /// The CAs with these names: `ca.org1.example.com`.
+    /// The names of the CAs whose own certificates are renewed, such as `ca.org1.example.com`.
     pub authorities: &'a [String],
     pub old_names: OldNames,
 }
@@ -62,13 +64,14 @@ pub struct RenewalSelection<'a> {
 /// A certificate that was renewed, or the `config.yaml` of an MSP that got NodeOUs.
 #[derive(Debug)]
 pub struct Renewed {
-    /// Its path.
+    /// The path of the file that was replaced.
     pub path: PathBuf,
     /// The new path of the old certificate, or the folder with the old `admincerts`.
     pub kept: PathBuf,
-    /// The number of other files in which it was replaced.
+    /// The number of other files in which the old certificate was replaced.
     pub copies: usize,
-    /// The number of `admincerts` folders to which it was added, next to the old one.
+    /// The number of `admincerts` folders to which the new certificate was added, next to the old
+    /// one.
     pub admincerts: usize,
     /// TLS names that only the new certificate contains.
     pub gained: Vec<String>,
@@ -153,7 +156,7 @@ pub(crate) fn renew(
     replacements.extend(of_members?);
 
     let kept = replace::keep(store, &replacements, renewal.now)?;
-    store.keep()?;
+    store.sync_to_disk()?;
     replace::replace(store, &replacements, renewal.now, progress)?;
     let mut renewed = Vec::new();
     for (replacement, kept) in replacements.iter().zip(&kept) {
@@ -164,10 +167,11 @@ pub(crate) fn renew(
             renewed.push(replace::define_by_node_ous(store, org, found)?);
         }
     }
-    store.keep()?;
+    store.sync_to_disk()?;
     Ok(renewed)
 }
 
+/// One run of [`renew`].
 struct Renewal<'a> {
     request: &'a KeyRequest<'a>,
     choice: &'a RenewalSelection<'a>,
@@ -180,7 +184,7 @@ struct RenewalTask<'a> {
     found: &'a StoredOrg,
     member: Member<'a>,
     usage: Usage,
-    /// The role to add.
+    /// The OU of the role to add to the subject; `None` if the subject stays the same.
     role: Option<&'static str>,
     old: &'a Certificate,
     path: &'a Path,
@@ -337,7 +341,8 @@ impl<'a> Renewal<'a> {
     }
 }
 
-/// Names are not enough: anybody can forge them, with an algorithm that fabkube cannot verify.
+/// Whether a CA has certainly signed a certificate. The issuer's name is not enough: anybody can
+/// forge it, with an algorithm that fabkube cannot verify.
 fn has_certified(ca: &Certificate, old: &Certificate) -> bool {
     old.is_issued_by(ca) && old.signed_by(ca) == Signed::Yes
 }
@@ -359,8 +364,8 @@ fn admincerts(org: &Org, found: &StoredOrg, old: &Certificate) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Only the CA that issued a certificate may renew it, because the MSP may not contain another CA's
-/// chain.
+/// The problem of a certificate from another CA than the org's own. Only the CA that issued a
+/// certificate may renew it, because the MSP may not contain another CA's chain.
 fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
     let message = format!(
         "`{}` cannot be renewed here: it was issued by another CA, whose key is not here",

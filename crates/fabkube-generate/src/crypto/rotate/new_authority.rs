@@ -33,7 +33,7 @@ use std::path::{Path, PathBuf};
 /// The CAs to replace.
 #[derive(Clone, Copy, Debug)]
 pub struct NewAuthorities<'a> {
-    /// Their common names.
+    /// The common names of the CAs to replace.
     pub names: &'a [String],
     pub old_names: OldNames,
 }
@@ -41,8 +41,9 @@ pub struct NewAuthorities<'a> {
 /// A CA that was replaced.
 #[derive(Debug)]
 pub struct NewAuthority {
+    /// The common name of the CA, which the old and the new one share.
     pub name: String,
-    /// The number of nodes and users with a new certificate from it.
+    /// The number of members (nodes, users and servers) that got a certificate from the new CA.
     pub members: usize,
 }
 
@@ -52,10 +53,12 @@ struct Succession<'a> {
     store: &'a Store,
     org: &'a Org,
     found: &'a StoredOrg,
+    /// Which of the org's two CAs the user has named.
     usages: Vec<Usage>,
 }
 
 impl NewAuthorities<'_> {
+    /// Replaces the named CAs and the keys of their members, and finishes interrupted replacements.
     /// Checks everything before it writes the first file. `save` writes the lock file.
     pub fn replace(
         self,
@@ -105,14 +108,14 @@ impl NewAuthorities<'_> {
         for succession in &begun {
             succession.keep(&mut lock)?;
         }
-        store.keep()?;
+        store.sync_to_disk()?;
         save(&lock)?;
 
         let mut new = Vec::new();
         for succession in interrupted.iter().chain(&begun) {
             new.extend(succession.issue(self.old_names, &mut lock)?);
         }
-        store.keep()?;
+        store.sync_to_disk()?;
         save(&lock)?;
         Ok(new)
     }
@@ -146,7 +149,10 @@ impl<'a> Succession<'a> {
                     .help(help)
             };
             let is_pending = replacing.is_some_and(|replacing| {
-                let mut former = found.former.iter().filter(|former| former.usage == usage);
+                let mut former = found
+                    .retired_cas
+                    .iter()
+                    .filter(|former| former.usage == usage);
                 replacing.stage == RotationStage::Switch
                     || former.any(|former| replacing.former.contains(former.key()))
             });
@@ -163,15 +169,17 @@ impl<'a> Succession<'a> {
             } else if (usage == Usage::Tls && org.kind == OrgKind::Orderer)
                 || sealed::is_used(self.store)
             {
-                // See [`RetiredCa::successor`]. With sealed keys, a missing one is not lost: it is
-                // withheld from this user, who must not get a CA in this way either.
+                // The old CA must be able to certify the new one (`RetiredCa::successor`). With
+                // sealed keys, a missing key is not lost: it is withheld from this user, who must
+                // not get a CA in this way either.
                 problems.extend(open(self.store, org, found, usage).err());
             }
         }
     }
 
-    /// A key in an HSM stays, so the new CA certifies it only if the current one has. Former CAs
-    /// and those without their key do not count, because a pull request can invent them.
+    /// Reports keys in an HSM that the current CA has not certified. Such a key stays, so the new
+    /// CA would certify it unseen. Former CAs and those without their key do not count, because a
+    /// pull request can invent them.
     fn check_hsm(&self, problems: &mut Problems) {
         for holder in self.holders().filter(|holder| holder.member.has_hsm()) {
             let pair = &holder.found.identity;
@@ -267,7 +275,8 @@ impl<'a> Succession<'a> {
         Ok(())
     }
 
-    /// Writes the new state.
+    /// Writes the org's new CAs and its members' new keys and certificates, and records them in
+    /// `lock`. Returns the CAs that were replaced.
     fn issue(&self, old_names: OldNames, lock: &mut Lock) -> Result<Vec<NewAuthority>, Stop> {
         let Self {
             store, org, found, ..
@@ -314,7 +323,7 @@ impl<'a> Succession<'a> {
                 )?);
             }
             holder.write(store, &pairs)?;
-            holder.remember(&pairs, lock);
+            holder.record_in_lock(&pairs, lock);
             written.extend(pairs.into_iter().map(|pair| (holder, pair)));
         }
         if let Some(former) = former.iter().find(|former| former.usage == Usage::Identity) {

@@ -16,12 +16,12 @@ use fabkube_model::network::Org;
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
 
-/// Who gets new keys.
+/// The nodes, users and orgs that get new keys.
 #[derive(Clone, Copy, Debug)]
 pub struct NewKeys<'a> {
-    /// Nodes and users.
+    /// The names of the nodes and users that get new keys.
     pub names: &'a [String],
-    /// Orgs, for all their nodes and their `Admin`.
+    /// The names of the orgs in which all nodes and `Admin` get new keys.
     pub orgs: &'a [String],
     pub old_names: OldNames,
 }
@@ -29,14 +29,14 @@ pub struct NewKeys<'a> {
 /// The new keys of one member, which are not written yet.
 struct Replacement<'a> {
     holder: Holder<'a>,
-    /// The signing key is the last.
+    /// The new keys with their certificates. The signing key comes last.
     pairs: Vec<NewPair>,
     revocation: Revocation<'a>,
 }
 
 impl NewKeys<'_> {
-    /// Checks and issues everything before it writes the first file. `save` gets the new lock file
-    /// before that.
+    /// Gives the chosen members new keys, and revokes their old ones. Checks and issues everything
+    /// first, then calls `save` with the new lock file, and then writes the files.
     pub fn replace(
         self,
         request: &KeyRequest<'_>,
@@ -88,19 +88,22 @@ impl NewKeys<'_> {
 
         let mut lock = request.lock.clone();
         for replacement in &all {
-            replacement.holder.remember(&replacement.pairs, &mut lock);
+            replacement
+                .holder
+                .record_in_lock(&replacement.pairs, &mut lock);
         }
         save(&lock)?;
         let revoked = all
             .iter()
             .map(|replacement| replacement.write(store))
             .collect();
-        store.keep()?;
+        store.sync_to_disk()?;
         revoked
     }
 }
 
-/// Whoever has read the Secrets of an org with a Fabric CA can issue identities.
+/// The problem that the keys in a Fabric CA's Secret are not replaced, although whoever has read
+/// them can issue identities. `None` if the org has no Fabric CA.
 fn keys_of_fabric_ca(org: &Org) -> Option<Problem> {
     let secret = &org.fabric_ca.as_ref()?.secrets.keys;
     let message = format!("the keys of the CAs of `{}` are not replaced", org.domain);
@@ -137,7 +140,7 @@ struct Issuing<'a> {
 }
 
 impl<'a> Issuing<'a> {
-    /// `None` if one of the CAs cannot sign, which is reported.
+    /// Opens both CAs of an org; `None` if one of them cannot sign, which is reported.
     fn open(
         store: &Store,
         org: &Org,
@@ -199,11 +202,11 @@ impl Replacement<'_> {
     fn write(&self, store: &Store) -> Result<Revoked, Stop> {
         let usages: Vec<_> = self.pairs.iter().map(|pair| pair.usage).collect();
         self.holder.keep(store, &usages)?;
-        store.keep()?;
+        store.sync_to_disk()?;
         let identity = self.pairs.iter().find(|pair| pair.usage == Usage::Identity);
         let successor = identity.map(|pair| &pair.certificate);
         let revoked = self.revocation.write(store, successor)?;
-        store.keep()?;
+        store.sync_to_disk()?;
         self.holder.write(store, &self.pairs)?;
         Ok(revoked)
     }

@@ -24,15 +24,15 @@ pub(super) struct Holder<'a> {
     pub found: &'a StoredMember,
 }
 
-/// A pair that is not written yet.
+/// A new key and its certificate, which are not written yet.
 pub(super) struct NewPair {
     pub usage: Usage,
-    /// `None` if the key is in an HSM, and stays.
+    /// The new private key; `None` if the old key is in an HSM, and stays.
     key: Option<PrivateKey>,
     pub certificate: Certificate,
 }
 
-/// Files by their paths in a folder `renewed-…`.
+/// The content of each file, with its path in `folder`, for a copy in a folder `renewed-…`.
 pub(super) fn below<'f>(
     folder: &'f str,
     files: &'f [PemFile],
@@ -43,7 +43,8 @@ pub(super) fn below<'f>(
 }
 
 impl Holder<'_> {
-    /// Why a consenter cannot get a new key: it cannot vote while its key changes.
+    /// The problem of a consenter in a channel with fewer than three: it cannot vote while its key
+    /// changes. `None` if the member can get a new key.
     pub(super) fn refuse_new_key(self, network: &Network) -> Option<Problem> {
         let Member::Node(node) = self.member else {
             return None;
@@ -124,7 +125,7 @@ impl Holder<'_> {
     }
 
     /// Puts the new keys of orderers and of the administrator into the lock file.
-    pub(super) fn remember(self, pairs: &[NewPair], lock: &mut Lock) {
+    pub(super) fn record_in_lock(self, pairs: &[NewPair], lock: &mut Lock) {
         let known = lock.orgs.entry(lock::key(&self.org.dir())).or_default();
         for pair in pairs {
             let new = &pair.certificate.key_fingerprint;
@@ -147,8 +148,8 @@ impl Holder<'_> {
         }
     }
 
-    /// Copies the old certificates and keys. Without NodeOUs, only the old key of an administrator
-    /// can announce the new one.
+    /// Copies the member's old certificates and keys to a folder `renewed-…`. Without NodeOUs, only
+    /// the old key of an administrator can announce the new one.
     pub(super) fn keep(self, store: &Store, usages: &[Usage]) -> Result<(), Stop> {
         let dir = layout::member_dir(self.org, self.member);
         let within = |path: &Path| path.strip_prefix(&dir).unwrap_or(path).to_owned();
@@ -171,7 +172,7 @@ impl Holder<'_> {
         Ok(())
     }
 
-    /// Replaces the old pairs, which must have been kept.
+    /// Writes new keys and certificates over the member's old ones. Call [`Self::keep`] first.
     pub(super) fn write(self, store: &Store, pairs: &[NewPair]) -> Result<(), Stop> {
         for pair in pairs {
             if let Some(key) = &pair.key {

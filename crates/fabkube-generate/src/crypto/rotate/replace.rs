@@ -22,13 +22,14 @@ pub(super) struct Replacement {
     pub dir: PathBuf,
     /// The holder's common name in the user's files.
     pub name: String,
+    /// The file of the certificate.
     pub path: PathBuf,
     pub old: Certificate,
     pub new: Certificate,
-    /// Other files that contain the old one.
+    /// The other files that contain the old certificate.
     pub copies: Vec<PathBuf>,
-    /// `admincerts` folders that contain the old one. The new one is added next to it, because
-    /// channels still contain the old one.
+    /// The `admincerts` folders that contain the old certificate. The new one is added next to it,
+    /// because channels still contain the old one.
     pub admincerts: Vec<PathBuf>,
     pub holder: CertificateHolder,
 }
@@ -55,7 +56,8 @@ pub(crate) fn newer_renewal<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u
     Some(if is_first_newer { one } else { other })
 }
 
-/// Like [`later`], for two certificates of the same holder, which may have got a new key.
+/// The newer of two certificates of the same holder, which may have got a new key. `None` if one is
+/// unreadable, or if they have different subjects and neither is a renewal of the other.
 pub(crate) fn newer_of_holder<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a [u8]> {
     let of_one = Certificate::parse(one).ok()?;
     let of_other = Certificate::parse(other).ok()?;
@@ -80,7 +82,7 @@ pub(crate) fn take_renewed(
         old.push((path.to_path_buf(), bytes.unwrap_or_default()));
     }
     let kept = keep_in(store, dir, &old, issue::now().date())?;
-    store.keep()?;
+    store.sync_to_disk()?;
     for (path, bytes) in renewed {
         store.replace(&dir.join(path), bytes)?;
     }
@@ -103,8 +105,9 @@ pub(super) fn keep(
     Ok(kept)
 }
 
-/// Copies these files to the newest dated folder, or to a new one if that has others of the same
-/// names. So later folders have later files. A killed run may have copied some already.
+/// Copies files to today's newest folder `renewed-…` in `dir`, and returns that folder. Starts a
+/// new one if the newest has other contents under the same names, so later folders have later
+/// files. A killed run may have copied some already.
 pub(super) fn keep_in(
     store: &Store,
     dir: &Path,
@@ -179,7 +182,7 @@ fn put(store: &Store, replacement: &Replacement, today: Date) -> Result<(), fs::
     Ok(())
 }
 
-/// Has NodeOUs define the administrators of an org's MSP. `config.yaml` comes last: until it
+/// Switches an org's MSP from `admincerts` to NodeOUs. `config.yaml` is written last: until it
 /// defines NodeOUs, the next run starts again.
 pub(super) fn define_by_node_ous(
     store: &Store,
@@ -200,8 +203,8 @@ pub(super) fn define_by_node_ous(
     })
 }
 
-/// Moves the administrators of an MSP to a folder with old certificates, and copies `config.yaml`
-/// there. An MSP with NodeOUs cannot contain certificates without a role.
+/// Moves `msp/admincerts` of the folder `dir` to a folder `renewed-…`, copies `config.yaml` there,
+/// and returns that folder. An MSP with NodeOUs cannot contain certificates without a role.
 pub(crate) fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     let old = MspFolder::read_administration(store, &dir.join("msp"))?;
     let mut files: Vec<_> = below("msp/admincerts", &old.admincerts).collect();
@@ -209,7 +212,7 @@ pub(crate) fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, St
         files.push((PathBuf::from("msp/config.yaml"), config));
     }
     let kept = keep_in(store, dir, &files, issue::now().date())?;
-    store.keep()?;
+    store.sync_to_disk()?;
     store.remove(&dir.join("msp/admincerts"))?;
     Ok(kept)
 }

@@ -20,14 +20,15 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The result for one holder.
+/// The result of revoking the certificates of one node or user.
 #[derive(Debug)]
 pub struct Revoked {
-    /// Its common name.
+    /// The common name of the node or user.
     pub holder: String,
-    /// The number of certificates that were not revoked before.
+    /// The number of certificates that this run has revoked, without those that were already
+    /// revoked.
     pub certificates: usize,
-    /// The new revocation list, if there are any.
+    /// The path of the new revocation list; `None` if this run has revoked no certificate.
     pub list: Option<PathBuf>,
 }
 
@@ -36,12 +37,16 @@ pub(super) struct Revocation<'a> {
     org: &'a Org,
     found: &'a StoredOrg,
     holder: String,
+    /// The certificates to revoke, including those that are already revoked.
     pub certificates: Vec<Certificate>,
-    /// The number of those that are new, and their list as PEM.
+    /// The number of newly revoked certificates, and their revocation list as PEM. `None` if there
+    /// are none.
     list: Option<(usize, String)>,
 }
 
 impl<'a> Revocation<'a> {
+    /// Signs a revocation list for the certificates that are not revoked yet. Fails if a CA of the
+    /// MSP other than `issuer` has issued one of them.
     pub(super) fn new(
         org: &'a Org,
         found: &'a StoredOrg,
@@ -149,8 +154,9 @@ impl<'a> Revocation<'a> {
     }
 }
 
-/// A pull request can replace a certificate with a forgery that has another serial number.
-/// Revoking that one would leave the real certificate valid.
+/// The problem of a holder whose current certificate no CA of the MSP has certainly signed. A pull
+/// request can replace a certificate with a forgery that has another serial number, and revoking
+/// that one would leave the real certificate valid.
 pub(super) fn possible_forgery(org: &Org, found: &StoredOrg, holder: &str) -> Option<Problem> {
     let (_, files) = found
         .members_of(org)
@@ -251,7 +257,7 @@ pub(crate) fn revoke(
         .iter()
         .map(|revocation| revocation.write(store, None))
         .collect();
-    store.keep()?;
+    store.sync_to_disk()?;
     revoked
 }
 
@@ -265,7 +271,8 @@ fn foreign_certificate(file: &Path) -> Problem {
         .help(help)
 }
 
-/// Refuses to stop a node, or to lock out the administrator.
+/// Fails if one of the certificates belongs to a CA, or has the current key of a node or of
+/// `Admin`: revoking it would stop the node, or lock out the administrator.
 fn check(org: &Org, found: &StoredOrg, certificates: &[Certificate]) -> Result<(), Problem> {
     let refusal = |message: String| Problem::new(Code::CannotRevoke, message).at(&org.place);
     if let Some(ca) = certificates.iter().find(|certificate| certificate.is_ca) {

@@ -23,13 +23,14 @@ use fabkube_model::network::{Network, Org};
 use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Whether a new signing key comes with a new TLS key. Plans notice a BFT consenter's new key by
-/// the latter.
+/// Whether a member gets a new TLS key along with a new signing key. That holds for BFT consenters,
+/// because plans notice their new signing key by the TLS key.
 pub(crate) fn changes_both_keys(network: &Network, member: Member<'_>) -> bool {
     matches!(member, Member::Node(node) if network.is_signing_consenter(node.id))
 }
 
-/// Those of an org's former CAs that the network still trusts, and its stage.
+/// The former CAs among `all` that the network still trusts, and the stage of their replacement.
+/// `None` if the lock file records no replacement for this org.
 pub(crate) fn pending(
     lock: &Lock,
     org: &Org,
@@ -40,10 +41,12 @@ pub(crate) fn pending(
     Some((pending.cloned().collect(), replacing.stage))
 }
 
-/// Turns the files of all orgs into those of their stages.
+/// Changes the material of all orgs, in memory, to what their stage of a CA replacement needs: MSPs
+/// also trust the former CAs, and in the first stage members have their old keys. Fails if a
+/// required old key is missing.
 pub(crate) fn rewind(request: &KeyRequest<'_>, all: &mut [StoredOrg]) -> Result<(), Stop> {
     for (org, found) in request.network.orgs.iter().zip(all) {
-        let Some((mut pending, stage)) = pending(request.lock, org, &found.former) else {
+        let Some((mut pending, stage)) = pending(request.lock, org, &found.retired_cas) else {
             continue;
         };
         // The TLS CA comes last: with both, only its keys are certainly from the old one.
@@ -57,9 +60,9 @@ pub(crate) fn rewind(request: &KeyRequest<'_>, all: &mut [StoredOrg]) -> Result<
                 }
             }
         }
-        for former in &mut found.former {
+        for former in &mut found.retired_cas {
             former.is_in_use =
-                stage == RotationStage::Trust && pending.iter().any(|ca| ca.is(former));
+                stage == RotationStage::Trust && pending.iter().any(|ca| ca.has_same_key(former));
         }
     }
     Ok(())
@@ -148,8 +151,9 @@ fn trust(msp: &mut MspFolder, former: &RetiredCa, stage: RotationStage, listed: 
     }
 }
 
-/// How far a cluster has come, from the data of an org's Secret. `current` and `former` are the
-/// fingerprints of its CAs. `None` if the Secret has no former CA.
+/// The stage that a CA replacement has reached in a cluster, from the data of an org's Secret.
+/// `current` and `former` are the key fingerprints of the org's CAs. `None` if the Secret has no
+/// former CA.
 pub fn stage_in_cluster(
     secret: &BTreeMap<String, Vec<u8>>,
     current: &BTreeSet<String>,

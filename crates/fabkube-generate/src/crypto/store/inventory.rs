@@ -12,22 +12,25 @@ use std::path::PathBuf;
 /// A certificate that the network needs, even if it does not exist.
 #[derive(Debug)]
 pub struct CertificateEntry {
-    /// Its org's `Domain`.
+    /// The `Domain` of the holder's org.
     pub org: String,
     pub role: EntryRole,
     pub usage: Usage,
     /// The holder's common name in the user's files. The certificate itself may contain another
     /// name.
     pub name: String,
-    /// Its path, even if it does not exist.
+    /// The path of the certificate, even if the file does not exist.
     pub path: PathBuf,
+    /// The certificate; `None` if it is missing or unreadable.
     pub certificate: Option<Certificate>,
+    /// Whether the certificate's private key was found in the store.
     pub(crate) has_key: bool,
-    /// Whether its holder's identity is revoked.
+    /// Whether the holder's signing certificate is revoked, also in the entry of its TLS
+    /// certificate.
     pub is_revoked: bool,
 }
 
-/// Who holds a certificate.
+/// The kind of holder of a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EntryRole {
     Ca,
@@ -42,7 +45,7 @@ pub enum EntryRole {
 }
 
 impl EntryRole {
-    /// The name of the OU for this role, if there is one.
+    /// The role's name for output, such as `peer` or `fabric-ca`. Roles with an OU have its name.
     pub fn as_str(self) -> &'static str {
         match self {
             EntryRole::Ca => "ca",

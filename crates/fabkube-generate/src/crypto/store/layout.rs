@@ -16,13 +16,13 @@ pub(crate) const MEMBER_SECTIONS: [&str; 5] = [ORDERERS, "peers", USERS, FABRIC_
 /// The folder of an org's orderers.
 pub(crate) const ORDERERS: &str = "orderers";
 
-/// The folder of its users.
+/// The folder of an org's users.
 pub(crate) const USERS: &str = "users";
 
 /// The folder for the TLS pair of an org's Fabric CA. cryptogen does not have it, and other tools
 /// ignore it.
 const FABRIC_CA: &str = "fabric-ca";
-/// The same for the TLS pairs of its chaincode servers.
+/// The folder for the TLS pairs of an org's chaincode servers. cryptogen does not have it.
 const CHAINCODES: &str = "chaincodes";
 
 /// The file name of a generated private key, as in cryptogen 2.x.
@@ -32,8 +32,9 @@ pub(crate) const KEY: &str = "priv_sk";
 /// unfinished files of a killed run.
 const PRIVATE: [&str; 4] = ["*_sk", "*.key", "*-key.pem", ".fabkube-*"];
 
-/// The age identity for backups, and its public key.
+/// The name of the file with the private key for backups, an age identity.
 pub(crate) const BACKUP_KEY: &str = "backup.key";
+/// The name of the file with the public key for backups, and the administrators' proofs.
 pub(crate) const BACKUP_PUBLIC: &str = "backup.pub";
 
 /// The folder of encrypted keys.
@@ -45,13 +46,13 @@ pub(crate) const RENEWED: &str = "renewed";
 /// The prefix of the folders at the top that keep what a new network has replaced.
 pub(crate) const REPLACED: &str = "replaced";
 
-/// Whether a path is in such a folder.
+/// Whether a path in the store is a folder `replaced-…`, or is inside one.
 pub(crate) fn is_replaced(path: &Path) -> bool {
     let rest = path.to_str().and_then(|path| path.strip_prefix(REPLACED));
     rest.is_some_and(|rest| rest.starts_with('-'))
 }
 
-/// All such folders.
+/// The folders `replaced-…` at the top of the store, each of which keeps a replaced network.
 pub(crate) fn replaced_dirs(store: &Store) -> Result<Vec<PathBuf>, fs::Error> {
     let all = store.list(Path::new(""))?.into_iter().map(PathBuf::from);
     Ok(all.filter(|dir| is_replaced(dir)).collect())
@@ -60,7 +61,8 @@ pub(crate) fn replaced_dirs(store: &Store) -> Result<Vec<PathBuf>, fs::Error> {
 /// The folder of a member or an org for keys that were found without their certificate.
 pub(crate) const UNUSED: &str = "unused";
 
-/// Where to keep a key that has to leave this path.
+/// The path in a folder `unused` for a key that has to leave `path`. The file name contains a
+/// digest of the key.
 pub(crate) fn unused(path: &Path, key: &[u8]) -> PathBuf {
     let digest = hex::encode(&Sha256::digest(key)[..8]);
     if path == Path::new(BACKUP_KEY) {
@@ -119,7 +121,7 @@ fn exclude_keys(store: &Store) {
     let _ = store.dir().exclude(&PRIVATE);
 }
 
-/// Whether this is the name of a folder with old certificates.
+/// Whether this is the name of a folder `renewed-…`, with old certificates and keys.
 pub(crate) fn is_kept(name: &str) -> bool {
     name.strip_prefix(RENEWED)
         .is_some_and(|rest| rest.starts_with('-'))
@@ -131,7 +133,8 @@ pub(crate) fn is_folder_of_keys(name: &str) -> bool {
     is_dated || ["keystore", UNUSED].contains(&name)
 }
 
-/// Whether whoever deploys may have the key at this path: it belongs to a member, or to backups.
+/// Whether a deployer may have the key at this path: true for the keys of members and for the key
+/// for backups, false for those of CAs.
 pub(crate) fn is_deployed(key: &Path) -> bool {
     let section = key.iter().nth(2).and_then(|section| section.to_str());
     key == Path::new(BACKUP_KEY) || section.is_some_and(|name| MEMBER_SECTIONS.contains(&name))
@@ -148,7 +151,7 @@ pub(crate) fn certificate_dirs(key: &Path) -> [PathBuf; 2] {
     [dir.to_owned(), dir.with_file_name(other)]
 }
 
-/// The name of a CA's folder.
+/// The name of a CA's folder: `ca` or `tlsca`.
 pub(crate) fn authority_folder(authority: Usage) -> &'static str {
     match authority {
         Usage::Identity => "ca",
@@ -156,7 +159,7 @@ pub(crate) fn authority_folder(authority: Usage) -> &'static str {
     }
 }
 
-/// `ca` and `tlsca`.
+/// The path of an org's folder `ca` or `tlsca` in the store.
 pub(crate) fn authority_dir(org: &Org, authority: Usage) -> PathBuf {
     org.dir().join(authority_folder(authority))
 }
@@ -166,22 +169,22 @@ pub(crate) fn successor(kept: &Path, authority: Usage) -> PathBuf {
     kept.join(format!("{}-successor.pem", authority_folder(authority)))
 }
 
-/// `<name>-cert.pem`.
+/// The file name of a certificate: `<common name>-cert.pem`.
 pub(crate) fn certificate_name(common_name: &str) -> String {
     format!("{common_name}-cert.pem")
 }
 
-/// The certificate of an authority.
+/// The path of a CA's certificate in the store, if fabkube generates it.
 pub(crate) fn authority_certificate(org: &Org, authority: Usage) -> PathBuf {
     authority_dir(org, authority).join(certificate_name(&authority.ca_name(org)))
 }
 
-/// The verifying MSP of an org.
+/// The path of an org's own MSP folder, which channels contain, in the store.
 pub(crate) fn org_msp(org: &Org) -> PathBuf {
     org.dir().join("msp")
 }
 
-/// The folder of a member.
+/// The path of a member's folder in the store.
 pub(crate) fn member_dir(org: &Org, member: Member<'_>) -> PathBuf {
     let section = match member {
         Member::Node(node) => match node.role {
@@ -213,7 +216,7 @@ pub(crate) fn tls_root(org: &Org, node: &Node) -> PathBuf {
     tls_ca(org, Member::Node(node))
 }
 
-/// The MSP of a member.
+/// The path of a member's MSP folder in the store.
 pub(crate) fn member_msp(org: &Org, member: Member<'_>) -> PathBuf {
     member_dir(org, member).join("msp")
 }
@@ -251,13 +254,13 @@ fn tls(org: &Org, member: Member<'_>, extension: &str) -> PathBuf {
         .join(format!("{stem}.{extension}"))
 }
 
-/// The TLS CA's certificate next to a member's TLS pair.
+/// The path of `tls/ca.crt`, the TLS CA's certificate next to a member's TLS pair.
 pub(crate) fn tls_ca(org: &Org, member: Member<'_>) -> PathBuf {
     member_dir(org, member).join("tls").join("ca.crt")
 }
 
-/// The certificates of an orderer that may not be in the network: the TLS certificate, and the
-/// folder of the signing certificate.
+/// The paths of the TLS certificate and of `signcerts` in an orderer's folder. The orderer need not
+/// be in the network.
 pub(crate) fn certificates_of_orderer(dir: &Path) -> [PathBuf; 2] {
     [dir.join("tls/server.crt"), dir.join("msp/signcerts")]
 }

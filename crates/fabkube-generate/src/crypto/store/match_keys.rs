@@ -4,7 +4,7 @@
 //! new networks have replaced.
 
 use super::reader::retired;
-use super::sealed::backup_key::{self, PublicFile};
+use super::sealed::backup_key::{self, BackupPublicFile};
 use super::sealed::certificates_near;
 use super::{layout, spare_keys};
 use crate::crypto::msp::folder::files_with_keys;
@@ -28,10 +28,10 @@ pub fn open_keys(dir: &NamedPath) -> Result<Store, Stop> {
     Ok(store)
 }
 
-/// A key that a certificate lacks.
+/// A private key that has to move to its certificate.
 struct Move {
     key: SecretBytes,
-    /// `None` if a certificate needs it there too.
+    /// The file to remove afterwards; `None` if a certificate needs the key there too.
     from: Option<PathBuf>,
     to: PathBuf,
 }
@@ -43,7 +43,7 @@ fn arrange(store: &Store) -> Result<(), Stop> {
     for Move { key, to, .. } in &moves {
         spare_keys::put(store, to, key.expose())?;
     }
-    store.keep()?;
+    store.sync_to_disk()?;
     for Move { key, from, to } in &moves {
         for copy in from.iter().chain([&layout::unused(to, key.expose())]) {
             spare_keys::remove_copy(store, copy, key.expose())?;
@@ -52,7 +52,8 @@ fn arrange(store: &Store) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Unreadable files are reported by the code that needs them.
+/// The moves that bring each key in the store to its certificate. Unreadable files are skipped: the
+/// code that needs them reports them.
 fn moves(store: &Store) -> Vec<Move> {
     let inside = |dir: PathBuf| {
         let names = store.list(&dir).unwrap_or_default();
@@ -160,9 +161,10 @@ fn of_holder(store: &Store, holder: &Path, replaced: &[PathBuf]) -> Result<Vec<M
     Ok(moves)
 }
 
-/// `backup.pub` chooses the key for backups, which still needs its proofs.
+/// The move that brings back the key that `backup.pub` names, if it was set aside. Its proofs are
+/// checked when it is used.
 fn for_backups(store: &Store, replaced: &[PathBuf]) -> Result<Option<Move>, Stop> {
-    let Some(public) = PublicFile::read(store)? else {
+    let Some(public) = BackupPublicFile::read(store)? else {
         return Ok(None);
     };
     let unused = Path::new(layout::UNUSED);

@@ -10,8 +10,8 @@ use fabkube_model::store::Store;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 
-/// A node's first TLS certificate, if fabkube issued it. It contains names that cryptogen does not
-/// add: the node's Service and 127.0.0.1.
+/// The path of the original TLS certificate of the first node for which fabkube issued it; `None`
+/// if there is no such node. Unlike cryptogen, fabkube adds the node's Service and 127.0.0.1.
 pub(crate) fn own_tls_certificate(
     network: &Network,
     store: &Store,
@@ -23,8 +23,8 @@ pub(crate) fn own_tls_certificate(
     })
 }
 
-/// Whether a node's first TLS certificate contains no Service names, so that the node must be
-/// dialled by the hosts in the user's files.
+/// Whether the original TLS certificate of any node contains no Service names, so that the node
+/// must be dialled by the hosts in the user's files.
 pub(crate) fn lacks_service_sans(network: &Network, store: &Store) -> Result<bool, Stop> {
     let found = first_of(network, store, |_, certificate| {
         !certificate.dns_names.iter().any(|name| is_service(name))

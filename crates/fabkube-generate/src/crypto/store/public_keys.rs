@@ -27,8 +27,8 @@ pub(crate) fn public_keys(dir: &Dir, orgs: &BTreeSet<PathBuf>) -> BTreeSet<Strin
     keys
 }
 
-/// Certificates that an MSP only trusts do not count: a company's root can have several networks
-/// below it.
+/// Whether a file is the own certificate of a CA or a member. Certificates that an MSP only trusts
+/// do not count: a company's root can have several networks below it.
 fn is_of_holder(file: &Path) -> bool {
     let folder = fs::parent(file);
     let is_of_ca = folder.ends_with("ca") || folder.ends_with("tlsca");

@@ -18,15 +18,15 @@ use std::path::{Path, PathBuf};
 const CERTIFICATES: &str = "certificates";
 const BLOCKS: &str = "channel-artifacts";
 const LOCK: &str = "fabkube.lock";
-/// This file exists until the next network is completely saved.
+/// The name of a marker file that exists until the next network is completely saved.
 const UNFINISHED: &str = "unfinished";
 
 /// The contents of public files, by their paths.
 type Files = BTreeMap<PathBuf, Vec<u8>>;
 
-/// One of these folders.
+/// A folder `replaced-<date>`, with the keys, blocks and lock file of a replaced network.
 pub(crate) struct Replaced {
-    /// Its path in the store.
+    /// The folder's path in the store.
     pub name: PathBuf,
     dir: Dir,
 }
@@ -37,7 +37,8 @@ impl Replaced {
         Ok(Self { name, dir })
     }
 
-    /// The folder that the user has named.
+    /// Opens the folder `replaced-<date>` that the user has named. Fails if the store does not have
+    /// it.
     pub(crate) fn open(keys: &Store, named: &Path) -> Result<Self, Stop> {
         let all = layout::replaced_dirs(keys)?;
         if let Some(name) = all.iter().find(|name| named.ends_with(name)) {
@@ -51,8 +52,8 @@ impl Replaced {
     }
 
     /// Copies the public files of the network on disk to a new folder, and moves there what `keys`
-    /// hides. Each step is atomic. Returns the folder with the last complete network: after a killed
-    /// run, that is the folder of that run.
+    /// hides. Each step is atomic. Returns the folder with the last complete network: after a
+    /// killed run, that is the folder of that run.
     pub(crate) fn create(keys: &Store, blocks: &Store, lock: Option<&[u8]>) -> Result<Self, Stop> {
         let mut of_killed_run = None;
         for name in layout::replaced_dirs(keys)? {
@@ -82,28 +83,29 @@ impl Replaced {
             .map(|(path, bytes)| NewFile { path, bytes, mode })
             .collect();
 
-        let name = keys.free_folder(layout::REPLACED)?;
+        let name = keys.unused_dated_folder(layout::REPLACED)?;
         let on_disk = Store::new(keys.dir().clone());
         on_disk.add_all(&name, &files)?;
-        on_disk.keep()?;
+        on_disk.sync_to_disk()?;
         for path in keys.hidden() {
             keys.dir().rename(&path, &name.join(&path))?;
         }
-        on_disk.keep()?;
+        on_disk.sync_to_disk()?;
         of_killed_run.map_or_else(|| Self::new(keys, name), Ok)
     }
 
-    /// Records that no run is replacing its network any more.
+    /// Records that the next network is completely saved, by removing this folder's marker file.
     pub(crate) fn finish(&self) -> Result<(), Stop> {
         Ok(self.dir.remove(Path::new(UNFINISHED))?)
     }
 
-    /// The lock file of its network, which can have merge conflicts.
+    /// The content of the replaced network's lock file, which can have merge conflicts; `None` if
+    /// it had none.
     pub(crate) fn lock(&self) -> Result<Option<Vec<u8>>, Stop> {
         Ok(self.dir.read_output(Path::new(LOCK))?)
     }
 
-    /// Stages its certificates and blocks in place of the current ones.
+    /// Stages the replaced network's certificates and blocks in place of the current ones.
     pub(crate) fn stage_public_files(&self, keys: &Store, blocks: &Store) -> Result<(), Stop> {
         let wanted = public_files(&self.dir.sub(Path::new(CERTIFICATES))?)?;
         for (path, bytes) in public_files(keys.dir())? {
@@ -134,8 +136,8 @@ impl Replaced {
         Ok(())
     }
 
-    /// Moves its other files back, with their names, even keys that fabkube cannot read. The store
-    /// must not be staging.
+    /// Moves the replaced network's private keys and other files back to where the store lacks
+    /// them, even keys that fabkube cannot read. The store must not be staging.
     pub(crate) fn return_private_files(&self, keys: &Store) -> Result<(), Stop> {
         layout::ignore_keys(keys)?;
         for path in files_of_orgs(&self.dir)? {
@@ -144,10 +146,10 @@ impl Replaced {
                 keys.dir().rename(&self.name.join(&path), &path)?;
             }
         }
-        Ok(keys.keep()?)
+        Ok(keys.sync_to_disk()?)
     }
 
-    /// Whether it has the key of a certificate that is current again. No key is opened.
+    /// Whether this folder has the key of a certificate that is current again. No key is opened.
     fn has_current_key(&self, keys: &Store) -> Result<bool, Stop> {
         let is_current = |dir: &Path| {
             let own = certificates_in(&self.dir, dir);
@@ -160,8 +162,8 @@ impl Replaced {
     }
 }
 
-/// Warns of the folders that look like leftovers, but have keys of the current network. That happens
-/// after `git checkout`, until a command that opens the keys moves them back.
+/// Warns of the folders that look like leftovers, but have keys of the current network. That
+/// happens after `git checkout`, until a command that opens the keys moves them back.
 pub(crate) fn warn_of_keys_in_replaced(keys: &Store, problems: &mut Problems) -> Result<(), Stop> {
     for name in layout::replaced_dirs(keys)? {
         let folder = Replaced::new(keys, name)?;
@@ -190,7 +192,8 @@ fn certificates_in(root: &Dir, dir: &Path) -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// The blocks and transactions in a folder such as `channel-artifacts`.
+/// The contents of the `.block` and `.tx` files in a folder such as `channel-artifacts`, by file
+/// name.
 pub(crate) fn artifact_files(dir: &Dir) -> Result<Files, Stop> {
     let mut files = Files::new();
     for path in dir.list(Path::new(""))?.into_iter().map(PathBuf::from) {

@@ -5,14 +5,17 @@ use fabkube_model::lock::Lock;
 use fabkube_model::network::{Network, OrgId};
 use fabkube_model::store::Store;
 
-/// A network, and what must fit its keys.
+/// The input for reading, checking or generating keys: a network, its store, and the lock file and
+/// blocks that the keys must match.
 #[derive(Clone, Copy)]
 pub struct KeyRequest<'a> {
     pub network: &'a Network,
-    /// `crypto-config/`.
+    /// The `crypto-config` folder.
     pub store: &'a Store,
     pub lock: &'a Lock,
+    /// The consenter keys that stored genesis blocks name, and that the store must therefore have.
     pub consenter_keys: &'a [KeyInBlock],
+    /// The orgs whose CAs are in stored genesis blocks, and must not be generated again.
     pub orgs_in_blocks: &'a [OrgInBlock],
     /// Whether missing files are errors, instead of being generated.
     pub is_frozen: bool,
@@ -22,7 +25,7 @@ pub struct KeyRequest<'a> {
 }
 
 impl<'a> KeyRequest<'a> {
-    /// For commands that generate no keys, and need no private ones.
+    /// A request for a command that generates no keys, needs no private ones, and checks no blocks.
     pub fn new(network: &'a Network, store: &'a Store, lock: &'a Lock) -> Self {
         Self {
             network,
@@ -40,26 +43,27 @@ impl<'a> KeyRequest<'a> {
 /// What a command needs of the private keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PrivateKeys {
-    /// None is opened, because the files may not have been reviewed. New certificates of existing
-    /// CAs then stay unsigned.
+    /// No private key is opened, because the files may not have been reviewed. New certificates of
+    /// existing CAs then stay unsigned.
     Unopened,
-    /// The output does not contain them, but those that are here can sign.
+    /// The output contains no private keys, so they may be missing. Those that exist can sign.
     Optional,
-    /// They are part of the output, so missing keys are errors.
+    /// The output contains private keys, so missing ones are errors.
     Required,
-    /// Only an org that has any needs all of them (`crypto verify`). An org without any belongs to
-    /// another company, or this is a copy for reviews.
+    /// An org needs all its private keys if it has any (`crypto verify`). An org without any
+    /// belongs to another company, or the project is a copy for reviews.
     AllOrNone,
 }
 
 /// The public key of a consenter of this network, as a stored block names it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyInBlock {
-    /// As in `fabkube.lock`.
+    /// The fingerprint of the public key, as in `fabkube.lock`: `sha256:<hex>`.
     pub fingerprint: String,
     pub key: ConsenterKeyKind,
     /// The consenter's address: `orderer0.example.com:7050`.
     pub holder: String,
+    /// The place of the block, for problems.
     pub place: Place,
 }
 
@@ -72,7 +76,7 @@ pub enum ConsenterKeyKind {
 }
 
 impl ConsenterKeyKind {
-    /// The folder of a node that contains it.
+    /// The subfolder of a node's folder that contains this kind of key: `tls` or `msp`.
     pub(crate) fn folder(self) -> &'static str {
         match self {
             ConsenterKeyKind::Tls => "tls",
@@ -92,6 +96,8 @@ impl ConsenterKeyKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrgInBlock {
     pub org: OrgId,
+    /// The name of the channel whose genesis block contains the org.
     pub channel: String,
+    /// The place of the block, for problems.
     pub place: Place,
 }

@@ -35,15 +35,16 @@ impl fmt::Debug for SigningIdentity {
 }
 
 impl SigningIdentity {
-    /// Reads the first certificate in `signcerts/`, as Fabric does, and its key in `keystore/`,
-    /// whatever the key's file name. Older certificates for the same key come first: until a
-    /// channel is updated, it knows an administrator by one of these. The folder must come from
-    /// [`Store::with_keys`].
+    /// Reads the identities of an MSP folder, which must come from [`Store::with_keys`]. The last
+    /// one has the first certificate in `signcerts/`, as in Fabric, and its key from `keystore/`.
+    /// Older certificates for that key in `admincerts/` come before it: until a channel is updated,
+    /// it knows an administrator by one of these. Reports a problem and fails if the folder cannot
+    /// sign.
     pub fn read(msp: &Store, msp_id: &str, problems: &mut Problems) -> Result<Vec<Self>, Stop> {
         Self::read_below(msp, Path::new(""), msp_id, problems)
     }
 
-    /// The same for an MSP folder in a store.
+    /// Reads the identities of the MSP folder `dir` in a store, as [`Self::read`] does.
     fn read_below(
         store: &Store,
         dir: &Path,

@@ -15,7 +15,7 @@ pub(crate) fn set_aside(store: &Store, pair: &StoredPair) -> Result<(), Stop> {
     if store.key_dir().is_none() {
         return Ok(());
     }
-    pair.others
+    pair.unmatched_keys
         .iter()
         .try_for_each(|path| move_away(store, path))
 }
@@ -40,7 +40,7 @@ pub(crate) fn put(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
     Ok(store.add(path, key, FileMode::Secret)?)
 }
 
-/// Removes a file if it is a copy of this key, which must be safe in another place.
+/// Removes the file at `path` if it is a copy of this key. The key must be safe in another place.
 pub(crate) fn remove_copy(store: &Store, path: &Path, key: &[u8]) -> Result<(), Stop> {
     if holds(store, path, key)? {
         store.remove(path)?;
@@ -48,7 +48,8 @@ pub(crate) fn remove_copy(store: &Store, path: &Path, key: &[u8]) -> Result<(), 
     Ok(())
 }
 
-/// Fails if a `.gitignore` further down has exceptions, which override the store's own rules.
+/// Fails if git could commit a key at this path, because a `.gitignore` in a subfolder above it has
+/// exceptions, which override the store's own rules.
 pub(crate) fn check_ignored(store: &Store, key: &Path) -> Result<(), Stop> {
     for dir in key.ancestors().skip(1).filter(|dir| dir.parent().is_some()) {
         let file = dir.join(".gitignore");
@@ -83,7 +84,7 @@ fn move_away(store: &Store, path: &Path) -> Result<(), Stop> {
     if !holds(store, &kept, key.expose())? {
         check_ignored(store, &kept)?;
         store.add(&kept, key.expose(), FileMode::Secret)?;
-        store.keep()?;
+        store.sync_to_disk()?;
     }
     Ok(store.remove(path)?)
 }

@@ -19,7 +19,8 @@ use fabkube_model::network::{KeyAlgorithm, NodeOus, Org, PrincipalRole};
 use fabkube_model::store::Store;
 use std::path::Path;
 
-/// Hides the keys that do not fit. The store must be staging.
+/// Hides the stored keys that a new network cannot use, so that they are generated again. The store
+/// must be staging.
 pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
     for dir in orphans::folders(network, store)? {
@@ -155,7 +156,9 @@ fn member_differs(org: &Org, member: Member<'_>, stored: &StoredMember) -> bool 
     // The certificates of other tools never have all the names that fabkube adds.
     let is_ours = certificate.dns_names.iter().any(|name| is_service(name));
     let wanted = CertProfile::of_member(org, member, Usage::Tls).sans;
-    let lacks = |name: &String| !certificate.dns_names.contains(name) && !certificate.names(name);
+    let lacks = |name: &String| {
+        !certificate.dns_names.contains(name) && !certificate.is_valid_for_host(name)
+    };
     key_differs(certificate, member.key_algorithm()) || is_ours && wanted.iter().any(lacks)
 }
 

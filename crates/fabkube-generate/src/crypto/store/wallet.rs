@@ -23,23 +23,24 @@ use std::path::Path;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// What the project has of one org.
+/// The certificates and users' keys that the project has of one org, for calls to its network.
 #[derive(Default)]
 pub struct Wallet {
-    /// Fingerprints of the keys of its CAs and TLS CAs.
+    /// The key fingerprints of the org's CAs and TLS CAs.
     pub authorities: BTreeSet<String>,
-    /// The certificates of its TLS CAs, as PEM.
+    /// The certificates of the org's TLS CAs, as PEM.
     pub tls_roots: Vec<u8>,
-    /// The CAs that it has replaced.
-    pub former: Vec<RetiredCa>,
-    /// Those in its MSP.
+    /// The CAs that the org has replaced, the newest first.
+    pub retired_cas: Vec<RetiredCa>,
+    /// The certificates that the lists in the org's MSP revoke.
     pub revocations: Revocations,
+    /// An entry for each certificate of the org's CAs and members. Empty from [`Wallet::public`].
     pub certificates: Vec<CertificateEntry>,
     /// The users who have a certificate and its key, by common name.
     pub users: BTreeMap<String, Arc<Credentials>>,
 }
 
-/// The keys of a user. They cannot be printed.
+/// A user's identity for signing, and its TLS client pair if it has one. It cannot be printed.
 pub struct Credentials {
     pub certificate: Certificate,
     msp_id: String,
@@ -47,7 +48,7 @@ pub struct Credentials {
     tls: Option<(Certificate, Zeroizing<String>)>,
 }
 
-/// The wallets of all orgs, in their order. Generates nothing.
+/// Reads a wallet for each org, in the order of the network's orgs. Generates nothing.
 pub fn wallets(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<Vec<Wallet>, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let mut found = reader::read(network, store, problems)?;
@@ -66,16 +67,19 @@ pub fn wallets(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<Vec<
             revocations: Revocations::of(&found.msp),
             certificates: inventory::entries(org, found, store),
             users,
-            ..Wallet::of_authorities(&authorities, &found.former)
+            ..Wallet::of_authorities(&authorities, &found.retired_cas)
         }
     });
     Ok(wallets.collect())
 }
 
 impl Wallet {
-    /// The wallet of someone who has no private keys.
+    /// A wallet with only an org's CAs and revocations, for someone who has no private keys.
     pub fn public(org: &OrgCerts) -> Self {
-        Self::of_authorities(&org.authorities, &org.former)
+        Self {
+            revocations: org.revocations.clone(),
+            ..Self::of_authorities(&org.authorities, &org.retired_cas)
+        }
     }
 
     fn of_authorities(authorities: &[Vec<Certificate>; 2], former: &[RetiredCa]) -> Self {
@@ -84,14 +88,15 @@ impl Wallet {
         Self {
             authorities: all.map(|ca| ca.key_fingerprint.clone()).collect(),
             tls_roots: tls.iter().flat_map(|ca| ca.block().into_bytes()).collect(),
-            former: former.to_vec(),
+            retired_cas: former.to_vec(),
             ..Self::default()
         }
     }
 }
 
 impl Credentials {
-    /// An identity with the `tls.crt` and `tls.key` in a folder, where a pod mounts its Secret.
+    /// Combines an identity with `tls.crt` and `tls.key` from the folder where a pod mounts its
+    /// Secret. If one is missing or invalid, the result has no TLS pair.
     pub fn mounted(identity: &SigningIdentity, tls: &NamedPath) -> Result<Self, Stop> {
         let tls = Dir::named(tls)?;
         let certificate = tls.read(Path::new("tls.crt"))?.unwrap_or_default();
@@ -116,7 +121,8 @@ impl Credentials {
         })
     }
 
-    /// The user's client certificate for mutual TLS, with its key.
+    /// The user's client certificate for mutual TLS, with its key; `None` if one of them is
+    /// missing.
     pub fn tls(&self) -> Option<TlsIdentity<'_>> {
         let (certificate, key) = self.tls.as_ref()?;
         Some(TlsIdentity {

@@ -62,7 +62,7 @@ fn missing_public_file_is_added() {
         case.delete(&format!("{PEER}/{file}"));
     }
     case.delete("peerOrganizations/org1.example.com/msp");
-    assert!(case.generate().made().is_empty());
+    assert!(case.generate().generated_paths().is_empty());
     let bytes = |files: BTreeMap<PathBuf, (Vec<u8>, _)>| {
         files
             .into_iter()

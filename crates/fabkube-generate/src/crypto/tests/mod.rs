@@ -52,7 +52,7 @@ impl Case {
         let (files, lock) = MADE.get_or_init(|| {
             let mut lock = Lock::default();
             let case = Self::empty();
-            case.generate().remember(&case.network, &mut lock);
+            case.generate().record_in_lock(&case.network, &mut lock);
             (
                 case.files()
                     .into_iter()

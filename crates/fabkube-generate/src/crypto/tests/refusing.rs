@@ -19,13 +19,13 @@ fn locked_ca_can_be_any_ca_in_the_msp() {
     case.overwrite(&format!("{org}/msp/cacerts/a.pem"), &root);
     let known = std::mem::take(&mut case.lock);
     let mut lock = Lock::default();
-    case.generate().remember(&case.network, &mut lock);
+    case.generate().record_in_lock(&case.network, &mut lock);
     assert_eq!(
         lock, known,
         "the pin is of the CA that issued to the members"
     );
     case.lock = known.clone();
-    case.generate().remember(&case.network, &mut lock);
+    case.generate().record_in_lock(&case.network, &mut lock);
     assert_eq!(lock, known);
     for (path, (bytes, _)) in &files {
         case.overwrite(path.to_str().unwrap(), bytes);

@@ -2,7 +2,7 @@
 
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::der::{self, BIT_STRING, OCTET_STRING};
-use crate::crypto::x509::revocation_list::List;
+use crate::crypto::x509::revocation_list::RevocationList;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use fabkube_model::fs::testing::{read, repository, walk, write};
 use fabric_proto::pem;
@@ -158,7 +158,7 @@ fn encoded(values: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
 
 /// The line that Go must print for an input; `None` if fabkube refuses it.
 fn our_reading(input: &[u8]) -> Option<String> {
-    if let Ok(list) = List::parse(input) {
+    if let Ok(list) = RevocationList::parse(input) {
         let authority = encoded([list.authority_key_id]);
         return Some(format!("list {authority} {}", encoded(list.serials)));
     }

@@ -3,13 +3,13 @@
 use super::certificate::Certificate;
 use fabric_proto::pem;
 
-/// Whether a file contains one of these certificates.
+/// Whether a PEM file contains a certificate for which `is_meant` returns true.
 pub(crate) fn holds(file: &[u8], is_meant: impl Fn(&Certificate) -> bool) -> bool {
     Certificate::parse_all(file).iter().any(is_meant)
 }
 
-/// The file with these certificates replaced by a new one. Everything else stays, including text
-/// between blocks.
+/// A copy of a PEM file with `new` in place of each certificate for which `is_meant` returns true.
+/// Everything else stays, including text between blocks.
 pub(crate) fn with_replaced(
     file: &[u8],
     is_meant: impl Fn(&Certificate) -> bool,

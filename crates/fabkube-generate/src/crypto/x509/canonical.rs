@@ -22,7 +22,8 @@ pub(crate) fn is_canonical(bytes: &[u8], context_tags: &[u8]) -> bool {
     })
 }
 
-/// The same for a list of policies, whose identifiers may have numbers of any size, such as a UUID.
+/// Whether the bytes are a canonical list of policies. Unlike elsewhere, their object identifiers
+/// may have numbers of any size, such as a UUID.
 pub(crate) fn is_canonical_policy_list(bytes: &[u8]) -> bool {
     all_elements(bytes, |element| is_canonical_element(element, &[]))
 }
@@ -45,7 +46,8 @@ fn all_elements(bytes: &[u8], is_valid: impl Fn(&[u8]) -> bool) -> bool {
     true
 }
 
-/// Checks one element, without its children.
+/// Whether one element is canonical DER, with a universal tag or one of `context_tags`. Its
+/// children are not checked.
 pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool {
     let (Some(&tag), Some(content)) = (element.first(), der::content(element)) else {
         return false;
@@ -67,13 +69,13 @@ pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool 
     }
 }
 
-/// Each number must have its shortest form.
+/// Whether the content of an object identifier is complete, with each number in its shortest form.
 fn is_valid_oid(content: &[u8]) -> bool {
     let mut numbers = content.split_inclusive(|byte| *byte < 0x80);
     matches!(content, [.., 0..0x80]) && numbers.all(|digits| digits[0] != 0x80)
 }
 
-/// Go limits the numbers of most identifiers to 31 bits.
+/// Whether an element is an object identifier with a number beyond 31 bits, Go's limit for most.
 fn is_large_oid(element: &[u8]) -> bool {
     let content = der::content(element).unwrap_or_default();
     let mut numbers = content.split_inclusive(|byte| *byte < 0x80);

@@ -11,7 +11,7 @@ pub(crate) const OID: u8 = 0x06;
 pub(crate) const SEQUENCE: u8 = 0x30;
 pub(crate) const SET: u8 = 0x31;
 
-/// The content of an element, without its header.
+/// The content of a DER element, without its header; `None` if the element is damaged.
 pub(crate) fn content(element: &[u8]) -> Option<&[u8]> {
     let (_, element) = Any::from_der(element).ok()?;
     Some(element.data)
@@ -40,22 +40,22 @@ pub(crate) fn tags(constructed: &[u8]) -> Vec<u8> {
     children.iter().map(|child| child[0]).collect()
 }
 
-/// SEQUENCE of these elements.
+/// Encodes a SEQUENCE of these encoded elements.
 pub(crate) fn sequence(elements: &[&[u8]]) -> Vec<u8> {
     tagged(SEQUENCE, &elements.concat())
 }
 
-/// BIT STRING of whole bytes.
+/// Encodes a BIT STRING of whole bytes.
 pub(crate) fn bit_string(bytes: &[u8]) -> Vec<u8> {
     tagged(BIT_STRING, &[&[0], bytes].concat())
 }
 
-/// A value under a tag.
+/// Encodes an element with this tag and content.
 pub(crate) fn tagged(tag: u8, content: &[u8]) -> Vec<u8> {
     [header(tag, content.len()).as_slice(), content].concat()
 }
 
-/// The tag, and the length in its shortest form.
+/// Encodes the header of an element: its tag, and its length in the shortest form.
 pub(crate) fn header(tag: u8, length: usize) -> Vec<u8> {
     let length = length.to_be_bytes();
     match &length[length.iter().take_while(|byte| **byte == 0).count()..] {

@@ -1,11 +1,12 @@
 //! Certificates and revocation lists in words, for reviewers.
 
 use super::certificate::{Certificate, fingerprint};
-use super::revocation_list::List;
+use super::revocation_list::RevocationList;
 use fabkube_model::guard;
 use fabric_proto::pem;
 
-/// Some lines for each block of a PEM file. `None` if the bytes are anything else.
+/// A description of each certificate, revocation list or other block of a PEM file, as lines of
+/// text for reviewers. `None` if the bytes are not PEM.
 pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
     let text = str::from_utf8(bytes).ok()?;
     let blocks = pem::read(bytes).ok().filter(|blocks| !blocks.is_empty())?;
@@ -23,7 +24,7 @@ pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
         }
         // Fabric reads a list only at the start of a file.
         if block.range.start == 0
-            && let Ok(list) = List::parse(bytes)
+            && let Ok(list) = RevocationList::parse(bytes)
         {
             lines.push(format!("issuer: {}", list.issuer));
             for serial in list.serials {

@@ -10,7 +10,7 @@ use x509_parser::x509::X509Name;
 /// A distinguished name.
 #[derive(Default)]
 pub(crate) struct Name {
-    /// All of it: `C=US, OU=client + OU=sales, CN=alice`.
+    /// The whole name as text: `C=US, OU=client + OU=sales, CN=alice`.
     pub text: String,
     /// The last CN, which is the one that Go takes.
     pub common_name: String,
@@ -19,7 +19,7 @@ pub(crate) struct Name {
 }
 
 impl Name {
-    /// `None` if it is invalid.
+    /// Reads a distinguished name; `None` if it is damaged, or has a string that Go refuses.
     pub(crate) fn read(name: &X509Name<'_>) -> Option<Self> {
         // x509-parser silently drops a damaged attribute, and those after it.
         let sets = der::children(name.as_raw())?;
@@ -50,7 +50,8 @@ impl Name {
     }
 }
 
-/// `None` if Go does not know the type of the string, or the type does not allow its characters.
+/// Decodes the value of an attribute; `None` if Go does not know the type of the string, or the
+/// type does not allow its characters.
 fn text(value: &Any<'_>) -> Option<String> {
     let bytes = value.data;
     let is_valid = match value.tag() {

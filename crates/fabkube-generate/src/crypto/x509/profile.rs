@@ -41,9 +41,10 @@ impl Usage {
 pub(crate) enum Member<'a> {
     Node(&'a Node),
     User(&'a User),
-    /// Has only a TLS pair, because it signs nothing in its own name.
+    /// The org's Fabric CA server. It has only a TLS pair, because it signs nothing in its own
+    /// name.
     FabricCa(&'a FabricCa),
-    /// The server of a chaincode. Has only a TLS pair, too.
+    /// The server of a chaincode. It has only a TLS pair.
     Chaincode(&'a ChaincodeTls),
 }
 
@@ -65,7 +66,7 @@ impl<'a> Member<'a> {
             .chain(servers)
     }
 
-    /// The pairs that it has.
+    /// The usages for which the member has a key and a certificate: both, or only TLS.
     pub(crate) fn pairs(self) -> &'static [Usage] {
         match self {
             Member::Node(_) | Member::User(_) => &Usage::BOTH,
@@ -73,7 +74,8 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// The pairs that fabkube can generate.
+    /// The usages for which the member's private key is a file, so that fabkube can generate it. A
+    /// signing key in an HSM is left out.
     pub(crate) fn pairs_on_disk(self) -> &'static [Usage] {
         if self.has_hsm() {
             &[Usage::Tls]
@@ -82,7 +84,7 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Whether the private key of its identity is in an HSM.
+    /// Whether the member is a node with its signing key in an HSM.
     pub(crate) fn has_hsm(self) -> bool {
         matches!(self, Member::Node(node) if node.hsm)
     }
@@ -96,7 +98,7 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// What values.yaml says about it, if it is a named user.
+    /// The settings of a named user in values.yaml; `None` for any other member.
     pub(crate) fn named(self) -> Option<&'a NamedUser> {
         match self {
             Member::User(user) => user.named.as_ref(),
@@ -104,13 +106,13 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Whether the network cannot do without it: it is a node, or the administrator as whom fabkube
-    /// acts.
+    /// Whether the network cannot work without the member: it is a node, or the administrator as
+    /// whom fabkube acts.
     pub(crate) fn is_essential(self) -> bool {
         matches!(self, Member::Node(_)) || self.is_admin()
     }
 
-    /// Whether the manifests have a Secret with its keys.
+    /// Whether the manifests have a Secret with the member's keys.
     pub(crate) fn has_secret(self) -> bool {
         match self {
             Member::User(user) => user.admin || user.secret_namespace().is_some(),
@@ -118,17 +120,18 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Whether it is the org's `Admin`.
+    /// Whether the member is the org's user `Admin`. Named users with the same rights do not count.
     pub(crate) fn is_admin(self) -> bool {
         matches!(self, Member::User(user) if user.admin)
     }
 
-    /// Whether a name on the command line means it.
+    /// Whether a name on the command line is the member's common name, or that of its Kubernetes
+    /// objects.
     pub(crate) fn is_called(self, name: &str) -> bool {
         self.common_name() == name || self.object_name() == Some(name)
     }
 
-    /// The name of its Kubernetes objects, if it has any.
+    /// The name of the member's Kubernetes objects; `None` for a user.
     pub(crate) fn object_name(self) -> Option<&'a str> {
         match self {
             Member::Node(node) => Some(&node.name),
@@ -138,7 +141,7 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// The names by which it is dialled, which its TLS certificate must contain.
+    /// The hosts by which others connect to the member, which its TLS certificate must contain.
     pub(crate) fn dialled(self) -> impl Iterator<Item = &'a str> {
         let (by_all, by_clients): (&[String], &[String]) = match self {
             Member::Node(node) if node.role == Role::Peer => (&node.dialled, &node.client_names),
@@ -150,7 +153,8 @@ impl<'a> Member<'a> {
         by_all.iter().chain(by_clients).map(String::as_str)
     }
 
-    /// Whether it has a server certificate, because others dial it.
+    /// Whether others connect to the member, so that it has a server certificate. False only for
+    /// users.
     pub(crate) fn is_server(self) -> bool {
         !matches!(self, Member::User(_))
     }
@@ -163,7 +167,8 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// The OU of its role, if the org has NodeOUs.
+    /// The OU for the member's role: `orderer`, `peer`, `admin` or `client`. An administrator is a
+    /// `client` if its org lists administrators in `admincerts`.
     pub(crate) fn role(self, node_ous: NodeOus) -> &'static str {
         match self {
             Member::Node(node) => node.role.as_str(),
@@ -184,16 +189,18 @@ pub(crate) enum Purpose {
 /// The contents of a certificate, except keys, serial number and start date.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CertProfile {
-    /// In order, without empty ones.
+    /// The type and the value of each attribute of the subject, in order, without empty ones.
     pub subject: Vec<(DnType, String)>,
     pub purpose: Purpose,
+    /// The subject alternative names: DNS names and IP addresses.
     pub sans: Vec<String>,
+    /// The values of Fabric's attributes for access control, by attribute name.
     pub attributes: BTreeMap<String, String>,
     pub lifetime: Duration,
 }
 
 impl CertProfile {
-    /// The certificate of an authority.
+    /// The profile of an org's CA for this usage.
     pub(crate) fn of_authority(org: &Org, usage: Usage) -> Self {
         let own = [
             (DnType::OrganizationName, org.domain.clone()),
@@ -212,7 +219,7 @@ impl CertProfile {
         }
     }
 
-    /// A certificate of a member.
+    /// The profile of a member's certificate for this usage.
     pub(crate) fn of_member(org: &Org, member: Member<'_>, usage: Usage) -> Self {
         let unit = org.ca.subject.organizational_unit.clone();
         let (first, further) = match usage {

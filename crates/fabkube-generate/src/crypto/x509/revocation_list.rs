@@ -12,16 +12,17 @@ use x509_parser::revocation_list::CertificateRevocationList;
 
 const EXTENSIONS: u8 = 0xa0;
 
-/// One revocation list.
-pub(crate) struct List {
-    /// As text.
+/// A parsed certificate revocation list (CRL).
+pub(crate) struct RevocationList {
+    /// The distinguished name of the list's issuer, as text.
     pub issuer: String,
     pub authority_key_id: Vec<u8>,
+    /// The serial numbers of the revoked certificates, without leading zeros.
     pub serials: Vec<Vec<u8>>,
     signature: Signature,
 }
 
-impl List {
+impl RevocationList {
     /// The first list of a file. Fails with the reason why Fabric would refuse the MSP, or all its
     /// members.
     pub(crate) fn parse(bytes: &[u8]) -> Result<Self, &'static str> {
@@ -67,7 +68,7 @@ impl List {
         })
     }
 
-    /// Whether this CA has issued it.
+    /// Whether this CA has issued the list, by key identifier and signature.
     pub(crate) fn is_from(&self, authority: &Certificate) -> Signed {
         if authority.subject_key_id.as_ref() != Some(&self.authority_key_id) {
             return Signed::No;
@@ -91,7 +92,7 @@ fn has_valid_tags(body: &[u8]) -> bool {
     is_valid && entries.into_iter().flatten().all(is_valid_entry)
 }
 
-/// An entry has a serial number, a date, and perhaps extensions.
+/// Whether an entry of a list has a serial number, a date, and at most a valid list of extensions.
 fn is_valid_entry(entry: &[u8]) -> bool {
     match der::children(entry).unwrap_or_default()[..] {
         [[INTEGER, ..], _] => true,

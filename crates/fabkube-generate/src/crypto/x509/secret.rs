@@ -13,7 +13,8 @@ pub struct Secret {
 }
 
 impl Secret {
-    /// `purpose` distinguishes several secrets of one key.
+    /// A secret that belongs to the key with this fingerprint. `purpose` distinguishes several
+    /// secrets of one key. `value` is `None` if the private key is not available.
     pub(crate) fn new(
         key_fingerprint: &str,
         purpose: &str,
@@ -36,8 +37,8 @@ impl Secret {
         Self::new("", purpose, Some(value.to_owned().into()))
     }
 
-    /// 64 hex digits that change when the key does. They do not depend on whether the value is
-    /// known.
+    /// A digest to print in place of the value: 64 hex digits that change when the key does. They
+    /// do not depend on whether the value is known.
     pub fn digest(&self) -> &str {
         &self.digest
     }

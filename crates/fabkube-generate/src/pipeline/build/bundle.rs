@@ -1,4 +1,5 @@
-//! Turns the files into what the engine needs, for `apply` and for agents.
+//! Builds the bundle, which the loop needs in `apply` and in agents: the desired network, its
+//! facts, and its channels and chaincodes in Fabric's formats.
 
 use crate::chaincode::{self, Package};
 use crate::channel::{self, AddressForm, Encoding, Faults, Signable, WantedConfig};
@@ -17,8 +18,9 @@ use std::collections::BTreeMap;
 pub(crate) struct BundleContent {
     /// The bundle that follows from public files only.
     pub public: Bundle,
+    /// The chaincode packages that the orgs install, except those that could not be packed.
     pub packages: Vec<Packed>,
-    /// Its errors say why packages are missing.
+    /// The problems of packing chaincodes. Each error says why a package is missing.
     pub packing_problems: Problems,
 }
 
@@ -31,6 +33,8 @@ pub(crate) struct Packed {
 }
 
 impl BundleContent {
+    /// Encodes the channels and packs the chaincodes of a network. A chaincode that cannot be
+    /// packed is no failure here: its problem is kept in `packing_problems`.
     pub(crate) fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
         let mut packing_problems = Problems::new();
         let packages = pack(generated, &mut packing_problems)?;
@@ -55,7 +59,8 @@ impl BundleContent {
         })
     }
 
-    /// See [`crate::pipeline::Build::bundle`].
+    /// The bundle with the CAs and revocations of `wallets`, which are in the order of the
+    /// network's orgs. Fails if a chaincode could not be packed.
     pub(crate) fn bundle(
         &self,
         generated: &Generated,
@@ -78,7 +83,8 @@ impl BundleContent {
         })
     }
 
-    /// The bundle of agents. It depends only on public files.
+    /// The JSON of the bundle that agents get. It depends only on public files. Fails if a
+    /// chaincode could not be packed, or if the bundle would contain a private key.
     pub(crate) fn bundle_text(
         &self,
         generated: &Generated,
@@ -143,7 +149,7 @@ fn pack(generated: &Generated, problems: &mut Problems) -> Result<Vec<Packed>, S
 }
 
 fn desired(generated: &Generated, wallets: &[Wallet]) -> Desired {
-    let first_blocks = generated.stores.new_lock.first_blocks();
+    let first_blocks = generated.stores.new_lock.genesis_fingerprints();
     Desired::with_tls_keys(&generated.network, wallets, first_blocks, |node| {
         let public = generated.material.public().node(node.id);
         Some(public.tls.certificate.key_fingerprint.clone())
@@ -166,7 +172,8 @@ fn plan_facts(generated: &Generated, desired: &Desired, packages: &[Packed]) -> 
     facts
 }
 
-/// Tries each channel and its chaincodes with the project's identities.
+/// Tries each channel and its chaincodes with the project's identities, and returns what would
+/// fail, by channel name.
 pub(crate) fn faults(
     network: &Network,
     material: &Material,
@@ -201,8 +208,12 @@ fn add_keys(generated: &Generated, desired: &Desired, facts: &mut PlanFacts) {
     }
     for (org, wanted) in network.orgs.iter().zip(&desired.orgs) {
         let public = generated.material.public().org(org.id);
-        // Those of a dropped CA are not undone.
-        let retired: Vec<_> = public.former.iter().map(RetiredCa::revocations).collect();
+        // The revocations of a retired CA stay in force.
+        let retired: Vec<_> = public
+            .retired_cas
+            .iter()
+            .map(RetiredCa::revocations)
+            .collect();
         let all = retired.iter().chain([&public.revocations]);
         let revoked = all.flat_map(Revocations::names).collect();
         facts.revocations.insert(wanted.name.clone(), revoked);
@@ -223,13 +234,14 @@ fn public_wallets(generated: &Generated) -> Vec<Wallet> {
         .collect()
 }
 
-/// The configuration of each channel in the files.
+/// Encodes the configuration of each channel as the files define it, by channel name. Reports only
+/// errors.
 pub(crate) fn configs(
     network: &Network,
     material: &Material,
     problems: &mut Problems,
 ) -> Result<BTreeMap<String, WantedConfig>, Stop> {
-    // Other messages guess what a running channel has. A plan knows it.
+    // Warnings and notes only guess what a running channel has, whereas a plan knows it.
     let mut found = Problems::new();
     let configs = encode_configs(network, material, &mut found);
     found.retain(|problem| problem.severity == Severity::Error);
@@ -258,7 +270,7 @@ fn encode_configs(
         .collect())
 }
 
-/// See [`Payload::genesis_artifacts`].
+/// Each channel's genesis block, or the `ConfigUpdate` that creates the channel, by channel name.
 fn genesis_artifacts(
     generated: &Generated,
     problems: &mut Problems,

@@ -2,7 +2,7 @@
 //! edit into the diff of the manifests.
 
 use super::bundle::{BundleContent, Packed};
-use crate::channel::{ChannelBlock, first_block};
+use crate::channel::{ChannelBlock, read_genesis_block};
 use crate::desired;
 use crate::pipeline::Generated;
 use crate::render::Descriptions;
@@ -14,7 +14,8 @@ use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 impl BundleContent {
-    /// A file of YAML for each channel, each genesis block and each chaincode.
+    /// The ConfigMaps with a YAML file for each channel, genesis block and chaincode, and with the
+    /// backup key and the settings of Fabric CAs.
     pub(crate) fn descriptions(&self, generated: &Generated) -> Result<Descriptions, Stop> {
         let network = &generated.network;
         let mut config_maps = BTreeMap::<_, BTreeMap<_, _>>::new();
@@ -31,10 +32,10 @@ impl BundleContent {
             let block = blocks.find(|block| block.channel == *name);
             let mut content = self.channel(channel, block);
             if let Some(block) = block {
-                let first = first_block(&block.bytes).map_err(Stop::Internal)?;
+                let first = read_genesis_block(&block.bytes).map_err(Stop::Internal)?;
                 match &block.newest {
                     None => {
-                        content.extend(first.other_rights_than(&self.public.payload.configs[name]))
+                        content.extend(first.other_rights_than(&self.public.payload.configs[name]));
                     }
                     Some(newest) if newest.content.number > 0 => {
                         add("channel", name, "newest", newest.content.in_words().into());
@@ -137,7 +138,7 @@ impl BundleContent {
             .into_iter()
             .map(|defined| {
                 (
-                    defined.of.name.as_str().into(),
+                    defined.channel.name.as_str().into(),
                     definition(network, defined).into(),
                 )
             })
@@ -161,8 +162,9 @@ impl BundleContent {
     }
 }
 
-/// The settings of a Fabric CA are in a Secret, which reviewers cannot read, because these fields
-/// can contain passwords (fabric-ca `cmd/fabric-ca-server/config.go`).
+/// Replaces the values that can contain passwords in the settings of a Fabric CA (fabric-ca
+/// `cmd/fabric-ca-server/config.go`). Because of them, the real settings are in a Secret, which
+/// reviewers cannot read.
 fn hide_passwords(settings: &mut Value) {
     const PRIVATE: [&str; 6] = ["pass", "pin", "secret", "datasource", "url", "auth"];
     match settings {
@@ -180,7 +182,13 @@ fn hide_passwords(settings: &mut Value) {
     }
 }
 
-fn definition(network: &Network, Defined { chaincode, of }: Defined<'_>) -> Mapping {
+fn definition(
+    network: &Network,
+    Defined {
+        chaincode,
+        channel: of,
+    }: Defined<'_>,
+) -> Mapping {
     let policy = match &of.endorsement {
         None => "the default of the channel".to_owned(),
         Some(Endorsement::Signature(policy)) => policy.to_string(),

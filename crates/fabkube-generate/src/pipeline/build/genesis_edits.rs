@@ -1,6 +1,6 @@
-//! Notices edits that make the files differ from a saved genesis block, and that the pipe cannot
-//! deploy. A running channel differs from its block permanently, so the lock file records each edit,
-//! and only the render that records it reports it.
+//! Notices edits that make the files differ from a saved genesis block, and that `kubectl apply`
+//! cannot deploy. A running channel differs from its block permanently, so the lock file records
+//! each edit, and only the render that records it reports it.
 
 use super::bundle::BundleContent;
 use super::jobs::PreparedChannel;
@@ -55,7 +55,8 @@ pub(crate) fn find(
     all
 }
 
-/// The name of a setting for users. They do not know consenters by their keys, so all have one name.
+/// The name of a setting for users. They do not know consenters by their keys, so all consenters
+/// have one name.
 fn part_name(subject: &str) -> String {
     if subject.starts_with("/Channel/Orderer consenter ") {
         "the consenters".to_owned()
@@ -66,7 +67,7 @@ fn part_name(subject: &str) -> String {
     }
 }
 
-/// How a running network gets an edit. The later variants take precedence in a message.
+/// The way to get an edit into a running network. Later variants take precedence in a message.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Remedy {
     Apply,
@@ -79,7 +80,8 @@ enum Remedy {
 }
 
 impl Remedy {
-    /// `comparison` is that of the block with the files; `None` if no update leads to them.
+    /// Chooses the remedy from the comparison of a genesis block with the files, which is `None` if
+    /// no update leads to them.
     fn of(comparison: Option<&Comparison>) -> Self {
         let Some(comparison) = comparison else {
             return Self::Undo;
@@ -108,8 +110,8 @@ impl Remedy {
     }
 }
 
-/// The note about the edits that the new lock file has and the old one lacks; `None` if the pipe
-/// can deploy all of them.
+/// The note about the edits that the new lock file has and the old one lacks; `None` if `kubectl
+/// apply` can deploy all of them.
 pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Problem> {
     let Generated {
         network, stores, ..
@@ -178,7 +180,8 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
     Some(Problem::new(Code::BlockDiffers, message).help(help))
 }
 
-/// A channel's genesis block beside its files; `None` if no update leads from one to the other.
+/// Compares a channel's genesis block with the files; `None` if no update leads from one to the
+/// other.
 fn compare(channel: &Channel, content: &BundleContent) -> Option<Comparison> {
     let block = &content.public.payload.genesis_artifacts[&channel.name];
     let block =

@@ -1,4 +1,11 @@
-//! Builds everything that a network deploys, in one pass and in memory.
+//! The third stage: runs the `generate` stage, and renders every object that a network deploys, in
+//! one pass and in memory.
+//!
+//! - `bundle` encodes the channels, packs the chaincodes, and builds the bundle for `apply` and for
+//!   agents.
+//! - `descriptions` describes channels and chaincodes in ConfigMaps, for the diffs of manifests.
+//! - `genesis_edits` notices edits since a genesis block that `kubectl apply` cannot deploy.
+//! - `jobs` renders the Jobs, with their scripts and files.
 
 pub(crate) mod bundle;
 mod descriptions;
@@ -16,12 +23,15 @@ use fabkube_model::diag::{Problem, Problems, Severity, Stop};
 use fabkube_model::network::Network;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The result of [`build`]. To keep it, save [`Generated::stores`].
+/// The keys, blocks and rendered objects of a network, in memory: the result of [`build`]. To keep
+/// the new keys and blocks, save [`Generated::stores`].
 pub struct Build {
     pub generated: Generated,
-    /// By channel.
+    /// What would fail in each channel, by channel name.
     pub faults: BTreeMap<String, Faults>,
+    /// The channels and chaincodes in Fabric's formats, from which bundles are built.
     pub(crate) content: BundleContent,
+    /// All rendered objects, including those that only Jobs need.
     pub(crate) objects: Vec<Object>,
 }
 
@@ -62,7 +72,9 @@ pub fn build(
     Ok(build)
 }
 
-/// Like [`build`], for backups and repairs, which must also work for a network with faults.
+/// Builds a network as [`build`] does, but does not report the faults of channels, chaincodes that
+/// cannot be packed, or the state of the project's files. Backups and repairs must also work for
+/// such a network.
 pub fn build_despite_faults(
     options: BuildOptions<'_>,
     network: Network,
@@ -75,7 +87,7 @@ pub fn build_despite_faults(
     } = &generated;
     let renderer = Renderer::new(network, material, templates)?;
 
-    let mut of_templates = Problems::new();
+    let mut template_problems = Problems::new();
     let (channels, mut objects) = rayon::join(
         || {
             let content = BundleContent::new(&generated, problems)?;
@@ -91,11 +103,11 @@ pub fn build_despite_faults(
             renderer.network(
                 &generated.artifacts,
                 &generated.package_ids,
-                &mut of_templates,
+                &mut template_problems,
             )
         },
     );
-    problems.append(of_templates);
+    problems.append(template_problems);
     let (content, faults, descriptions) = channels?;
     problems.stop_on_errors()?;
     mark_secrets_for_jobs(network, &mut objects);
@@ -135,6 +147,7 @@ pub fn build_despite_faults(
     })
 }
 
+/// Sets `is_for_jobs` on the administrators' Secrets that only Jobs and flows mount.
 fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
     let mut secrets = BTreeSet::new();
     for org in &network.orgs {
@@ -156,12 +169,14 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 }
 
 impl Build {
-    /// The note for a render that records edits since a genesis block which the pipe cannot deploy.
+    /// The note about new edits that make the files differ from a genesis block, and that `kubectl
+    /// apply` cannot deploy; `None` if there are none.
     pub fn note_on_genesis_edits(&self) -> Option<Problem> {
         genesis_edits::note(&self.generated, &self.content)
     }
 
-    /// What `render` prints: all objects, or those of `apply` if the network has no Jobs.
+    /// The manifests that `render` prints, and the unsaved keys and blocks. Objects that only Jobs
+    /// need are left out if the network has no Jobs.
     pub fn into_manifests(
         mut self,
         secrets: SecretsMode,
@@ -184,7 +199,7 @@ impl Build {
         jobs.map(|job| job.manifest.name.as_str())
     }
 
-    /// What `apply` creates: all objects but the Jobs and their Secrets.
+    /// The manifests that `apply` creates: all objects but the Jobs and those that only Jobs need.
     pub fn manifests_without_jobs(
         &self,
         secrets: SecretsMode,
@@ -199,8 +214,8 @@ impl Build {
         )
     }
 
-    /// The desired network, and everything that actions send. `wallets` are in the order of the
-    /// network's orgs. Fails if a chaincode cannot be packed.
+    /// The desired network, the facts for its plans, and everything that actions send. `wallets`
+    /// are in the order of the network's orgs. Fails if a chaincode cannot be packed.
     pub fn bundle(&self, wallets: &[Wallet], problems: &mut Problems) -> Result<Bundle, Stop> {
         self.content.bundle(&self.generated, wallets, problems)
     }

@@ -1,4 +1,8 @@
-//! Reads the keys and blocks of a network, and generates the missing ones in memory.
+//! The second stage: reads the keys and genesis blocks of a network, and generates the missing ones
+//! in memory. The changes wait in [`Stores`] until they are saved.
+//!
+//! - `namespace` refuses stored genesis blocks that name the orderers of another namespace.
+//! - `new_network` sets aside the stored keys and blocks that `--new-network` cannot use.
 
 mod namespace;
 mod new_network;
@@ -13,17 +17,22 @@ use fabkube_model::network::{Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 
-/// A network with its keys, blocks and package IDs.
+/// A network with its keys, genesis blocks and package IDs: the result of [`generate()`].
 pub struct Generated {
     pub network: Network,
+    /// The keys and certificates of the network, stored or new.
     pub material: Material,
+    /// The genesis blocks of the network, stored or new.
     pub artifacts: Artifacts,
+    /// The TLS CA chain of each org whose chaincode servers use TLS, as PEM.
     pub tls_chains: TlsChains,
     pub package_ids: PackageIds,
+    /// The unsaved keys, blocks and lock file.
     pub stores: Stores,
 }
 
-/// Generates all that the manifests of a network contain.
+/// Reads or generates in memory the keys, genesis blocks, node ports and package IDs that the
+/// manifests of a network contain. Writes nothing.
 pub fn generate(
     options: BuildOptions<'_>,
     network: Network,
@@ -55,7 +64,8 @@ pub fn generate(
     })
 }
 
-/// Generates the keys of a network, and the genesis block of each channel.
+/// Reads the keys of a network and the genesis block of each channel, and adds the missing ones to
+/// `stores`.
 pub(crate) fn keys_and_blocks(
     options: BuildOptions<'_>,
     network: &Network,
@@ -74,7 +84,7 @@ pub(crate) fn keys_and_blocks(
     if options.mode == BuildMode::Frozen {
         history.require_all(network, &stores.blocks, problems);
     }
-    // Missing certificates of other members come first.
+    // The user must fix missing certificates of other members before the founders are checked.
     let lacks_member =
         |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
     if !options.creates_shared_channels && !problems.iter().any(lacks_member) {
@@ -95,11 +105,12 @@ pub(crate) fn keys_and_blocks(
         problems,
     )?;
     artifacts.remember(&mut stores.new_lock);
-    stores.additions.blocks.clone_from(&artifacts.made);
+    stores.additions.blocks.clone_from(&artifacts.created_files);
     Ok((material, artifacts))
 }
 
-/// Generates only keys. `stage` is the one that the network was resolved for.
+/// Reads the keys of a network, and generates the missing ones in memory, but no genesis blocks.
+/// `stage` is the one that the network was resolved for.
 pub(crate) fn keys(
     options: BuildOptions<'_>,
     network: &Network,
@@ -173,13 +184,14 @@ fn provision(
     }
 
     stores.key_lifetime = KeyLifetime::of(&material, options, network, &stores.old_lock);
-    material.remember(network, &mut stores.new_lock);
+    material.record_in_lock(network, &mut stores.new_lock);
     lock_file::remember_choices(network, &mut stores.new_lock);
-    stores.additions.keys = material.made().to_vec();
+    stores.additions.keys = material.generated_paths().to_vec();
     Ok(material)
 }
 
-/// The existing keys of a network, whose certificates must fit its addresses.
+/// Reads the existing keys of a network, and generates none. Fails if some are missing, or if their
+/// certificates do not fit the network's addresses.
 pub fn deployed_material(
     project: &Project,
     network: &Network,
@@ -190,7 +202,8 @@ pub fn deployed_material(
     Ok(material)
 }
 
-/// The orderers in the stored blocks of the channels that a network follows.
+/// Reads the orderers of the channels that a network follows from the stored blocks of these
+/// channels.
 pub fn imported_orderers(
     project: &Project,
     network: &Network,
@@ -200,7 +213,8 @@ pub fn imported_orderers(
     channel::imported_orderers(network, &store, problems)
 }
 
-/// The existing keys of a network, whatever its blocks and addresses are.
+/// Reads the existing keys of a network, and generates none. Does not check them against its
+/// genesis blocks or addresses.
 pub(crate) fn stored_material(
     project: &Project,
     network: &Network,

@@ -1,6 +1,6 @@
-//! Refuses first blocks that lead to the orderers of another namespace.
+//! Refuses genesis blocks that lead to the orderers of another namespace.
 
-use crate::channel::first_block;
+use crate::channel::read_genesis_block;
 use fabkube_model::diag::{Code, Place, Problem, Stop, start_again_or};
 use fabkube_model::network::{Channel, HostPort, Network, Node, Role, addresses};
 use fabkube_model::project::Project;
@@ -11,11 +11,13 @@ use std::path::PathBuf;
 /// An orderer that a block expects in another namespace.
 struct Moved<'a> {
     node: &'a Node,
+    /// The namespace that the block has for the orderer.
     from: String,
 }
 
-/// Fails if nodes would dial the orderers of another network. Peers may move, because an update
-/// corrects the anchor peers.
+/// Fails if a stored genesis block has the network's orderers in another namespace, because nodes
+/// would dial those of another network. Peers may move, because an update corrects the anchor
+/// peers.
 pub(crate) fn check_blocks(
     project: &Project,
     network: &Network,
@@ -27,7 +29,7 @@ pub(crate) fn check_blocks(
         let file = PathBuf::from(channel.file());
         // A later step reports blocks that cannot be read.
         if let Ok(Some(bytes)) = blocks.read(&file)
-            && let Ok(block) = first_block(&bytes)
+            && let Ok(block) = read_genesis_block(&bytes)
             && let Some(moved) = moved(network, channel, &block.addresses)
         {
             first.get_or_insert(moved);
@@ -55,6 +57,8 @@ pub(crate) fn check_blocks(
         .into())
 }
 
+/// An orderer that a block's addresses put in another namespace. `None` if there is none, or if the
+/// block has any orderer in its present namespace.
 fn moved<'a>(network: &'a Network, channel: &Channel, in_block: &[HostPort]) -> Option<Moved<'a>> {
     let mut moved = None;
     for node in network.nodes().filter(|node| node.role == Role::Orderer) {

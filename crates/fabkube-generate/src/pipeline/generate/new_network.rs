@@ -12,8 +12,9 @@ use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
 use std::path::Path;
 
-/// For a new network, takes out of the stores what it cannot use, in memory. The usual stages then
-/// generate what is missing. A run for [`Stage::Keys`] keeps no block at all.
+/// With `--new-network`, takes the keys and blocks that the new network cannot use out of the
+/// stores, in memory; otherwise does nothing. The usual stages then generate what is missing. A run
+/// for [`Stage::Keys`] keeps no genesis block, not even that of a shared channel.
 pub(crate) fn prepare(
     options: BuildOptions<'_>,
     network: &Network,
@@ -70,15 +71,16 @@ pub(crate) fn prepare(
     Ok(())
 }
 
-/// Whether the keys belong to another namespace or environment. Two networks that can run at the
-/// same time must not accept each other's members.
+/// Whether the stored keys belong to another namespace or environment. Two networks that can run at
+/// the same time must not accept each other's members.
 fn may_run_beside(
     project: &Project,
     network: &Network,
     former: &Lock,
     stores: &Stores,
 ) -> Result<bool, Stop> {
-    // The lock file does not know the previews of `-s`, and cryptogen's certificates name no namespace.
+    // The lock file does not know the previews of `-s`, and cryptogen's certificates name no
+    // namespace, so both are checked.
     for org in &network.orgs {
         let dir = lock::key(&org.dir());
         let here = Lock::deployed_key(&org.namespace, "");
@@ -96,9 +98,9 @@ fn may_run_beside(
     )
 }
 
-/// The channel of a genesis block, if other companies may have the same block.
+/// The channel name in a genesis block, if other companies may have the same block.
 fn shared_channel(block: &[u8], network: &Network, former: &Lock) -> Option<String> {
-    let block = channel::first_block(block).ok()?;
+    let block = channel::read_genesis_block(block).ok()?;
     let is_ours = |id: &str| {
         network.orgs.iter().any(|org| org.msp_id == id)
             || former.orgs.values().any(|org| org.msp_id == id)

@@ -14,8 +14,8 @@ use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-/// Fails if the selected environment has something that belongs to another one. A new network
-/// may have its keys, because it replaces them.
+/// Fails if the selected environment shares keys, a namespace, an address or a place for backups
+/// with another one. A new network may share keys, because it replaces them.
 pub(crate) fn check_isolation(
     project: &Project,
     network: &Network,
@@ -40,7 +40,7 @@ pub(crate) fn check_isolation(
             network: project.network.clone(),
             ..Project::in_dir(&project.dir)
         });
-        // Each of these causes the next.
+        // Each of these conflicts causes the next, so only the first is reported.
         let shared_key = match policy {
             LockPolicy::Replace => None,
             _ => own.shared_key(&other),
@@ -56,15 +56,17 @@ pub(crate) fn check_isolation(
     problems.stop_on_errors()
 }
 
-/// The objects of the environments that have been checked so far.
+/// The objects of the environments that have been checked so far, to find those that two
+/// environments render.
 #[derive(Default)]
 pub struct RenderedObjects {
-    /// The environment that renders each kind, namespace and name.
+    /// The name of the environment that renders each object, by kind, namespace and name.
     owners: BTreeMap<(String, Option<String>, String), String>,
 }
 
 impl RenderedObjects {
-    /// Adds those of an environment. Reports one for each template with objects that are taken.
+    /// Records the objects of an environment. Reports a problem for each template with an object
+    /// that another environment has rendered.
     pub fn add(&mut self, environment: &str, manifests: &[Manifest], problems: &mut Problems) {
         let mut reported = BTreeSet::new();
         for manifest in manifests {
@@ -91,23 +93,24 @@ impl RenderedObjects {
     }
 }
 
-/// What only one environment may have.
+/// The keys, namespaces, addresses and backup location of an environment, which no other may have.
 struct Footprint {
     name: String,
     project: Project,
-    /// Public keys, or their fingerprints.
+    /// The environment's public keys, or their fingerprints.
     keys: BTreeSet<String>,
     namespaces: BTreeSet<String>,
-    /// Where applications get the keys of users.
+    /// The namespaces in which applications get the keys of users.
     secret_namespaces: BTreeSet<String>,
-    /// Of exposed nodes and external databases.
+    /// The addresses of exposed nodes and external databases.
     addresses: BTreeSet<HostPort>,
-    /// A URL or an absolute path, with `/` at its end.
+    /// The URL or absolute path of the backups, with `/` at its end; `None` for a volume claim.
     backups: Option<String>,
 }
 
 impl Footprint {
-    /// A mistake in one environment must not stop the others. Its lock file still protects it.
+    /// Reads the footprint of another environment, and ignores its problems: a mistake in one
+    /// environment must not stop the others. Its lock file still protects it.
     fn read(project: &Project) -> Self {
         let lock = lock_file::load(project, &mut Problems::new()).unwrap_or_default();
         let ignored = &mut Problems::new();
@@ -150,7 +153,8 @@ impl Footprint {
         }
     }
 
-    /// It is the same from both sides, so that `check` reports it once.
+    /// The problem that two environments have the same `what`, placed at the `file` of each. It is
+    /// equal from both sides, so that `check` reports it once.
     fn clash(&self, other: &Self, code: Code, what: &str, file: &str) -> Problem {
         let mut both = [self, other];
         both.sort_by_key(|one| &one.name);
@@ -182,8 +186,9 @@ impl Footprint {
         ))
     }
 
-    /// Even Secrets with different names cannot share a namespace, because `apply` deletes those
-    /// that its own files do not have.
+    /// The problem of two environments with Secrets in one namespace, if any. Even Secrets with
+    /// different names cannot share it, because `apply` deletes those that its own files do not
+    /// have.
     fn shared_secret_namespace(&self, other: &Self) -> Option<Problem> {
         let [own, theirs] = [self, other].map(|one| &one.namespaces | &one.secret_namespaces);
         let name = own.intersection(&theirs).next()?;
@@ -196,6 +201,8 @@ impl Footprint {
         )
     }
 
+    /// The problem of an address that both environments have, or that `network` names although it
+    /// belongs to `other`; `None` if there is no such address.
     fn foreign_address(&self, network: &Network, other: &Self) -> Option<Problem> {
         if let Some(address) = self.addresses.intersection(&other.addresses).next() {
             let what = format!("address `{address}`");
@@ -226,6 +233,8 @@ impl Footprint {
         ))
     }
 
+    /// Whether an address is one of this environment's, or names a Service in one of its
+    /// namespaces.
     fn has(&self, address: &HostPort) -> bool {
         let host = addresses::plain(&address.host);
         self.addresses.contains(address)
@@ -250,6 +259,7 @@ impl Footprint {
     }
 }
 
+/// The addresses of a network's exposed nodes and external databases.
 fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
     let mut all = BTreeSet::new();
     for exposure in network.exposures() {
@@ -265,14 +275,15 @@ fn outer_addresses(network: &Network) -> BTreeSet<HostPort> {
             all.extend(database.address.parse::<HostPort>());
         }
     }
-    // These mean something else in each namespace, or on each machine.
+    // Short names and loopback addresses mean something else in each namespace or on each machine.
     all.retain(|address| {
         address.host.contains(['.', ':']) && !addresses::is_loopback(&address.host)
     });
     all
 }
 
-/// `None` for a claim, which is in the environment's own namespace.
+/// The URL or absolute path of a network's backups, with `/` at its end. `None` for a volume claim,
+/// which is in the environment's own namespace.
 fn place_of_backups(project: &Project, network: &Network) -> Option<String> {
     let place = match &network.agents.backups.store {
         backup::BackupLocation::Claim { .. } => return None,

@@ -1,4 +1,8 @@
-//! Reads a project. Nothing here generates or writes anything.
+//! The first stage: reads the user's files and the lock file, and resolves them into a [`Network`].
+//! Nothing here generates or writes anything.
+//!
+//! - `environments` checks that the environments of a project share no keys, namespaces, addresses,
+//!   backups or objects.
 
 pub(crate) mod environments;
 
@@ -13,13 +17,14 @@ use fabkube_model::network::{Addressing, Network, Stage};
 use fabkube_model::project::{ChannelChoice, Project};
 use fabkube_model::store::Store;
 
-/// The network that a project describes.
+/// Reads a project, and resolves the whole network that it describes. Fails if the files have
+/// errors.
 pub fn network(project: &Project, problems: &mut Problems) -> Result<Network, Stop> {
     network_for(project, Stage::Deployment, problems)
 }
 
 impl BuildOptions<'_> {
-    /// Like [`network`], with the lock file as these options treat it.
+    /// Reads the project and resolves its whole network, with the lock policy of these options.
     pub fn network(&self, problems: &mut Problems) -> Result<Network, Stop> {
         read(
             self.project,
@@ -30,8 +35,8 @@ impl BuildOptions<'_> {
     }
 }
 
-/// The part of a network that a command needs. It never leaves the pipeline, so all other code can
-/// rely on a whole network.
+/// Reads a project, and resolves its network only up to `stage`. Such a partial network never
+/// leaves this crate, so other crates can rely on a whole one.
 pub(crate) fn network_for(
     project: &Project,
     stage: Stage,
@@ -40,21 +45,23 @@ pub(crate) fn network_for(
     read(project, stage, LockPolicy::Use, problems)
 }
 
+/// Reads a project with a policy for its lock file, and resolves its network up to `stage`. Checks
+/// it against the other environments, and keeps only the channel of `--channel`, if there is one.
 pub(crate) fn read(
     project: &Project,
     stage: Stage,
     policy: LockPolicy,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    let mut of_lock = Problems::new();
+    let mut lock_problems = Problems::new();
     let (inputs, lock) = rayon::join(
         || fabkube_model::input::load(project, problems),
-        || Lock::load(&project.lock_file(), policy, &mut of_lock),
+        || Lock::load(&project.lock_file(), policy, &mut lock_problems),
     );
     let inputs = inputs?;
-    problems.append(of_lock);
+    problems.append(lock_problems);
     let mut lock = match lock {
-        // Its problems are reported together with those of the network.
+        // The problems of the lock file are reported together with those of the network.
         Err(Stop::Reported) => Lock::default(),
         loaded => loaded?,
     };
@@ -66,13 +73,14 @@ pub(crate) fn read(
     }
     check_isolation(project, &network, &lock, policy, problems)?;
     match &project.channel {
-        Some(choice) => only(network, choice, problems),
+        Some(choice) => select_channel(network, choice, problems),
         None => Ok(network),
     }
 }
 
-/// The network that the files describe. Without keys in `fabkube.lock`, keys from other tools
-/// decide how nodes are dialled, and a stored genesis block has the name of the system channel.
+/// Resolves files that are already read into a network. If `fabkube.lock` has no keys, it first
+/// completes `lock`: keys from other tools decide how nodes are dialled, and a stored genesis block
+/// gives the name of the system channel.
 pub(crate) fn resolve(
     project: &Project,
     inputs: &Inputs,
@@ -93,7 +101,7 @@ pub(crate) fn resolve(
         && crypto::lacks_service_sans(network, &keys)?
     {
         lock.addressing = "domain".into();
-        // This finds the same problems again.
+        // The second attempt finds the same problems again, so those of the first are dropped.
         return fabkube_model::network::resolve(inputs, lock, stage, problems);
     }
     problems.append(found);
@@ -124,8 +132,8 @@ fn revise_servers(
     }
 }
 
-/// Keeps only the channel that the user named.
-fn only(
+/// Keeps only the channel that the user named. Fails if the network has no such channel.
+fn select_channel(
     mut network: Network,
     choice: &ChannelChoice,
     problems: &mut Problems,

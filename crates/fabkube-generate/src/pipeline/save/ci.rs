@@ -13,16 +13,16 @@ use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// What becomes of the keys that a run generates.
+/// Whether the keys that a run generates outlive that run, which matters in a CI job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum KeyLifetime {
-    /// The user keeps them.
+    /// The user keeps the new keys, or there are none.
     #[default]
     Kept,
-    /// They end with the CI job. That is intended: the user has asked for a new network, or git
-    /// ignores the project's lock file.
+    /// The new keys end with the CI job. That is intended: the user has asked for a new network, or
+    /// git ignores the project's lock file.
     Disposable,
-    /// They would end with the CI job by mistake, so they must not be saved or deployed.
+    /// The new keys would end with the CI job by mistake, so they must not be saved or deployed.
     Lost,
 }
 
@@ -52,7 +52,8 @@ impl KeyLifetime {
         }
     }
 
-    /// What a command that saves these keys has to report.
+    /// The problem that a command must report before it saves keys with this lifetime; `None` if
+    /// the user keeps them.
     pub(crate) fn problem_of_saving(self) -> Option<Problem> {
         match self {
             Self::Kept => None,
@@ -90,7 +91,8 @@ fn how_to_keep_keys() -> Advice {
     )
 }
 
-/// Whether git tracks a file that defines an org. Otherwise, the job has written the project itself.
+/// Whether git tracks a file that defines an org. Otherwise, the CI job has written the project
+/// itself.
 fn tracks_crypto_config(project: &Project, network: &Network) -> bool {
     let files: BTreeSet<&str> = network.orgs.iter().map(|org| org.place.name()).collect();
     files.into_iter().any(|file| {

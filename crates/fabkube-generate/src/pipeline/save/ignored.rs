@@ -16,8 +16,9 @@ use fabkube_model::words::count;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// What to commit after a render has saved a new lock file; `None` if git ignores that file. Warns
-/// about private keys that git would commit, even if the project is not a repository yet.
+/// The advice on what to commit after a render has saved a new lock file; `None` if git ignores
+/// that file. Warns about private keys that git would commit, even if the project is not a
+/// repository yet.
 pub fn commit_advice(
     project: &Project,
     saved: &Saved,
@@ -49,8 +50,8 @@ pub fn commit_advice(
     )))
 }
 
-/// Adds one warning with all files that a clone needs, but that git ignores. Git can only be asked about files that exist, so a call
-/// after saving replaces the warning of an earlier call.
+/// Adds one warning with all files that a clone needs, but that git ignores. Git can only be asked
+/// about files that exist, so a call after saving replaces the warning of an earlier call.
 pub fn warn_of_ignored(
     project: &Project,
     network: &Network,
@@ -87,6 +88,7 @@ pub fn warn_of_ignored(
     Ok(())
 }
 
+/// The files that a clone needs, but that git ignores. Empty if the whole project is outside git.
 fn ignored_files(
     dir: &Dir,
     project: &Project,
@@ -115,7 +117,8 @@ fn ignored_files(
     Ok(ignored)
 }
 
-/// The user's own files. Those of `-f` are left out, because they are often personal.
+/// The paths of the files that the user has written. Those of `-f` are left out, because they are
+/// often personal.
 fn user_files(project: &Project, network: &Network, templates: &Templates) -> BTreeSet<PathBuf> {
     let mut files = input_files::paths(project, network, templates);
     for chaincode in &network.chaincodes {
@@ -150,7 +153,8 @@ fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
     paths
 }
 
-/// Only known names count, because a private key can have any other, and must stay ignored.
+/// Whether a generated file is known to be public, such as a certificate or a block. Only known
+/// names count, because a private key can have any other, and must stay ignored.
 fn is_public(file: &Path) -> bool {
     let name = fs::slashed(file);
     let folder = fs::slashed(fs::parent(file));

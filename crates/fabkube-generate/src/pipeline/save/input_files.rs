@@ -60,7 +60,8 @@ pub(crate) fn warn_of_missing(
     Ok(())
 }
 
-/// Lists the present files in the new lock file. Call it after all other changes of that file.
+/// Lists the user's existing files in the new lock file. Call it after all other changes of the
+/// lock file.
 pub(crate) fn record(
     project: &Project,
     network: &Network,

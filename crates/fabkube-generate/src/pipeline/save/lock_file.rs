@@ -1,5 +1,5 @@
-//! Remembers previous runs: the lock file and the node ports in it. `crypto` and `channel` read the
-//! stored keys and blocks.
+//! Reads and updates the lock file, which remembers the node ports and other choices of previous
+//! runs. The modules `crypto` and `channel` record the keys and blocks in it.
 
 use crate::channel::AddressForm;
 use crate::crypto;
@@ -16,9 +16,9 @@ pub(crate) fn load(project: &Project, problems: &mut Problems) -> Result<Lock, S
     Lock::load(&project.lock_file(), LockPolicy::Use, problems)
 }
 
-/// Records how far the cluster has come with new CAs, so that commands without access to the
-/// cluster use the same keys.
-pub fn save_stages(
+/// Writes the progress of CA replacements in the cluster to the lock file, so that commands without
+/// access to the cluster use the same keys.
+pub fn save_ca_rotations(
     project: &Project,
     replacing: &Replacements,
     problems: &mut Problems,
@@ -28,13 +28,14 @@ pub fn save_stages(
     lock.save(&project.lock_file())
 }
 
-/// [`crate::desired::Desired::first_blocks`], for commands that do not read the blocks.
+/// The fingerprints of the present and former genesis blocks in the lock file, for commands that do
+/// not read the blocks.
 pub fn locked_blocks(project: &Project, problems: &mut Problems) -> Result<BTreeSet<String>, Stop> {
-    Ok(load(project, problems)?.first_blocks())
+    Ok(load(project, problems)?.genesis_fingerprints())
 }
 
-/// The namespaces that nodes were rendered for. They are only for messages, because an edit of the
-/// lock file must not widen what a command changes.
+/// The namespaces that nodes were rendered for, according to the lock file. They are only for
+/// messages, because an edit of the lock file must not widen what a command changes.
 pub fn locked_namespaces(
     project: &Project,
     problems: &mut Problems,
@@ -43,7 +44,8 @@ pub fn locked_namespaces(
     Ok(lock.namespaces().map(str::to_owned).collect())
 }
 
-/// Only `plan` and `apply` can see whether the cluster is in the same stage.
+/// Warns about each org whose CA replacement is unfinished in the lock file. Only `plan` and
+/// `apply` can see whether the cluster is in the same stage.
 pub(crate) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
     for org in lock.replacing.keys() {
         let message = format!("a CA of `{org}` is being replaced, so old keys are still in use");
@@ -69,7 +71,8 @@ pub(crate) fn remember_choices(network: &Network, lock: &mut Lock) {
     }
 }
 
-/// Records [`Lock::guessed_channels`].
+/// Records the profile of each channel that fabkube has named and that a transaction creates, in
+/// [`Lock::guessed_channels`].
 pub(crate) fn remember_guesses(network: &Network, lock: &mut Lock) {
     lock.guessed_channels = network
         .channels
@@ -81,9 +84,10 @@ pub(crate) fn remember_guesses(network: &Network, lock: &mut Lock) {
         .collect();
 }
 
-/// Reports node ports that are not allotted yet. Others use these ports, so they must not change,
-/// and this command cannot record new ones.
-pub(crate) fn needs_ports(
+/// Fails if the output has deployed addresses, and their node ports are not in the lock file yet.
+/// It is for commands that cannot record new ports: others use these ports, so they must not
+/// change.
+pub(crate) fn require_allotted_ports(
     project: &Project,
     network: &Network,
     problems: &mut Problems,
@@ -94,7 +98,8 @@ pub(crate) fn needs_ports(
     problems.stop_on_errors()
 }
 
-/// If the lock file is lost, the previous node ports are unknown, and others may use them.
+/// The problem to report if a network has node ports and keys, but has lost its lock file: the
+/// previous ports are then unknown, and others may use them. `None` otherwise.
 pub(crate) fn lost_ports(
     options: BuildOptions<'_>,
     network: &Network,
@@ -112,7 +117,8 @@ pub(crate) fn lost_ports(
     Ok(certificate.map(|file| problem.at(&Place::file(&file)).help(help)))
 }
 
-/// Adds new node ports to the lock file, because others use them and they must not change.
+/// Adds new node ports to the new lock file, because others use them and they must not change. With
+/// [`BuildMode::Frozen`], reports them instead.
 pub(crate) fn allot_ports(
     options: BuildOptions<'_>,
     network: &Network,
@@ -126,7 +132,7 @@ pub(crate) fn allot_ports(
     network.check_ports(known, &options.project.lock_file(), problems);
     network.remember_ports(&mut stores.new_lock);
     stores.additions.ports = network
-        .allotted_now(known)
+        .unrecorded_ports(known)
         .iter()
         .map(ToString::to_string)
         .collect();

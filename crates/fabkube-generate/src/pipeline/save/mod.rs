@@ -1,5 +1,10 @@
-//! The last stage: writes the keys, blocks and lock file that the earlier stages have changed in
-//! memory.
+//! The last stage: [`Stores`] holds the keys, blocks and lock file that the earlier stages have
+//! changed in memory, and [`Stores::save`] writes them.
+//!
+//! - `ci` keeps a CI job from saving keys that it will lose.
+//! - `ignored` tells the user what to commit, and which necessary files git ignores.
+//! - `input_files` lists the user's files in the lock file, and notices when one is gone.
+//! - `lock_file` reads the lock file, and records node ports and other choices in it.
 
 pub(super) mod ci;
 pub(super) mod ignored;
@@ -14,41 +19,46 @@ use fabkube_model::lock::{Lock, LockPolicy};
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 
-/// Dropping it discards the changes, and [`Stores::save`] writes them.
+/// A project's keys, blocks and lock file, with the unsaved changes of a build. [`Stores::save`]
+/// writes the changes, and dropping the value discards them.
 pub struct Stores {
-    /// `crypto-config/`.
+    /// The store of keys and certificates: `crypto-config/`.
     pub keys: Store,
-    /// `channel-artifacts/`.
+    /// The store of genesis blocks: `channel-artifacts/`.
     pub(crate) blocks: Store,
     /// The lock file before this build.
     pub old_lock: Lock,
     /// The lock file to save.
     pub new_lock: Lock,
     pub additions: Additions,
+    /// Whether the new keys outlive this run, or end with a CI job.
     pub key_lifetime: KeyLifetime,
     lock_file: NamedPath,
-    /// Its bytes when it was read.
+    /// The bytes of the lock file when it was read; `None` if it did not exist.
     lock_bytes: Option<Vec<u8>>,
     mode: BuildMode,
+    /// The lock that makes other runs wait. Only [`BuildMode::Generate`] takes it before saving.
     dir_lock: Option<DirLock>,
 }
 
-/// What a build has generated, to report it.
+/// The keys, blocks and node ports that a build has generated, to report them to the user.
 #[derive(Clone, Debug, Default)]
 pub struct Additions {
-    /// Folders in `crypto-config`: `peerOrganizations/org1.example.com/ca`.
+    /// The folders in `crypto-config` with new keys, such as
+    /// `peerOrganizations/org1.example.com/ca`.
     pub keys: Vec<String>,
-    /// The files of genesis blocks.
+    /// The files of the new genesis blocks.
     pub blocks: Vec<String>,
-    /// Node ports, each with its owner.
+    /// The newly allotted node ports, each as text that also names its owner.
     pub ports: Vec<String>,
-    /// For a new network, the domains of the orgs that had other CAs.
+    /// With `--new-network`, the domains of the orgs whose CAs are replaced.
     pub replaced_cas: Vec<String>,
-    /// For a new network, the shared channels whose genesis blocks stay.
+    /// With `--new-network`, the names of the shared channels whose genesis blocks stay.
     pub kept_blocks: Vec<String>,
 }
 
 impl Additions {
+    /// Whether the build has generated no key, genesis block or node port.
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty() && self.blocks.is_empty() && self.ports.is_empty()
     }
@@ -58,12 +68,16 @@ impl Additions {
 #[derive(Clone, Debug, Default)]
 pub struct Saved {
     pub additions: Additions,
+    /// Whether the lock file was created or changed.
     pub has_new_lock: bool,
-    /// The folder in `crypto-config` that keeps what a new network has replaced.
+    /// The folder in `crypto-config` that keeps what `--new-network` has replaced; `None` if
+    /// nothing was replaced.
     pub replaced: Option<PathBuf>,
 }
 
 impl Stores {
+    /// Opens both stores and reads the lock file. With [`BuildMode::Generate`], waits for other
+    /// runs, and keeps them out until the result is saved or dropped.
     pub(crate) fn open(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Self, Stop> {
         let BuildOptions { project, mode, .. } = options;
         let blocks = Store::open(&project.artifacts_store())?;
@@ -76,7 +90,7 @@ impl Stores {
             BuildMode::Frozen | BuildMode::Plan => None,
         };
 
-        // Another run may have written it since the network was resolved.
+        // Another run may have written the lock file since the network was resolved.
         let lock_file = project.lock_file();
         let lock_bytes = fs::named::read(&lock_file)?;
         let mut old_lock = Lock::load(&lock_file, options.lock_policy(), problems)?;
@@ -100,7 +114,8 @@ impl Stores {
         })
     }
 
-    /// Records only new keys, blocks and node ports, because a preview is not deployed.
+    /// Undoes all changes of the new lock file except new keys, blocks and node ports, because a
+    /// preview is not deployed.
     pub fn treat_as_preview(&mut self) {
         let new = std::mem::replace(&mut self.new_lock, self.old_lock.clone());
         let lock = &mut self.new_lock;
@@ -132,15 +147,16 @@ impl Stores {
         problems.stop_on_errors()
     }
 
-    /// Drops [`KeyLifetime::Lost`] keys, and says so. If they were saved, a later step of the CI job
-    /// would take them for committed ones.
+    /// Drops unsaved [`KeyLifetime::Lost`] keys, and reports that. If they were saved, a later step
+    /// of the CI job would take them for committed ones.
     pub fn discard(self, problems: &mut Problems) {
         problems.push(ci::unsaved_keys());
     }
 
     /// Writes keys, then blocks, then the lock file. If the run is killed, the next one adds the
-    /// existing keys and blocks to the lock file. Writes nothing if `problems` has an error, if
-    /// something is not writable, or if another run has changed the same files.
+    /// existing keys and blocks to the lock file. Fails without writing if `problems` has an error,
+    /// if something is not writable, or if another run has changed the same files. A frozen build,
+    /// or one that has not opened the private keys, saves nothing.
     pub fn save(mut self, problems: &mut Problems) -> Result<Saved, Stop> {
         problems.stop_on_errors()?;
         // Without private keys, new certificates are unsigned.
@@ -188,7 +204,8 @@ impl Stores {
             crypto::warn_of_committable_keys(&self.keys, problems);
             crypto::warn_of_unsealed(&self.keys, problems)?;
         }
-        // The caller must first tell the way back, even if these warnings count as errors.
+        // After a replacement, the caller must first say how to restore the old network, even if
+        // these warnings count as errors.
         if replaced.is_none() {
             problems.stop_on_errors()?;
         }
@@ -199,7 +216,8 @@ impl Stores {
         })
     }
 
-    /// Makes room for a new network; `None` if there is none, or if it is the first.
+    /// Sets aside the keys, blocks and lock file that `--new-network` replaces. `None` without that
+    /// option, or if there is no earlier network.
     fn keep_replaced_network(&self) -> Result<Option<Replaced>, Stop> {
         if self.mode != BuildMode::Generate(LockPolicy::Replace) {
             return Ok(None);

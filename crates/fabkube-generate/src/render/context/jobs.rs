@@ -9,27 +9,31 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// The most bytes of files in one ConfigMap. `kubectl apply` copies it into an annotation.
+/// The maximum size of the files in one ConfigMap, in bytes. It is far below Kubernetes' limit,
+/// because `kubectl apply` copies the whole ConfigMap into an annotation.
 pub(crate) const PART_SIZE: usize = 100 * 1024;
 
-/// The scripts of a Job, and what they read.
+/// The scripts of a Job and the files that they read: the template variable `scripts`.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Scripts {
-    /// The scripts themselves, by the names of their files.
+    /// The text of each script, by file name.
     pub code: BTreeMap<String, String>,
+    /// The checksum of `code`, which the Job verifies before it runs the scripts.
     pub code_checksum: String,
-    /// Whether the Job needs the `peer` of the peers' image.
+    /// Whether an init container must copy the `peer` program from the peers' image for the Job.
     pub copies_peer: bool,
-    /// Their files, by the name of the ConfigMap. The Job mounts all of them in one folder.
+    /// The files that the scripts read, by the name of their ConfigMap. The Job mounts all of them
+    /// in one folder.
     pub config_maps: BTreeMap<String, ConfigMapData>,
-    /// Of that folder.
+    /// The checksum of the files in `config_maps`, which the Job verifies before it uses them.
     pub checksum: String,
     /// The key of the certificate in each Secret of a node, by the name of the Secret.
     pub certificates: BTreeMap<String, &'static str>,
 }
 
 impl Scripts {
-    /// The same without what its checksum covers.
+    /// A copy without scripts and certificates, in which all files are empty. The checksums stay,
+    /// and stand for those contents.
     pub fn without_contents(&self) -> Self {
         let mut empty = self.clone();
         empty.certificates.clear();
@@ -48,8 +52,9 @@ impl Scripts {
 /// The files of a ConfigMap, by name.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct ConfigMapData {
+    /// The content of each text file, by file name.
     pub text: BTreeMap<String, String>,
-    /// In base64.
+    /// The content of each binary file in base64, by file name.
     pub binary: BTreeMap<String, String>,
 }
 
@@ -89,7 +94,7 @@ impl ScopeBuilder<'_> {
             (
                 "bundle",
                 variable(
-                    json!({"checksum": checksum, "parts": parts, "allowed": self.network.agents.allowed}),
+                    json!({"checksum": checksum, "parts": parts, "allowed": self.network.agents.allowed_changes}),
                 ),
             ),
         ];

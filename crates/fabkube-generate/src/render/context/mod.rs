@@ -22,12 +22,14 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// How secret and long values are printed.
+/// What template variables contain in place of secret and long values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Masking {
-    /// Secret values are replaced by digests of their public parts.
+    /// For rendering: keys and passwords are replaced by placeholders with digests of their public
+    /// parts. Public values are real.
     Digests,
-    /// Every value of a Secret is replaced by its type.
+    /// For display: keys, certificates and checksums are replaced by names such as `<secret>` and
+    /// `<base64>`.
     TypeNames,
 }
 
@@ -36,7 +38,7 @@ pub enum Masking {
 pub struct Descriptions {
     pub namespace: String,
     pub labels: fabkube_model::network::Labels,
-    /// By name: the text of each file, by its name.
+    /// The files of each ConfigMap, by ConfigMap name. Each inner map has texts by file name.
     pub config_maps: BTreeMap<String, BTreeMap<String, String>>,
 }
 
@@ -96,14 +98,15 @@ fn org_variable(org: &Org) -> Variable {
     variable(summary)
 }
 
-/// Turns the model, keys and certificates into variables.
+/// Builds the scopes for which templates are rendered. It turns the model, keys and certificates
+/// into their variables.
 pub struct ScopeBuilder<'a> {
     pub(super) network: &'a Network,
     material: &'a Material,
     masking: Masking,
-    /// See [`Templates::let_peers_share_config`].
+    /// Whether the templates allow several peers to use one ConfigMap for their core.yaml.
     peers_share_config: bool,
-    /// What the scope that is being built has got so far.
+    /// The public values and secret placeholders given to the scope that is being built.
     supplied: Mutex<Supplied>,
     network_variable: Variable,
     /// The variable `org` of each org.
@@ -111,7 +114,7 @@ pub struct ScopeBuilder<'a> {
 }
 
 impl<'a> ScopeBuilder<'a> {
-    /// Its variables never contain a secret value.
+    /// Creates the builder for a network. Its variables never contain a secret value.
     pub fn new(
         network: &'a Network,
         material: &'a Material,
@@ -129,7 +132,8 @@ impl<'a> ScopeBuilder<'a> {
         }
     }
 
-    /// A copy that has supplied nothing. Each builder makes one scope at a time.
+    /// A copy of this builder with an empty record of supplied values. A builder builds one scope
+    /// at a time, so scopes that are built in parallel each need a copy.
     pub fn detached(&self) -> Self {
         Self {
             supplied: Mutex::default(),
@@ -216,6 +220,7 @@ impl<'a> ScopeBuilder<'a> {
         self.scope(kind, &workload.name, &workload.namespace, own)
     }
 
+    /// The scope of the ConfigMaps that describe channels and chaincodes in words.
     pub fn descriptions(&self, descriptions: &Descriptions) -> Scope {
         let own = vec![("descriptions", variable(descriptions))];
         self.scope(
@@ -291,7 +296,8 @@ impl<'a> ScopeBuilder<'a> {
         self.scope(ScopeKind::Org, &org.name, &org.namespace, variables)
     }
 
-    /// The Secret of scheduled backups, which has the name of their CronJob.
+    /// The variable `backup`: the Secret of scheduled backups, which has the name of their CronJob.
+    /// `None` without scheduled backups or their keys.
     fn backup_secret(&self) -> Option<Value> {
         let job = &self.network.scheduled_backup()?.workload;
         let keys = self.material.backup_secret()?;
@@ -327,7 +333,8 @@ impl<'a> ScopeBuilder<'a> {
         Some(json!({ "name": name, "namespace": namespace, "data": data }))
     }
 
-    /// When the certificates of an org expire, in seconds since 1970.
+    /// The variable `certificates`: the holder, usage and expiry of each certificate of an org.
+    /// Expiry is in seconds since 1970.
     fn certificates(&self, org: &Org, public: &OrgCerts) -> Vec<Value> {
         let mut entries = Vec::new();
         for held in public.certificates(org) {
@@ -396,7 +403,8 @@ impl<'a> ScopeBuilder<'a> {
         self.workload_scope(kind, node, variables)
     }
 
-    /// The ConfigMap with a peer's core.yaml. The first peer that uses it renders it.
+    /// The variable `config_map`, which names the ConfigMap with a peer's core.yaml. The first peer
+    /// that uses a ConfigMap renders it.
     fn config_map(&self, peer: &Node, org: &Org) -> Value {
         if peer.has_own_config || !self.peers_share_config {
             return json!({"name": peer.name, "labels": peer.labels, "is_first_use": true});

@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 impl ScopeBuilder<'_> {
-    /// Includes the genesis block if its orderers start with one.
+    /// The scope of a namespace. It includes the genesis block if the namespace's orderers start
+    /// with one.
     pub(super) fn namespace(&self, namespace: &Namespace, artifacts: &Artifacts) -> Scope {
         let mut variables = vec![("namespace", variable(namespace))];
         if namespace.hosts.is_some() {
@@ -36,7 +37,8 @@ impl ScopeBuilder<'_> {
         self.scope(ScopeKind::Namespace, name, name, variables)
     }
 
-    /// The administrator's files, and the root certificates of all nodes that the pod connects to.
+    /// The scope of an org's CLI pod, with the administrator's files and the TLS root certificates
+    /// of all nodes that the pod connects to.
     pub(super) fn cli(&self, org: &Org, cli: &CliPod, artifacts: &Artifacts) -> Scope {
         let mut cli = cli.clone();
         let mut roots = BTreeMap::new();
@@ -64,7 +66,8 @@ impl ScopeBuilder<'_> {
         self.workload_scope(ScopeKind::Cli, &cli, own)
     }
 
-    /// How a pod mounts the MSP of an org's administrator.
+    /// The volume items with which a pod mounts the MSP of an org's administrator, as
+    /// `{msp: {items}}`. The list is empty if the org has no administrator.
     pub(super) fn administrator(&self, org: &Org) -> Value {
         let Some(admin) = org.users.iter().position(|user| user.admin) else {
             return json!({ "msp": { "items": [] } });
@@ -86,8 +89,8 @@ impl ScopeBuilder<'_> {
         variable(json!({ "data": data }))
     }
 
-    /// The certificates and settings of a Fabric CA. Its first user has the same password for both
-    /// CAs.
+    /// The scope of an org's Fabric CA, with its keys, certificates and settings; `None` if the org
+    /// has none. The bootstrap user has the same password for the identity CA and the TLS CA.
     pub(super) fn ca(&self, org: &Org) -> Option<Scope> {
         let ca = org.fabric_ca.as_ref()?;
         let public = self.material.public().org(org.id);
@@ -132,7 +135,7 @@ impl ScopeBuilder<'_> {
 
         // A new CA starts with empty databases. Whoever has the old key can derive the registrar's
         // old password, and may have registered users.
-        let mut former = public.former.iter();
+        let mut former = public.retired_cas.iter();
         let database = if former.any(|former| former.usage == Usage::Identity) {
             format!("fabric-ca-server-{:.8}.db", keys.ca.digest())
         } else {
@@ -150,7 +153,7 @@ impl ScopeBuilder<'_> {
         Some(self.workload_scope(ScopeKind::Ca, ca, own))
     }
 
-    /// The chaincode servers of an org, each with its package ID and its TLS files.
+    /// A scope for each chaincode server of an org, with the server's package ID and TLS files.
     pub(super) fn chaincodes(&self, org: &Org, ids: &PackageIds) -> Vec<Scope> {
         // Only servers with TLS have a certificate and a key.
         let certificates = self.material.public().org(org.id).chaincodes.iter();
@@ -178,6 +181,7 @@ impl ScopeBuilder<'_> {
         scopes
     }
 
+    /// The scope of the Docker daemon that an org's peers share; `None` if the org has none.
     pub(super) fn docker(&self, org: &Org) -> Option<Scope> {
         let docker = org.docker.as_ref()?;
         let own = vec![

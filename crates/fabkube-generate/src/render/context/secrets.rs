@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// The content of a Secret, and how a pod mounts it as a folder.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct SecretVolume {
-    /// Base64 by key: a Secret's `data`.
+    /// The Secret's `data`: for each key, a public file in base64 or the placeholder of a secret.
     pub data: BTreeMap<String, String>,
     /// The path of each key below the mount.
     pub items: Vec<KeyToPath>,
@@ -24,18 +24,20 @@ impl SecretVolume {
     }
 }
 
+/// An item of a Secret volume: a key of the Secret, and the path of its file below the mount.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct KeyToPath {
     key: String,
     path: String,
 }
 
-/// An identity and its TLS pair.
+/// The MSP and the TLS key pair of a node or a user, as the contents of two Secrets.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Identity {
     msp: SecretVolume,
     pub tls: SecretVolume,
-    /// Changes with the content. Computed only from public parts.
+    /// A checksum that changes with the content of either Secret. It is computed only from public
+    /// parts.
     pub checksum: String,
 }
 
@@ -53,6 +55,7 @@ impl ScopeBuilder<'_> {
         }
     }
 
+    /// The contents of the MSP Secret and the TLS Secret of a node or a user, with their checksum.
     pub(super) fn identity(&self, public: &MemberCerts, keys: &MemberKeys) -> Identity {
         let msp = self.msp(&public.msp, Some(keys));
         let tls = self.tls(&public.tls, &keys.tls);
@@ -74,6 +77,8 @@ impl ScopeBuilder<'_> {
         }
     }
 
+    /// The SHA-256 of `parts` as hex, which is also recorded as a value that redacted manifests
+    /// leave out. With [`Masking::TypeNames`], the text `<checksum>`.
     pub(super) fn checksum<T: AsRef<[u8]>>(&self, parts: impl IntoIterator<Item = T>) -> String {
         match self.masking {
             Masking::TypeNames => "<checksum>".to_owned(),
@@ -115,7 +120,8 @@ impl ScopeBuilder<'_> {
         content
     }
 
-    /// A public file in base64.
+    /// Encodes a file in base64 for the data of a Secret, and records it as public, so that
+    /// redacted manifests may show it.
     pub(super) fn public_file(&self, bytes: &[u8]) -> String {
         match self.masking {
             Masking::TypeNames => "<base64>".to_owned(),
@@ -123,14 +129,16 @@ impl ScopeBuilder<'_> {
         }
     }
 
-    /// The same for a short text under this key of a Secret.
+    /// Encodes a short text in base64 for the data of a Secret, and records it as public only under
+    /// `key`.
     pub(super) fn public_text(&self, key: &str, text: &str) -> String {
         let encoded = BASE64_STANDARD.encode(text);
         self.supplied().add_entry(key, &encoded);
         encoded
     }
 
-    /// The placeholder of a secret. Templates never get its value.
+    /// Records a key or a password, and returns the placeholder that templates get instead of its
+    /// value.
     pub(super) fn placeholder(&self, secret: &Secret) -> String {
         match self.masking {
             Masking::TypeNames => "<secret>".to_owned(),

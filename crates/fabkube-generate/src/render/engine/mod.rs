@@ -24,14 +24,14 @@ use std::ops::Range;
 pub(super) struct Engine<'a> {
     environment: Environment<'static>,
     templates: &'a Templates,
-    /// For the digests of private values in Secrets.
+    /// The salt for the digests that replace private values in redacted Secrets.
     salt: &'a [u8],
-    /// There are none at first.
+    /// The user's patches for rendered objects. Empty until `Renderer::new` sets them.
     pub patches: Patches<'a>,
 }
 
 impl<'a> Engine<'a> {
-    /// Each template is compiled when it is first used.
+    /// Creates an engine without patches. Each template is compiled when it is first used.
     pub(super) fn new(templates: &'a Templates, salt: &'a [u8]) -> Result<Self, Stop> {
         let mut environment = Environment::new();
         let syntax = SyntaxConfig::builder()
@@ -43,7 +43,7 @@ impl<'a> Engine<'a> {
         environment.set_undefined_behavior(UndefinedBehavior::Strict);
         // This makes errors name the undefined variable. By default, only debug builds do that.
         environment.set_debug(true);
-        // `None` would write the output of macros as quoted text.
+        // `AutoEscape::None` would write the output of macros as quoted text.
         environment.set_auto_escape_callback(|_| AutoEscape::Custom("yaml".into()));
         environment.set_formatter(write_value);
         environment.add_function("script", script(templates));
@@ -89,7 +89,8 @@ impl<'a> Engine<'a> {
         }
     }
 
-    /// The objects that all templates of a scope render.
+    /// Renders all templates of a scope into objects. A template that fails is reported and
+    /// skipped.
     pub(super) fn render(&self, scope: &Scope, problems: &mut Problems) -> Vec<Object> {
         let variables = Value::from(scope.variables.clone());
         let mut objects = Vec::new();

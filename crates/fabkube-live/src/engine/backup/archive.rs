@@ -12,13 +12,14 @@ use sha2::{Digest, Sha256};
 use std::io::{Read, Write};
 use tokio::task::spawn_blocking;
 
-/// The size of a part before compression.
+/// The largest size of one part of a volume's archive, in bytes before compression.
 pub(super) const PART: usize = 2 << 20;
 
-/// One part is compressed while another is sent.
+/// How many parts are processed at once, so that one is compressed while another is sent.
 const AT_ONCE: usize = 2;
 
-/// Room for a part. See [`in_worker`].
+/// An empty buffer with room for one part. Allocate it on the runtime's thread; [`in_worker`] says
+/// why.
 pub(super) fn buffer() -> Vec<u8> {
     Vec::with_capacity(PART + PART / 8)
 }
@@ -53,7 +54,8 @@ fn internal(error: impl std::fmt::Display) -> Error {
 }
 
 impl BackupStore {
-    /// The index of a backup, which is not authenticated yet.
+    /// Reads the index of a backup, without authenticating it. Fails with [`Error::Refused`] if the
+    /// index is missing or cannot be parsed.
     pub(super) async fn index_file(&self, name: &str) -> Result<IndexFile, Error> {
         let Some(bytes) = self.get(&format!("{name}/{INDEX}")).await? else {
             return Err(BackupIndex::unusable(name, "was not found, or is incomplete").into());
@@ -76,7 +78,8 @@ impl BackupStore {
         self.key.as_ref().ok_or_else(|| internal("it has no key"))
     }
 
-    /// All backups by name, in order. Those that are incomplete or damaged have a problem.
+    /// The name and the unauthenticated index of each backup, sorted by name. An incomplete or
+    /// damaged backup has a problem in place of its index.
     pub async fn list(&self) -> Result<Vec<(String, Result<IndexFile, Problem>)>, Error> {
         let mut names = self.folders().await?;
         names.sort();
@@ -91,7 +94,8 @@ impl BackupStore {
         Ok(all)
     }
 
-    /// Compresses, encrypts and writes the parts of a volume.
+    /// Compresses, encrypts and writes the parts of a volume into a folder of the backup. Returns
+    /// the size and checksum of each part, for the index.
     pub(super) async fn write_parts(
         &self,
         index: &BackupIndex,
@@ -150,7 +154,8 @@ impl BackupStore {
         Ok(raw.ok_or_else(|| damaged("has a wrong checksum"))?)
     }
 
-    /// Reads all parts of a backup.
+    /// Reads and checks all parts of a backup. Fails if a part is missing or damaged, or if a
+    /// volume's folder has a file that the index does not list.
     pub async fn verify(&self, index: &BackupIndex, report: Report<'_>) -> Result<(), Error> {
         // Other folders are never read. Attempts that have failed leave them.
         let mut files = self.files(&index.name).await?;
@@ -182,8 +187,10 @@ impl BackupStore {
         self.delete(name).await
     }
 
-    /// Deletes the backups whose names begin with `prefix`, except the newest complete ones.
-    /// Returns their names. It needs the Lease, because a running backup is incomplete too.
+    /// Deletes the backups whose names begin with `prefix`, except the last `keep` complete ones in
+    /// the order of their names, and any whose index exists but cannot be authenticated. Returns
+    /// the deleted names. The caller must hold the Lease, because a running backup is incomplete
+    /// too.
     pub async fn prune(&self, prefix: &str, keep: usize) -> Result<Vec<String>, Error> {
         let mut all = self.list().await?;
         all.retain(|(name, _)| name.starts_with(prefix));

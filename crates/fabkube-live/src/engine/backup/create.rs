@@ -14,7 +14,8 @@ use rand_core::{OsRng, RngCore};
 use std::cell::Cell;
 use time::OffsetDateTime;
 
-/// `lost+found` belongs to the file system. tar refuses to write an archive without any file.
+/// A script that prints a volume as a tar archive, and then [`END`]. It leaves out `lost+found`,
+/// which belongs to the file system, and skips tar for an empty volume, which tar would refuse.
 const PACK: &str = r#"cd /volume; set --
     for f in * .[!.]*; do [ ! -e "$f" ] || [ "$f" = lost+found ] || set -- "$@" "./$f"; done
     [ $# = 0 ] || tar -c -f - "$@" && printf "end of volume""#;
@@ -23,7 +24,9 @@ const PACK: &str = r#"cd /volume; set --
 const END: &[u8] = b"end of volume";
 
 impl<'a> Run<'a> {
-    /// Saves the network under a new name. `stop` interrupts it.
+    /// Saves a backup of the network under a new name, and returns its index. Stopped nodes are
+    /// started again, also after a failure. Fails if the name is taken, or if `stop` completes
+    /// first.
     pub(crate) async fn create(
         &self,
         input: &PlanInput,
@@ -59,7 +62,7 @@ impl<'a> Run<'a> {
         let desired = &self.live.desired;
         let scope = self.live.scope();
         self.live.check_no_restore().await?;
-        // A killed run may have left one stopped.
+        // A killed run may have left a StatefulSet stopped.
         for set in scope.stateful_sets() {
             if cluster.stateful_set(&set.key).await?.replicas() == 0 {
                 cluster.scale(&set.key, set.stateful_pods).await?;
@@ -82,19 +85,19 @@ impl<'a> Run<'a> {
         index.records = self.live.inventory().await?.records.into_values().collect();
         let mut observed = self.wait_to_stop(&Observed::default()).await?;
         self.report.note("one node stops at a time");
-        for set in backup::saved_first(scope) {
+        for set in backup::workloads_backed_up_first(scope) {
             self.copy(&[set], run, &mut index).await?;
             observed = self.wait_to_stop(&observed).await?;
         }
 
         let goal = backup::heights(&observed);
         let (orderer, observed) = self
-            .wait(|observed| backup::saved_orderer(scope, observed, &goal))
+            .wait(|observed| backup::orderer_to_back_up(scope, observed, &goal))
             .await?;
         index.log_users = backup::log_users(desired, &observed);
         index.describe(scope, &observed);
         self.copy(orderer.as_slice(), run, &mut index).await?;
-        self.copy(&backup::saved_last(scope), run, &mut index)
+        self.copy(&backup::workloads_backed_up_last(scope), run, &mut index)
             .await?;
         self.store.put_index(&index).await?;
         if let Err(error) = self.wait_to_stop(&observed).await {
@@ -104,6 +107,8 @@ impl<'a> Run<'a> {
         Ok(index)
     }
 
+    /// Waits until the next pod may stop: all are ready, and have caught up with `before`. Returns
+    /// the observation that shows this.
     async fn wait_to_stop(&self, before: &Observed) -> Result<Observed, Error> {
         Ok(self
             .wait(|observed: &Observed| {
@@ -113,6 +118,8 @@ impl<'a> Run<'a> {
             .1)
     }
 
+    /// Stops some StatefulSets, saves their volumes below the folder `run`, adds these to `index`,
+    /// and starts the StatefulSets again.
     async fn copy(
         &self,
         sets: &[&'a DesiredWorkload],

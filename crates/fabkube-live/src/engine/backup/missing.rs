@@ -9,16 +9,18 @@ use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
-/// The StatefulSets of the files that the cluster lacks.
-pub(crate) struct Missing<'a> {
+/// The StatefulSets of the files that the cluster lacks, and that a restore must deploy first.
+pub(crate) struct MissingStatefulSets<'a> {
+    /// The namespace and name of each missing StatefulSet.
     pub sets: BTreeSet<&'a Key>,
-    /// `None` if another tool deploys them.
+    /// The manifests that deploy the missing StatefulSets; `None` if another tool deploys them.
     pub manifests: Option<&'a Manifests>,
 }
 
-impl Missing<'_> {
-    /// Fails with the first one whose pods have not started. Until then, its volumes may be unbound,
-    /// and helpers would bind them without regard to `podAntiAffinity`.
+impl MissingStatefulSets<'_> {
+    /// Fails with a message for the first missing StatefulSet whose pods have not started. Until
+    /// then, its volumes may be unbound, and helpers would bind them without regard to
+    /// `podAntiAffinity`.
     fn check_started(&self, observed: &Observed) -> Result<(), String> {
         for key in &self.sets {
             let Some(found) = observed.workloads.get(*key) else {
@@ -38,8 +40,12 @@ impl Missing<'_> {
 }
 
 impl Run<'_> {
-    /// The Lease and the marker of a restore need their namespaces.
-    pub(super) async fn create_namespaces(&self, missing: &Missing<'_>) -> Result<(), Error> {
+    /// Creates the namespaces in the manifests if StatefulSets are missing, because the Lease and
+    /// the marker of a restore need them. Fails if a namespace still does not exist.
+    pub(super) async fn create_namespaces(
+        &self,
+        missing: &MissingStatefulSets<'_>,
+    ) -> Result<(), Error> {
         if missing.sets.is_empty() {
             return Ok(());
         }
@@ -66,8 +72,10 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// The marker of the restore must exist, so that no Job or operator sets up the empty nodes.
-    pub(super) async fn deploy(&self, missing: &Missing<'_>) -> Result<(), Error> {
+    /// Deploys the missing StatefulSets, or asks the user to, and waits until their pods have
+    /// started. The marker of the restore must exist, so that no Job or operator sets up the empty
+    /// nodes.
+    pub(super) async fn deploy(&self, missing: &MissingStatefulSets<'_>) -> Result<(), Error> {
         if missing.sets.is_empty() {
             return Ok(());
         }

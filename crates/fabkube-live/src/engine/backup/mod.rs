@@ -1,5 +1,5 @@
 //! Works on the volumes of stopped pods: copies them to a store and back, and repairs them.
-//! [`crate::reconcile::backup`] and [`crate::reconcile::damage`] decide which.
+//! [`crate::reconcile::backup`] and `crate::reconcile::damage` decide which.
 
 mod archive;
 mod create;
@@ -8,7 +8,7 @@ mod repair;
 mod restore;
 mod store;
 
-pub(crate) use missing::Missing;
+pub(crate) use missing::MissingStatefulSets;
 pub(crate) use repair::Cured;
 pub(crate) use restore::Restoration;
 pub use store::BackupStore;
@@ -31,7 +31,7 @@ use tokio::time::timeout;
 /// The name of a backup's index in its folder.
 const INDEX: &str = "index.json";
 
-/// A helper ends after this time without a command, so that a dead run does not hold a volume.
+/// How long a helper pod lives without a command, so that a killed run does not hold a volume.
 const HELPER_IDLE_LIMIT: Duration = Duration::from_secs(90);
 
 /// How long a failed run tries to start its nodes.
@@ -40,19 +40,22 @@ const TIME_TO_RECOVER: Duration = Duration::from_secs(120);
 /// Why a backup, a restore or a repair has failed.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
+    /// A request to Kubernetes has failed.
     #[error(transparent)]
     Cluster(#[from] cluster::Error),
+    /// The store for backups cannot be opened, read or written, for this reason.
     #[error("cannot use the store for backups: {0}")]
     Store(String),
-    /// The user's files, options or backup.
+    /// A problem with the user's files, options or backup prevents the operation.
     #[error("{}", .0.message)]
     Refused(Box<Problem>),
-    /// A pod did not do what it should.
+    /// A pod, a volume or the restore of a part did not behave as expected; the text says how.
     #[error("{0}")]
     Failed(String),
     /// The nodes have not stopped or started in time.
     #[error("{0}")]
     TimedOut(String),
+    /// The operation was told to stop, such as by Ctrl-C.
     #[error("interrupted")]
     Interrupted,
 }
@@ -65,17 +68,20 @@ impl From<Problem> for Error {
 
 /// Receives the progress of a copy.
 pub trait CopyProgress {
-    /// A copy of about so many bytes begins, and the previous one has ended.
+    /// Reports that a copy of about `bytes` bytes begins, and that the previous one has ended.
+    /// `what` describes it for the user.
     fn begin(&self, what: &str, bytes: u64);
+    /// Reports that `bytes` more bytes of the current copy are done.
     fn advance(&self, bytes: u64);
+    /// Shows a line of text to the user.
     fn note(&self, text: &str);
-    /// A note that suggests a command.
+    /// Shows a note that suggests a command.
     fn advise(&self, advice: &Advice) {
         self.note(&advice.without_options());
     }
 }
 
-/// The receiver of progress.
+/// A borrowed receiver for the progress of a backup, a restore or a repair.
 pub(crate) type Report<'a> = &'a dyn CopyProgress;
 
 /// One backup, restore or repair.
@@ -85,11 +91,12 @@ pub(crate) struct Run<'a> {
     /// How long a pod can take to stop or start. Copies have no limit.
     timeout: Duration,
     report: Report<'a>,
-    /// The StatefulSets that it has stopped.
+    /// The StatefulSets that this run has stopped, and not started again.
     stopped: RefCell<Vec<&'a DesiredWorkload>>,
 }
 
-/// `help` is for a StatefulSet that is not deployed.
+/// Reads a StatefulSet from the cluster. If it is not deployed, it fails with a problem that has
+/// this `help`.
 async fn stateful_set(cluster: &Cluster, key: &Key, help: Advice) -> Result<StatefulSet, Error> {
     match cluster.stateful_set(key).await {
         Err(cluster::Error::NotFound(_)) => {
@@ -106,7 +113,8 @@ async fn stateful_set(cluster: &Cluster, key: &Key, help: Advice) -> Result<Stat
 }
 
 impl<'a> Run<'a> {
-    /// Does nothing yet.
+    /// Prepares a backup, a restore or a repair, without starting it. `timeout` limits each wait
+    /// for a pod or a Lease.
     pub(crate) fn new(
         live: &'a Live,
         store: &'a BackupStore,
@@ -122,7 +130,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Runs `work` as the only writer, unless the cluster has another network.
+    /// Runs `work` while holding the Leases. Fails if the cluster has another network, or lacks one
+    /// of this network's StatefulSets.
     async fn exclusively<T>(
         &self,
         work: impl Future<Output = Result<T, Error>>,
@@ -130,7 +139,8 @@ impl<'a> Run<'a> {
         self.exclusively_without(&BTreeSet::new(), work).await
     }
 
-    /// The same, although these StatefulSets are not deployed.
+    /// Runs `work` like [`Self::exclusively`], but accepts that the `missing` StatefulSets are not
+    /// deployed.
     async fn exclusively_without<T>(
         &self,
         missing: &BTreeSet<&Key>,
@@ -139,7 +149,7 @@ impl<'a> Run<'a> {
         let live = self.live;
         let namespaces = self.live.scope().managed_namespaces();
         let claims = self.claims(missing).await?;
-        if let Some(refusal) = other_network(&live.desired, &live.without_nodes().await?) {
+        if let Some(refusal) = other_network(&live.desired, &live.observe_without_nodes().await?) {
             return Err(refusal.into());
         }
 
@@ -158,7 +168,8 @@ impl<'a> Run<'a> {
             .await?
     }
 
-    /// Runs `work` until `stop` ends.
+    /// Runs `work`. If `stop` completes first, it releases the Leases and fails with
+    /// [`Error::Interrupted`].
     async fn until<T>(
         &self,
         stop: impl Future,
@@ -172,7 +183,8 @@ impl<'a> Run<'a> {
         Err(Error::Interrupted)
     }
 
-    /// The claims of all StatefulSets but the `missing` ones. Fails if one of these is not deployed.
+    /// The volume claims of all StatefulSets except the `missing` ones. Fails if any other
+    /// StatefulSet is not deployed.
     async fn claims(&self, missing: &BTreeSet<&Key>) -> Result<BTreeSet<Key>, Error> {
         let mut claims = BTreeSet::new();
         let sets = self.live.scope().stateful_sets();
@@ -188,7 +200,8 @@ impl<'a> Run<'a> {
         Ok(claims)
     }
 
-    /// Stops all pods of some StatefulSets, and returns these as they are then.
+    /// Scales StatefulSets to zero, and waits until their pods are gone. Returns the StatefulSets
+    /// as they are after scaling, in the same order.
     async fn stop(&self, sets: &[&'a DesiredWorkload]) -> Result<Vec<StatefulSet>, Error> {
         let cluster = &self.live.cluster;
         let mut found = Vec::new();
@@ -223,7 +236,8 @@ impl<'a> Run<'a> {
         Ok(found)
     }
 
-    /// A copy is worthless if its pod has run meanwhile.
+    /// Fails if a stopped StatefulSet has been changed or started since `set` was read. A copy is
+    /// worthless if its pod has run meanwhile.
     async fn check_untouched(&self, set: &StatefulSet) -> Result<(), Error> {
         let now = self.live.cluster.stateful_set(&set.key).await?;
         if now.revision() != set.revision() || now.replicas() > 0 {
@@ -252,7 +266,8 @@ impl<'a> Run<'a> {
         Ok(result?)
     }
 
-    /// Starts the stopped nodes. The Lease may have been lost, and a restore may have begun since.
+    /// Starts the stopped nodes after a failure, or tells the user how to. It takes the Leases
+    /// again, because they may have been lost, and a restore may have begun since.
     async fn recover(&self) {
         if self.stopped.borrow().is_empty() {
             return;
@@ -272,7 +287,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// The same as [`Self::start`], unless a restore is unfinished.
+    /// Starts the stopped StatefulSets. Fails instead if a restore is unfinished.
     async fn resume(&self) -> Result<(), Error> {
         self.live.check_no_restore().await?;
         self.start().await
@@ -296,7 +311,7 @@ impl<'a> Run<'a> {
         result
     }
 
-    /// The output of a short script in a helper.
+    /// Runs a short script in a helper pod, and returns its output.
     async fn exec(&self, pod: &Key, text: &'static str, args: &[&str]) -> Result<String, Error> {
         let script = store::script(pod, text, args);
         Ok(self.live.cluster.exec(script).await?)
@@ -314,7 +329,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Observes the network until `check` has a result. Until then, it returns the reason.
+    /// Observes the network until `check` returns `Ok`, and returns that value with the
+    /// observation. An `Err` of `check` is the reason to keep waiting, which a timeout reports.
     async fn wait<T>(
         &self,
         check: impl Fn(&Observed) -> Result<T, String>,

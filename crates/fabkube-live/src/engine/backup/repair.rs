@@ -10,8 +10,8 @@ use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
 use fabric_proto::block::last_stored_block;
 
-/// Deletes its arguments, or else everything. Each disappears at once, so that an interruption
-/// leaves no half of a database.
+/// A script that deletes the paths in its arguments from the volume, or everything if it has no
+/// arguments. Each path disappears at once, so that an interruption leaves no half of a database.
 const DISCARD: &str = r#"cd /volume; rm -rf .discarded; [ $# != 0 ] || set -- * .[!.]*
     mkdir .discarded; n=0
     for path; do
@@ -32,19 +32,20 @@ macro_rules! in_folder {
     };
 }
 
-/// Prints the last two block files in a folder. The last one can be empty.
+/// A script that prints the last two block files in the folder `$1`. The last one can be empty.
 const LAST_FILES: &str = in_folder!(
     r#"set -- blockfile_*; [ $# -lt 3 ] || shift $(($# - 2)); [ ! -e "$1" ] || cat "$@""#
 );
 
-/// Packs those of its arguments that exist.
+/// A script that prints a tar archive of those paths in its arguments that exist.
 const SEND: &str = r#"cd /volume
     for path; do shift; [ ! -e "$path" ] || set -- "$@" "$path"; done; tar -c -f - "$@"
     read -r _"#;
 
+/// A script that unpacks a tar archive from its input into the volume's folder `.received`.
 const RECEIVE: &str = "cd /volume; rm -rf .received; mkdir .received; tar -x -o -f - -C .received";
 
-/// Moves those of its arguments into place that [`RECEIVE`] has got.
+/// A script that moves the paths in its arguments into place, if [`RECEIVE`] has unpacked them.
 const ACCEPT: &str = r#"cd /volume
     for path; do
         [ ! -e ".received/$path" ] || { mkdir -p "${path%/*}"; mv ".received/$path" "$path"; }
@@ -61,14 +62,16 @@ const PEER_DATABASES: [&str; 5] = [
     "ledgersData/chains/index",
 ];
 
-/// Installed packages stay. A snapshot could pass a fork on to another peer.
+/// The folders that are deleted to empty a peer. Installed packages stay. Snapshots go, because
+/// they could pass a fork on to another peer.
 const PEER_LEDGERS: [&str; 3] = ["snapshots", "transientstore", "ledgersData"];
 
 const ORDERER_INDEX: &str = "index";
 
-/// Whether a cure was possible.
+/// Whether the repair of a damaged node could be carried out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cured {
+    /// The cure was carried out.
     Yes,
     /// A peer that has started from a snapshot lacks the blocks for a rebuild. Nothing has changed.
     LacksBlocks,
@@ -118,6 +121,8 @@ impl Run<'_> {
         result
     }
 
+    /// Deletes a stopped peer's databases or a stopped orderer's block index, which the node
+    /// rebuilds from its blocks at its next start.
     async fn rebuild(&self, node: &DesiredNode, set: &StatefulSet) -> Result<Cured, Error> {
         self.with_volume(set, "data", 0, async |pod: &Key| {
             if node.role == Role::Orderer {
@@ -135,6 +140,8 @@ impl Run<'_> {
         .await
     }
 
+    /// Deletes all ledgers of a stopped node. Fails before it deletes anything if the node may have
+    /// the last copy of a block.
     async fn empty(
         &self,
         node: &DesiredNode,
@@ -159,7 +166,8 @@ impl Run<'_> {
         .await
     }
 
-    /// Whether an orderer that is not emptied has a block. Nodes fetch blocks only from orderers.
+    /// Whether a block survives the cures in `all`: an orderer that is not emptied has it, or the
+    /// channel's orderers belong to other companies. Nodes fetch blocks only from orderers.
     async fn is_kept(&self, channel: &str, number: u64, header: &[u8], all: &[Cure<'_>]) -> bool {
         let desired = &self.live.desired;
         for node in &desired.nodes {
@@ -181,6 +189,8 @@ impl Run<'_> {
         })
     }
 
+    /// Copies the survivor's ledger of a channel, and its Raft log, to the other consenters. Fails
+    /// if one of them has a block that would be lost.
     async fn rescue(
         &self,
         rescue: &QuorumRecovery<'_>,
@@ -228,8 +238,9 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// See [`last_stored_block`]. Only its volume knows what a node has that does not run. If no
-    /// block is readable, the header is empty.
+    /// The number and header hash of the last whole block of a channel, from the volume of a
+    /// stopped node in the helper `pod`. `None` without block data; 0 and an empty hash if no block
+    /// is readable.
     async fn last_block(
         &self,
         pod: &Key,
@@ -268,7 +279,8 @@ impl Run<'_> {
         self.discard(set, pod, paths).await
     }
 
-    /// See [`DISCARD`].
+    /// Deletes `paths` from the volume in the helper `pod`, or everything if `paths` is empty.
+    /// Fails if the StatefulSet has been changed or started meanwhile.
     async fn discard(&self, set: &StatefulSet, pod: &Key, paths: &[&str]) -> Result<(), Error> {
         self.check_untouched(set).await?;
         let script = script(pod, DISCARD, paths);
@@ -276,6 +288,7 @@ impl Run<'_> {
     }
 }
 
+/// The refusal to delete a node's data, because it may have the last copy of block `number`.
 fn last_copy(node: &Key, channel: &str, number: u64) -> Error {
     let message = format!(
         "`{node}` keeps its data, because no other orderer has shown its block {number} of \

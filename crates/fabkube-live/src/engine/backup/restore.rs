@@ -1,7 +1,7 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
 use super::store::script;
-use super::{Error, Missing, Run};
+use super::{Error, MissingStatefulSets, Run};
 use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
 use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
@@ -12,30 +12,36 @@ use fabkube_model::network::Role;
 use futures_util::StreamExt;
 use std::pin::pin;
 
-/// `$1` is the size of the archive, and the other arguments are channels whose logs are left out.
+/// A script that replaces a volume's content with the tar archive on its input. `$1` is the size of
+/// the archive in bytes, and the other arguments are channels whose consensus logs are left out.
 const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +
     [ "$1" = 0 ] || head -c "$1" | { tar -x -o -f - && cat >/dev/null; }
     shift; for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
 
-/// What a restore does.
+/// The input of a restore: the backup, the StatefulSets to restore, and what must be deployed.
 pub(crate) struct Restoration<'r, 'a> {
+    /// The index of the backup to restore.
     pub index: &'r BackupIndex,
+    /// The StatefulSets whose volumes are replaced.
     pub targets: &'r [RestoreTarget<'a>],
-    pub missing: Missing<'r>,
-    /// What the nodes need to start with this backup, if the cluster has something else: another
-    /// version of Fabric, or old keys.
+    /// The StatefulSets that the cluster lacks, which the restore deploys first.
+    pub missing: MissingStatefulSets<'r>,
+    /// The manifests that the nodes need to start with this backup, if the cluster has others: for
+    /// another version of Fabric, or with old keys.
     pub manifests: &'r Manifests,
-    /// See [`backup::Fit::accepts_old_keys`]. The peers then stay stopped for a plan to start.
+    /// Whether the backup's channels accept keys that were replaced or revoked since. The peers
+    /// then stay stopped, for a plan to start them.
     pub accepts_old_keys: bool,
 }
 
 impl<'a> Run<'a> {
-    /// The workloads that the cluster has.
+    /// Observes the workloads and the orgs' Secrets in the cluster, without any call to a node.
     pub(crate) async fn deployed(&self) -> Result<Observed, Error> {
         Ok(observe::objects(self.live).await?)
     }
 
-    /// Replaces the data of the targets, after it has read the whole backup. `stop` interrupts it.
+    /// Verifies the whole backup, replaces the targets' volumes with it, and starts their nodes.
+    /// `stop` interrupts it. After a failure, stopped nodes stay stopped until it is run again.
     pub(crate) async fn restore(
         &self,
         restoration: &Restoration<'_, 'a>,
@@ -84,7 +90,8 @@ impl<'a> Run<'a> {
             .map(drop)
     }
 
-    /// An interrupted restore may have left any of its volumes half written.
+    /// Fails if `restore` leaves out a StatefulSet of an unfinished earlier restore, which may have
+    /// left any of its volumes half written.
     async fn check_covers(&self, restore: &RestoreMarker) -> Result<(), cluster::Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
@@ -138,14 +145,16 @@ impl<'a> Run<'a> {
 
         let keys: Vec<_> = workloads.iter().map(|set| &set.key).collect();
         cluster.apply_stopped(restoration.manifests, &keys).await?;
-        // Their revisions have changed.
+        // Applying has changed the StatefulSets' revisions, so mark them as stopped again.
         self.stopped.take();
         self.stop(&workloads).await?;
 
-        if backup::goes_back(targets) {
+        if backup::restores_orderers(targets) {
             self.restore_records(index).await?;
-            // What they have carried out may be undone now.
-            self.live.delete_jobs(cluster::Outdated::Finished).await?;
+            // The restore may have undone the work of finished Jobs, so they must run again.
+            self.live
+                .delete_jobs(cluster::OutdatedJobs::Finished)
+                .await?;
         }
         cluster
             .mark_restore(&desired.name, &namespaces, None)
@@ -190,7 +199,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Kubernetes creates claims only with their pod.
+    /// Starts the targets whose volume claims do not exist, and waits for the claims. Kubernetes
+    /// creates claims only with their pod.
     async fn create_claims(&self, targets: &[RestoreTarget<'a>]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         for target in targets {
@@ -237,7 +247,8 @@ impl<'a> Run<'a> {
         Ok(input.finish().await?)
     }
 
-    /// With newer records, the old channels would look like somebody else's changes.
+    /// Replaces the channels' records with those of the backup. With newer records, the old
+    /// channels would look like somebody else's changes.
     async fn restore_records(&self, index: &BackupIndex) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;

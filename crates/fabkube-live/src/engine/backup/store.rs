@@ -22,25 +22,28 @@ use std::env;
 use std::io::Read;
 use std::time::Duration;
 
-/// No part and no index is larger.
+/// The size limit for a file in the store, in bytes. No part and no index is larger.
 const LARGEST: usize = 256 << 20;
 
 /// How long the helper of a claim waits between two parts. Nodes restart meanwhile.
 const HELPER_LIMIT: Duration = Duration::from_secs(3600);
 
-/// An open store.
+/// An open store for backups: a folder, a volume claim, an S3 bucket or an Azure container.
 pub struct BackupStore {
     kind: StoreBackend,
-    /// `None` if the project has none yet.
+    /// The key that encrypts and authenticates backups, which the caller sets after opening the
+    /// store. `None` if the project has none yet.
     pub key: Option<BackupKey>,
 }
 
 enum StoreBackend {
+    /// A folder, an S3 bucket or an Azure container.
     Objects(Box<dyn ObjectStore>),
-    /// With the helper that mounts it.
+    /// A volume claim, reached through the helper pod with this key, which mounts it.
     Claim(Box<Cluster>, Key),
 }
 
+/// An [`Error::Store`] with the text of `error`, shortened and without the queries of URLs.
 fn failed(error: impl std::fmt::Display) -> Error {
     // The query of a URL can contain a token.
     let text = error.to_string();
@@ -54,7 +57,7 @@ fn failed(error: impl std::fmt::Display) -> Error {
     Error::Store(format!("{:.600}", words.collect::<Vec<_>>().join(" ")))
 }
 
-/// `https://host`, the bucket, and the folder in it.
+/// The parts of a store's URL: `https://host`, the bucket, and the folder in that bucket.
 struct Location<'a> {
     origin: &'a str,
     bucket: &'a str,
@@ -82,7 +85,8 @@ impl<'a> Location<'a> {
 struct StoreCredentials(BTreeMap<String, Vec<u8>>);
 
 impl StoreCredentials {
-    /// `None` if the settings name no Secret, or if the environment has this `variable`.
+    /// Reads the credentials from the Secret `name`. `None` if the settings name no Secret, or if
+    /// the environment has this `variable`.
     async fn read(
         cluster: &Result<Cluster, crate::cluster::Error>,
         namespace: &str,
@@ -110,7 +114,8 @@ impl StoreCredentials {
     }
 }
 
-/// A node is stopped meanwhile, so a broken store must fail soon.
+/// The retry settings for cloud stores. A node is stopped during a copy, so a broken store must
+/// fail soon.
 fn retries() -> RetryConfig {
     RetryConfig {
         max_retries: 5,
@@ -120,7 +125,7 @@ fn retries() -> RetryConfig {
 }
 
 fn client_options() -> ClientOptions {
-    // As for nodes: see `fabric_client::endpoint::Tls`.
+    // Use the same TLS provider as for nodes; see `fabric_client::endpoint::ClientTls`.
     #[allow(deprecated)]
     let _ = rustls::crypto::ring::default_provider().install_default();
     ClientOptions::new()
@@ -133,8 +138,9 @@ impl BackupStore {
         Self { kind, key: None }
     }
 
-    /// Relative folders are below the current one. `cluster` is only needed for a claim, and for
-    /// credentials that no variable has.
+    /// Opens the store that `settings` describe, still without its key. Relative folders are below
+    /// the current one. `cluster` is only needed for a claim, and for credentials that no
+    /// environment variable has.
     pub async fn open(
         settings: &backup::BackupLocation,
         desired: &Desired,
@@ -239,15 +245,16 @@ impl BackupStore {
         )))
     }
 
-    /// Ends the helper of a claim.
+    /// Closes the store. For a volume claim, this deletes the helper pod that mounts it.
     pub async fn close(self) {
         if let StoreBackend::Claim(cluster, pod) = self.kind {
             let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
         }
     }
 
-    /// Writes a file completely or not at all. It fails if the file exists, unless the store is too
-    /// old to know this condition.
+    /// Writes a file completely or not at all. It fails if the file exists, except in object
+    /// stores: there, an existing file other than an index counts as written, and a store without
+    /// conditional writes overwrites the file.
     pub(super) async fn put(&self, path: &str, bytes: Vec<u8>) -> Result<(), Error> {
         let path = &Path::parse(path).map_err(failed)?;
         match &self.kind {
@@ -283,7 +290,8 @@ impl BackupStore {
         }
     }
 
-    /// `None` if the file does not exist, is empty, or is too large to be one of fabkube's.
+    /// Reads a file of the store. `None` if it does not exist or is empty, or if an object store
+    /// has one that is too large to be fabkube's.
     pub(super) async fn get(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
         let Ok(path) = &Path::parse(path) else {
             return Ok(None);
@@ -320,7 +328,7 @@ impl BackupStore {
         Ok(Some(bytes).filter(|bytes| !bytes.is_empty()))
     }
 
-    /// The names of the folders at the top.
+    /// The names of the store's top-level folders, one for each backup.
     pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
         let mut names: Vec<String> = match &self.kind {
             StoreBackend::Objects(store) => {
@@ -388,7 +396,7 @@ impl BackupStore {
     }
 }
 
-/// A script in a helper.
+/// Describes a shell script to run in a helper pod.
 pub(super) fn script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
     Script {
         pod,

@@ -1,6 +1,6 @@
 //! Installs packages, and sends the transactions of both chaincode lifecycles.
 
-use super::{Error, Executor, done};
+use super::{Error, Executor, ok_if_exists};
 use crate::cluster::concurrently;
 use crate::engine::Caller;
 use crate::engine::ledger::at;
@@ -14,26 +14,30 @@ use fabric_proto::block::ValidationCode;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::time::Duration;
 
-/// For calls in which a peer can build a chaincode with Docker. Peers have the same limit.
+/// The time limit for calls in which a peer may build a chaincode with Docker. Peers have the same
+/// limit.
 const BUILD_DEADLINE: Duration = Duration::from_secs(300);
 
-/// For other calls, and for each commit.
+/// The time limit for calls that build no chaincode, and for a commit.
 const CALL_DEADLINE: Duration = Duration::from_secs(20);
 
 impl Executor<'_> {
+    /// Installs the chaincode package with this ID on a peer. Succeeds if it is already installed.
     pub(super) async fn install(&self, node: &DesiredNode, id: &str) -> Result<(), Error> {
         let package = self.deployment.payload.packages.get(id);
         let package = package.ok_or_else(|| Error::Outdated(format!("unknown package `{id}`")))?;
         let peer = self.peer(node, BUILD_DEADLINE)?;
         if self.live.desired.version.features().lifecycle {
-            done(node, peer.install(package.clone()).await)?;
+            ok_if_exists(node, peer.install(package.clone()).await)?;
         } else {
-            done(node, peer.install_legacy(package).await)?;
+            ok_if_exists(node, peer.install_legacy(package).await)?;
         }
         Ok(())
     }
 
-    pub(super) async fn call(
+    /// Sends a lifecycle transaction, such as an approval or a commit, as the administrator of the
+    /// first endorser's org, and waits for its commit. Fails if the transaction is invalid.
+    pub(super) async fn send_lifecycle_transaction(
         &self,
         channel: &str,
         call: LifecycleCall,
@@ -74,7 +78,7 @@ impl Executor<'_> {
                 channel: channel.to_owned(),
             };
             let outcome = caller.invoke(&invocation, timeout, |_| {}).await?;
-            return Ok(valid(first, outcome.commit?)?);
+            return Ok(check_valid(first, outcome.commit?)?);
         }
 
         let proposal = &invocation.sign(&**admin).map_err(at(first))?;
@@ -102,15 +106,16 @@ impl Executor<'_> {
         let height = found.map_or(0, |found| found.height);
         let peer = self.peer(first, CALL_DEADLINE)?;
         let commit = peer.wait_for_commit(transaction, height).await;
-        Ok(valid(first, commit.map_err(at(first))?)?)
+        Ok(check_valid(first, commit.map_err(at(first))?)?)
     }
 
+    /// A client that calls a peer as its org's administrator, with this time limit for each call.
     pub(super) fn peer(
         &self,
         node: &DesiredNode,
         timeout: Duration,
     ) -> Result<PeerClient, NodeFailure> {
-        let peer = self.live.own_peer(node).map_err(at(node))?;
+        let peer = self.live.peer_as_admin(node).map_err(at(node))?;
         Ok(peer.with_timeout(timeout))
     }
 }
@@ -158,7 +163,8 @@ fn invocation(
     }
 }
 
-fn valid(node: &DesiredNode, Commit { code, .. }: Commit) -> Result<(), NodeFailure> {
+/// Fails unless a committed transaction is valid.
+fn check_valid(node: &DesiredNode, Commit { code, .. }: Commit) -> Result<(), NodeFailure> {
     match code {
         ValidationCode::VALID => Ok(()),
         _ => Err(at(node)(fabric_client::Error::Refused(format!(

@@ -1,6 +1,6 @@
 //! Joins and leaves channels.
 
-use super::{Error, Executor, done};
+use super::{Error, Executor, ok_if_exists};
 use crate::cluster::REQUEST_DEADLINE;
 use crate::engine::ledger::{POLL_PERIOD, at};
 use crate::ledger::NodeFailure;
@@ -12,11 +12,13 @@ use fabric_client::participation::Participation;
 use std::time::Duration;
 use tokio::time::sleep;
 
-/// An orderer's pod looks for consensus logs without a ledger once a second. A join before that
-/// would use the old log.
+/// How long an orderer's pod gets to delete the consensus log of a channel that it has left. It
+/// looks for logs without a ledger once a second; a join before that would use the old log.
 const TIME_TO_DELETE_LOG: Duration = Duration::from_secs(3);
 
 impl Executor<'_> {
+    /// Joins a peer or an orderer to a channel, with the block or snapshot that `from` names.
+    /// Succeeds if the node has already joined.
     pub(super) async fn join(
         &self,
         node: &DesiredNode,
@@ -25,7 +27,7 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let block = match from {
             JoinSource::Genesis => self.genesis_artifact(channel)?.to_vec(),
-            JoinSource::FirstBlock(source) => {
+            JoinSource::GenesisFromNode(source) => {
                 self.fetch(source, channel, BlockPosition::Number(0))
                     .await?
             }
@@ -38,16 +40,18 @@ impl Executor<'_> {
             }
         };
         match node.role {
-            Role::Orderer => done(node, self.participation(node)?.join(&block).await)?,
+            Role::Orderer => ok_if_exists(node, self.participation(node)?.join(&block).await)?,
             Role::Peer => {
                 // A new ledger creates several databases.
                 let peer = self.peer(node, REQUEST_DEADLINE * 3)?;
-                done(node, peer.join(&block).await)?;
+                ok_if_exists(node, peer.join(&block).await)?;
             }
         }
         Ok(())
     }
 
+    /// Removes a channel from an orderer, and waits until its ledger is deleted. Succeeds if the
+    /// orderer does not have the channel.
     pub(super) async fn leave(
         &self,
         orderer: &DesiredNode,
@@ -70,7 +74,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// One block of a node, encoded.
+    /// Fetches one block of a channel from a node, and returns its encoded bytes.
     async fn fetch(
         &self,
         node: &Key,
@@ -89,6 +93,8 @@ impl Executor<'_> {
         endpoint.map(Participation::new).map_err(at(orderer))
     }
 
+    /// The encoded genesis block of a channel, or the update that creates it through the system
+    /// channel. Fails if the payload has neither.
     pub(super) fn genesis_artifact(&self, channel: &str) -> Result<&[u8], Error> {
         let genesis_artifacts = &self.deployment.payload.genesis_artifacts;
         let bytes = genesis_artifacts.get(channel).map(Vec::as_slice);

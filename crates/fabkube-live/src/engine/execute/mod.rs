@@ -32,22 +32,25 @@ const TIME_TO_STOP: Duration = Duration::from_secs(60);
 const MARK_UNJOINS: &str = r#"dir=$1; shift; mkdir -p "$dir"; rm -f "$dir"/*; trap 'rm -f "$dir"/*' EXIT
     for channel; do touch "$dir/$channel"; done; echo; timeout 90 cat"#;
 
-/// Why an action failed.
+/// Why a step of a plan has failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
+    /// A request to Kubernetes has failed.
     #[error(transparent)]
     Cluster(#[from] cluster::Error),
+    /// A call to a peer or an orderer has failed.
     #[error(transparent)]
     Node(#[from] NodeFailure),
-    /// The plan no longer fits the network.
+    /// The plan no longer fits the network, for this reason. A new plan may succeed.
     #[error("{0}")]
     Outdated(String),
+    /// The step has not ended within this time limit.
     #[error("it has not ended within {0:?}")]
     Late(Duration),
 }
 
 impl Error {
-    /// Whether it is likely to go away.
+    /// Whether the error is likely to go away, so that the step is worth another attempt.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Cluster(error) => error.is_passing(),
@@ -60,11 +63,14 @@ impl Error {
 /// Runs the actions that were planned from one observation.
 pub struct Executor<'a> {
     pub live: &'a Rc<Live>,
+    /// The manifests, blocks and packages that actions send, and the administrators who sign them.
     pub deployment: &'a Deployment,
+    /// The observation from which the steps were planned.
     pub observed: &'a Observed,
 }
 
 impl Executor<'_> {
+    /// Carries out one step, in the cluster or at the nodes.
     pub(super) async fn run(&self, step: &Step) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let manifests = &self.deployment.manifests;
@@ -99,7 +105,7 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// See [`super::Nodes::execute`].
+    /// Carries out a step that calls peers or orderers. Fails for any other step.
     pub(super) async fn call_nodes(&self, step: &Step) -> Result<(), Error> {
         match &step.action {
             Action::Join {
@@ -138,7 +144,8 @@ impl Executor<'_> {
             } => {
                 let endorsers: Result<Vec<_>, _> =
                     endorsers.iter().map(|key| self.node(key)).collect();
-                self.call(channel, *call, definition, &endorsers?).await?;
+                self.send_lifecycle_transaction(channel, *call, definition, &endorsers?)
+                    .await?;
             }
             other => {
                 return Err(Error::Outdated(format!(
@@ -162,6 +169,8 @@ impl Executor<'_> {
             .map_err(at(node))
     }
 
+    /// Restarts a node by deleting its pod with this UID. A peer leaves the channels in `unjoin` at
+    /// its next start.
     async fn restart(&self, node: &DesiredNode, uid: &str, unjoin: &[String]) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let pod = &node.pod();
@@ -178,7 +187,8 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Starts a StatefulSet after a dead backup, whose helper may still hold its volumes.
+    /// Scales a StatefulSet that a killed backup has left stopped back to `pods` pods. The backup's
+    /// helper pod may still hold its volumes.
     async fn start(&self, workload: &Key, pods: usize) -> Result<(), Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
@@ -187,7 +197,7 @@ impl Executor<'_> {
             claim.namespace == workload.namespace && workload.is_owner_of(&claim.name)
         });
         // Agents may not delete the helper, but it soon ends without its backup.
-        if scope.agent().is_none() {
+        if scope.agent_bundle().is_none() {
             cluster
                 .unmount_all(&desired.name, &claims.cloned().collect(), TIME_TO_STOP)
                 .await?;
@@ -195,7 +205,8 @@ impl Executor<'_> {
         Ok(cluster.scale(workload, pods).await?)
     }
 
-    /// The nodes of a role that were seen with a channel, the leader and the highest ledgers first.
+    /// The nodes with this role that were observed to serve a channel, the leader and the highest
+    /// ledgers first. Orderers that do not order the channel are left out.
     fn serving(&self, role: Role, channel: &str) -> Vec<&DesiredNode> {
         let nodes = &self.live.desired.nodes;
         let mut found: Vec<_> = nodes
@@ -221,10 +232,10 @@ impl Executor<'_> {
             let sent = async {
                 match node.role {
                     Role::Orderer => {
-                        let orderer = self.live.own_orderer(node, channel)?;
+                        let orderer = self.live.orderer_as_admin(node, channel)?;
                         orderer.broadcast(&transaction.envelope).await
                     }
-                    Role::Peer => self.live.own_peer(node)?.submit(transaction).await,
+                    Role::Peer => self.live.peer_as_admin(node)?.submit(transaction).await,
                 }
             };
             match sent.await {
@@ -242,15 +253,19 @@ impl Executor<'_> {
     }
 }
 
-/// An action that finds its work done has succeeded.
-fn done<T>(node: &DesiredNode, result: fabric_client::Result<T>) -> Result<(), NodeFailure> {
+/// Treats `AlreadyExists` as success, because the action's work is then done. Adds the node's name
+/// to any other error.
+fn ok_if_exists<T>(
+    node: &DesiredNode,
+    result: fabric_client::Result<T>,
+) -> Result<(), NodeFailure> {
     match result {
         Ok(_) | Err(fabric_client::Error::AlreadyExists(_)) => Ok(()),
         Err(error) => Err(at(node)(error)),
     }
 }
 
-/// A script in the main container of a peer.
+/// Describes a shell script to run in the main container of a peer's pod.
 fn in_peer<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
     Script {
         pod,

@@ -11,14 +11,15 @@ use fabric_proto::signer::Signer;
 use std::rc::Rc;
 use std::time::Duration;
 
-/// How long a proposal waits for another run.
+/// How long the submission of a proposal waits for another run to release the Lease.
 const TIME_TO_GET_LEASE: Duration = Duration::from_secs(600);
 
-/// Reads, signs and submits proposals.
+/// Reviews, signs and submits proposals: channel updates that need the signatures of other
+/// companies, and travel as files.
 pub(crate) struct Proposals<'a>(Executor<'a>);
 
 impl<'a> Proposals<'a> {
-    /// `observed` shows which nodes to ask.
+    /// Prepares the work on proposals. `observed` shows which nodes serve each channel.
     pub(crate) fn new(
         live: &'a Rc<Live>,
         deployment: &'a Deployment,
@@ -31,8 +32,9 @@ impl<'a> Proposals<'a> {
         })
     }
 
-    /// The update of a step, without signatures; `None` for other steps.
-    pub(crate) async fn of_step(&self, step: &Step) -> Result<Option<Signable>, Error> {
+    /// Computes the channel update of a step as a proposal without signatures; `None` if the step
+    /// is not an update. Fails if the channel has changed since the step was planned.
+    pub(crate) async fn unsigned_proposal(&self, step: &Step) -> Result<Option<Signable>, Error> {
         let Action::Update {
             channel,
             sequence,
@@ -57,8 +59,8 @@ impl<'a> Proposals<'a> {
         Ok(current.review(proposal, wanted))
     }
 
-    /// Adds the signatures of the project's administrators that still count, and returns the new
-    /// standing.
+    /// Adds the signatures of those of the project's administrators that the proposal still needs
+    /// and the channel accepts. Returns the proposal's standing afterwards.
     pub(crate) async fn sign(&self, proposal: &mut Signable) -> Result<Standing, Error> {
         let current = self.current(&proposal.channel).await?;
         let Executor {
@@ -77,9 +79,9 @@ impl<'a> Proposals<'a> {
             let Standing::Open(review) = &standing else {
                 break;
             };
-            if review.needs(id, certificate)
+            if review.needs_signature_of(id, certificate)
                 && live.limits.signers.contains(id)
-                && current.accepts(id, certificate)
+                && current.accepts_admin(id, certificate)
             {
                 proposal
                     .add_signature(admin)
@@ -90,7 +92,8 @@ impl<'a> Proposals<'a> {
         Ok(standing)
     }
 
-    /// Waits until the channel has it. `on_wait` gets the name of another run that holds a Lease.
+    /// Submits a signed proposal while holding the Leases, and waits until the channel has the
+    /// update. `on_wait` gets the name of another run that holds a Lease.
     pub(crate) async fn submit(
         &self,
         proposal: &Signable,
@@ -120,7 +123,7 @@ impl<'a> Proposals<'a> {
             .await?
     }
 
-    /// The newest configuration.
+    /// The running configuration of a channel, from the node with the highest ledger.
     async fn current(&self, channel: &str) -> Result<RunningConfig, Error> {
         let nodes = [Role::Orderer, Role::Peer]
             .into_iter()

@@ -1,6 +1,6 @@
 //! Joins a peer to a channel with a snapshot of another peer.
 
-use super::{Error, Executor, done, in_peer};
+use super::{Error, Executor, in_peer, ok_if_exists};
 use crate::engine::ledger::{POLL_PERIOD, at};
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::network::Paths;
@@ -13,6 +13,8 @@ const REMOVE: &str = r#"rm -rf "$1""#;
 const LIST: &str = r#"ls "$1""#;
 
 impl Executor<'_> {
+    /// Joins the peer `node` to a channel with a snapshot that the peer `source` creates, and waits
+    /// for the import.
     pub(super) async fn join_by_snapshot(
         &self,
         node: &DesiredNode,
@@ -20,7 +22,7 @@ impl Executor<'_> {
         channel: &str,
     ) -> Result<(), Error> {
         let cluster = &self.live.cluster;
-        let peer = self.live.own_peer(node).map_err(at(node))?;
+        let peer = self.live.peer_as_admin(node).map_err(at(node))?;
         let pod = node.pod();
         let folder = format!("{}/snapshots/import", Paths::STANDARD.peer_data);
         // A killed run may have started the import.
@@ -33,7 +35,7 @@ impl Executor<'_> {
                 )
                 .await?;
 
-            done(node, peer.join_by_snapshot(&folder).await)?;
+            ok_if_exists(node, peer.join_by_snapshot(&folder).await)?;
             if !wait_for_import(&peer, channel).await.map_err(at(node))? {
                 let reason = "it could not import the snapshot; its log says why".to_owned();
                 return Err(at(node)(fabric_client::Error::Refused(reason)).into());
@@ -43,11 +45,11 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Makes a snapshot of the newest block, and returns its folder. It stays there, because a peer
-    /// makes no second one of the same block.
+    /// Makes a peer create a snapshot at its newest block, and returns the snapshot's folder in its
+    /// pod. The snapshot is kept, because a peer creates no second one of the same block.
     async fn snapshot(&self, source: &DesiredNode, channel: &str) -> Result<String, Error> {
-        let peer = self.live.own_peer(source).map_err(at(source))?;
-        done(source, peer.request_snapshot(channel, 0).await)?;
+        let peer = self.live.peer_as_admin(source).map_err(at(source))?;
+        ok_if_exists(source, peer.request_snapshot(channel, 0).await)?;
         // Users can request snapshots of future blocks.
         let height = peer.height(channel).await.map_err(at(source))?;
         while let pending = peer.pending_snapshots(channel).await.map_err(at(source))?

@@ -13,18 +13,20 @@ use fabric_client::proposal::EndorsedTransaction;
 use fabric_proto::configtx::{Config, ConfigSignature, ConfigUpdateEnvelope};
 use fabric_proto::signer::Signer;
 
-/// A computed update.
+/// A computed update of a channel's configuration, not signed yet.
 pub(super) struct Update<'a> {
     pub channel: &'a str,
-    /// Of the configuration that it changes.
+    /// The sequence number of the configuration that the update changes.
     pub sequence: u64,
+    /// The planned edit from which the update was computed.
     pub edit: &'a Edit,
     /// The encoded `ConfigUpdate`.
     pub bytes: Vec<u8>,
-    /// The MSP IDs of the administrators who sign it here.
+    /// The MSP IDs of the administrators who sign the update in this run.
     pub signers: &'a [String],
 }
 
+/// A failure that names the channel in place of a node.
 fn failure_of(channel: &str, error: fabric_client::Error) -> NodeFailure {
     NodeFailure {
         node: channel.to_owned(),
@@ -78,6 +80,8 @@ fn is_denied(failure: &NodeFailure) -> bool {
 }
 
 impl Executor<'_> {
+    /// Creates a channel through the system channel, signed by the administrators with these MSP
+    /// IDs, and waits until an orderer has it.
     pub(super) async fn create(&self, channel: &str, signers: &[String]) -> Result<(), Error> {
         let system = self.live.desired.system_channel();
         let orderers = self.serving(Role::Orderer, system.map_or("", |system| &system.name));
@@ -93,7 +97,7 @@ impl Executor<'_> {
             let signatures = signatures(update, &signers)?;
             let transaction =
                 EndorsedTransaction::config_update(channel, update, signatures, sender)?;
-            let orderer = self.live.own_orderer(node, channel)?;
+            let orderer = self.live.orderer_as_admin(node, channel)?;
             orderer.broadcast(&transaction.envelope).await
         };
         create.await.map_err(at(node))?;
@@ -103,7 +107,9 @@ impl Executor<'_> {
         .await
     }
 
-    /// The encoded update, unless the configuration has changed since it was observed.
+    /// Computes the encoded `ConfigUpdate` for `edit`, from the configuration that `source` has.
+    /// Fails if that no longer has the observed `sequence`, or if the edit is invalid or changes
+    /// nothing.
     pub(super) async fn compute_update(
         &self,
         source: &DesiredNode,
@@ -139,6 +145,7 @@ impl Executor<'_> {
         inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
+    /// Signs an update, and stores the signatures in the cluster for the agent that submits it.
     pub(super) async fn publish(&self, update: &Update<'_>) -> Result<(), Error> {
         let desired = &self.live.desired;
         let scope = self.live.scope();
@@ -162,10 +169,17 @@ impl Executor<'_> {
         }
         let cluster = &self.live.cluster;
         Ok(cluster
-            .write_signatures(&desired.name, scope.home(), update.channel, &own)
+            .write_signatures(
+                &desired.name,
+                scope.record_namespace(),
+                update.channel,
+                &own,
+            )
             .await?)
     }
 
+    /// Signs an update, adds the signatures that other agents have published, submits it, and waits
+    /// until the channel has it.
     pub(super) async fn update(&self, update: &Update<'_>) -> Result<(), Error> {
         let signers = self.signers(update.signers);
         let mut signatures = signatures(&update.bytes, &signers)
@@ -182,7 +196,8 @@ impl Executor<'_> {
         self.send(update.channel, &signed, update.signers).await
     }
 
-    /// Submits an update with these signatures, and waits until the channel has it.
+    /// Submits a signed update, and waits until the channel has it. The administrators with the MSP
+    /// IDs in `senders` try first; if they are denied, the run's other signers try.
     pub(super) async fn send(
         &self,
         channel: &str,
@@ -214,7 +229,8 @@ impl Executor<'_> {
             .await
     }
 
-    /// A change of the leader can lose an update that an orderer has accepted.
+    /// Asks a node for a channel's configuration until `has_update` accepts the answer, or fails
+    /// after a deadline. A change of the leader can lose an update that an orderer has accepted.
     async fn wait_for_config(
         &self,
         node: &DesiredNode,

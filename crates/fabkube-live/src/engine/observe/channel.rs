@@ -18,19 +18,20 @@ use std::collections::BTreeMap;
 /// The peers that are asked about a channel's chaincodes.
 struct QueriedPeers<'a> {
     channel: &'a str,
-    /// The one with the highest ledger.
+    /// The peer with the highest ledger.
     first: &'a PeerClient,
-    /// Those with all blocks, by MSP ID. Only its own peers can read an org's approval.
+    /// The peers that have all blocks, by MSP ID. Only an org's own peers can read its approval.
     orgs: BTreeMap<&'a str, Vec<&'a PeerClient>>,
     /// Whether other companies, or agents of other namespaces, approve too.
     has_partners: bool,
-    /// Whether they can still show the chaincodes that Fabric 1.4 has instantiated.
+    /// Whether the peers can still list the chaincodes that Fabric 1.4 has instantiated.
     lists_instantiated: bool,
     /// The facts that name the packages. `None` unless the observation is for a plan.
     facts: Option<&'a PlanFacts>,
 }
 
-/// Asks the nodes with the highest ledgers. With `wanted`, it also asks what only a plan needs.
+/// Observes a channel's configuration and chaincodes at the nodes with the highest ledgers.
+/// `height` is that of the highest ledger. With `wanted`, it also compares the configurations.
 pub(super) async fn observe(
     probes: &[NodeProbe<'_>],
     desired: &desired::DesiredChannel,
@@ -42,7 +43,7 @@ pub(super) async fn observe(
         .iter()
         .filter(|probe| probe.height(name).is_some())
         .collect();
-    // Peers are already connected.
+    // At the same height, peers come first, because they are already connected.
     members.sort_by_key(|probe| Reverse((probe.height(name), probe.node.role)));
 
     let config = config(&members, name).await;
@@ -64,23 +65,23 @@ pub(super) async fn observe(
     });
     let mut chaincodes = BTreeMap::new();
     if let Some((probe, first)) = peers.clone().next() {
-        let mut witnesses = QueriedPeers {
+        let mut queried = QueriedPeers {
             channel: name,
             first,
             orgs: BTreeMap::new(),
             facts: probe.live.plan_input.as_ref().map(|input| &input.facts),
-            has_partners: !desired.others.is_empty()
+            has_partners: !desired.external_msp_ids.is_empty()
                 || probe.live.scope().partners().next().is_some(),
             lists_instantiated: probe.live.desired.version.features().lists_instantiated,
         };
         for (probe, peer) in peers.filter(|(probe, _)| probe.height(name) >= Some(height)) {
             let org = &probe.node.msp_id;
-            witnesses.orgs.entry(org).or_default().push(peer);
+            queried.orgs.entry(org).or_default().push(peer);
         }
         let answers = desired
             .chaincodes
             .iter()
-            .map(|wanted| async { (wanted.name.clone(), chaincode(&witnesses, wanted).await) });
+            .map(|wanted| async { (wanted.name.clone(), chaincode(&queried, wanted).await) });
         chaincodes.extend(concurrently(answers).await);
     }
     ObservedChannel {
@@ -91,7 +92,8 @@ pub(super) async fn observe(
     }
 }
 
-/// The configuration, from the first of the `members` that may read it.
+/// The channel's configuration, from the first of the `members` that may read it. `None` if no
+/// member can be asked as an administrator.
 async fn config(members: &[&NodeProbe<'_>], channel: &str) -> Option<Fact<Config>> {
     let mut config = None;
     for probe in members {
@@ -107,7 +109,8 @@ async fn config(members: &[&NodeProbe<'_>], channel: &str) -> Option<Fact<Config
     config
 }
 
-/// What Fabric 1.4 has instantiated, as a definition.
+/// A chaincode that was instantiated with Fabric 1.4's lifecycle, as a definition; `None` if it is
+/// not instantiated.
 async fn instantiation(
     peer: &PeerClient,
     channel: &str,
@@ -127,12 +130,14 @@ async fn instantiation(
     Ok(Some(Definition::new(content, Approvals::new())))
 }
 
+/// Observes a chaincode in a channel: its committed definition, the orgs' approvals, and whether it
+/// is initialized.
 async fn chaincode(
-    witnesses: &QueriedPeers<'_>,
+    queried: &QueriedPeers<'_>,
     desired: &desired::DesiredChaincode,
 ) -> Fact<ObservedChaincode> {
-    let channel = witnesses.channel;
-    let peer = witnesses.first;
+    let channel = queried.channel;
+    let peer = queried.first;
     let mut found = ObservedChaincode::default();
     if desired.lifecycle == Lifecycle::Instantiation {
         found.committed = instantiation(peer, channel, desired).await?;
@@ -148,22 +153,22 @@ async fn chaincode(
         Err(Error::NotFound(_)) => {}
         Err(error) => return Err(error),
     }
-    if desired.definition.init_required && next <= 2 && witnesses.lists_instantiated {
+    if desired.definition.init_required && next <= 2 && queried.lists_instantiated {
         let instantiated = peer.instantiated(channel).await?;
         found.is_instantiated = instantiated.iter().any(|info| info.name == desired.name);
     }
     let committed = found.committed.as_ref();
-    let is_committed = committed.is_some_and(|committed| committed.is(desired));
+    let is_committed = committed.is_some_and(|committed| committed.matches(desired));
     let has_content = committed.is_some_and(|committed| committed.has_content_of(desired));
     // Only a plan knows the packages.
-    let packages = witnesses
+    let packages = queried
         .facts
         .map(|facts| facts.packages_of(channel, &desired.name));
     if is_committed && packages.is_none_or(BTreeMap::is_empty) {
         return Ok(found);
     }
 
-    let approvals = witnesses.orgs.iter().map(|(org, peers)| async move {
+    let approvals = queried.orgs.iter().map(|(org, peers)| async move {
         let mut found = Approved::default();
         if has_content {
             match approved(peers, channel, &desired.name, next - 1).await {
@@ -177,34 +182,31 @@ async fn chaincode(
     found.approved = approvals.into_iter().collect::<Fact<_>>()?;
 
     if has_content && !found.approved.values().any(|approved| approved.is_lost) {
-        let running = desired
-            .orgs
-            .iter()
-            .find_map(|org| witnesses.orgs.get(&**org));
+        let running = desired.orgs.iter().find_map(|org| queried.orgs.get(&**org));
         if let Some(peers) = running
             && desired.definition.init_required
         {
             found.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
-        if is_committed && !witnesses.has_partners {
+        if is_committed && !queried.has_partners {
             return Ok(found);
         }
     }
 
-    add_pending(witnesses, desired, next, &mut found).await;
+    add_pending(queried, desired, next, &mut found).await;
     Ok(found)
 }
 
 /// Adds the approvals of the definition in the files, which would get the sequence `next`.
 async fn add_pending(
-    witnesses: &QueriedPeers<'_>,
+    queried: &QueriedPeers<'_>,
     desired: &desired::DesiredChaincode,
     next: i64,
     found: &mut ObservedChaincode,
 ) {
-    let channel = witnesses.channel;
+    let channel = queried.channel;
     let approvals = found.approved.iter_mut().map(|(org, found)| async move {
-        let peers = &witnesses.orgs[&**org];
+        let peers = &queried.orgs[&**org];
         found.next = approved(peers, channel, &desired.name, next)
             .await
             .unwrap_or_default();
@@ -215,7 +217,7 @@ async fn add_pending(
         ..desired.definition.clone()
     };
     // If this question fails, the chaincode is still reported as not committed.
-    if let Ok(approvals) = witnesses.first.commit_readiness(channel, &wanted).await
+    if let Ok(approvals) = queried.first.commit_readiness(channel, &wanted).await
         && approvals.values().any(|has_approved| *has_approved)
     {
         found.pending = Some(Definition::new(wanted, approvals));

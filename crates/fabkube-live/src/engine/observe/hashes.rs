@@ -8,12 +8,16 @@ use fabric_client::Error;
 use fabric_client::deliver::BlockStream;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Numbers of blocks, by channel.
+/// Block numbers, by channel name.
 type Numbers = BTreeMap<String, BTreeSet<u64>>;
 
-/// Fills in [`crate::reconcile::observed::Ledger::blocks`]. A hash covers all earlier blocks, so if
-/// every node has reached `heights`, one block of each channel is enough.
-pub(super) async fn compare(probes: &mut [NodeProbe<'_>], heights: &BTreeMap<String, u64>) {
+/// Fetches the block hashes by which ledgers are compared, and adds them to each probe's ledgers.
+/// `heights` has the highest ledger of each channel, by name. A hash covers all earlier blocks, so
+/// if every node has reached that height, one block of each channel is enough.
+pub(super) async fn fetch_for_comparison(
+    probes: &mut [NodeProbe<'_>],
+    heights: &BTreeMap<String, u64>,
+) {
     let mut last = Numbers::new();
     for (channel, ledger) in probes.iter().flat_map(NodeProbe::ledgers) {
         let height = heights
@@ -39,6 +43,8 @@ pub(super) async fn compare(probes: &mut [NodeProbe<'_>], heights: &BTreeMap<Str
     concurrently(probes.iter_mut().map(|probe| fetch(probe, &first))).await;
 }
 
+/// Adds the hashes of the blocks with these `numbers` to a probe's ledgers, as far as the node
+/// delivers them.
 async fn fetch(probe: &mut NodeProbe<'_>, numbers: &Numbers) {
     let wanted = probe.ledgers().filter_map(|(channel, ledger)| {
         let numbers = numbers.get(channel)?.range(..ledger.height);
@@ -74,7 +80,8 @@ async fn fetch(probe: &mut NodeProbe<'_>, numbers: &Numbers) {
     }
 }
 
-/// One peer for each commit hash of a block.
+/// The block stream of one peer for each distinct commit hash of block `number`. More than one
+/// stream means that peers disagree.
 fn disagreeing(probes: &[NodeProbe<'_>], channel: &str, number: u64) -> Vec<BlockStream> {
     let peers = probes.iter().filter(|probe| probe.node.role == Role::Peer);
     let by_hash = peers.filter_map(|probe| {
@@ -86,8 +93,8 @@ fn disagreeing(probes: &[NodeProbe<'_>], channel: &str, number: u64) -> Vec<Bloc
     peers.filter_map(|probe| probe.blocks(channel)).collect()
 }
 
-/// The first block that two peers have, and for which their commit hashes differ. They differ for
-/// the block `last`.
+/// The number of the first block that both peers have, and for which their commit hashes differ.
+/// The hashes must differ for the block `last`.
 async fn first_difference(peers: [&BlockStream; 2], mut last: u64) -> u64 {
     let mut first = 0;
     while first < last {

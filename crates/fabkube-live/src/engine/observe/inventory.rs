@@ -1,4 +1,4 @@
-//! The observation for a plan, which adds objects, volume claims and records to that of the status.
+//! The observation for a plan: the nodes and channels, and also objects, volume claims and records.
 
 use crate::cluster::{self, concurrently};
 use crate::engine::{Deployment, Live, Objects};
@@ -13,13 +13,18 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 impl Live {
-    /// Observes everything that a plan needs. Changes nothing.
-    pub async fn survey(&self, deployment: &Deployment) -> Result<Observed, cluster::Error> {
-        self.survey_with(deployment, None).await
+    /// Observes everything that a plan needs, and changes nothing. Fails if the cluster does not
+    /// answer, or hides a namespace that this run may change.
+    pub async fn observe_for_plan(
+        &self,
+        deployment: &Deployment,
+    ) -> Result<Observed, cluster::Error> {
+        self.observe_for_plan_reusing(deployment, None).await
     }
 
-    /// The same. `objects` are those of an earlier observation, if none was written since.
-    pub(in crate::engine) async fn survey_with(
+    /// Observes everything that a plan needs. `objects` are the object states of an earlier
+    /// observation, to reuse if no object was written since; with `None`, they are compared anew.
+    pub(in crate::engine) async fn observe_for_plan_reusing(
         &self,
         deployment: &Deployment,
         objects: Option<Objects>,
@@ -56,7 +61,7 @@ impl Live {
         })
     }
 
-    /// See [`Inventory::objects`].
+    /// Compares the cluster's objects with the manifests, for [`Inventory::objects`].
     async fn compare_objects(
         &self,
         deployment: &Deployment,
@@ -70,9 +75,9 @@ impl Live {
                 namespaces.insert(namespace);
             }
         }
-        let namespaces = cluster::Searched {
+        let namespaces = cluster::SearchedNamespaces {
             all: namespaces,
-            of_nodes: scope.managed_namespaces(),
+            required: scope.managed_namespaces(),
         };
         let mut objects = self
             .cluster
@@ -101,15 +106,19 @@ impl Live {
         Ok(keys.is_empty() || !keys.is_disjoint(&deployment.authorities))
     }
 
-    /// What Kubernetes and the records show without any call to a node.
-    pub(in crate::engine) async fn without_nodes(&self) -> Result<Observed, cluster::Error> {
+    /// Observes the workloads, volume claims and records, without any call to a node. Fails if a
+    /// namespace that this run may change is hidden.
+    pub(in crate::engine) async fn observe_without_nodes(
+        &self,
+    ) -> Result<Observed, cluster::Error> {
         let mut observed = super::objects(self).await?;
         check_visible(self.scope(), &observed)?;
         observed.inventory = self.inventory().await?;
         Ok(observed)
     }
 
-    /// Claims and records, without objects.
+    /// Reads the volume claims and fabkube's notes in the cluster, such as records and signatures.
+    /// Leaves [`Inventory::objects`] and [`Inventory::bundles`] empty.
     pub(crate) async fn inventory(&self) -> Result<Inventory, cluster::Error> {
         let desired = &self.desired;
         let scope = self.scope();
@@ -130,7 +139,7 @@ impl Live {
             match tokio::try_join!(claims, self.cluster.notes(namespace)) {
                 // An agent must know what its partners have recorded.
                 Err(cluster::Error::Forbidden(_))
-                    if !managed.contains(namespace) && scope.agent().is_none() =>
+                    if !managed.contains(namespace) && scope.agent_bundle().is_none() =>
                 {
                     Ok((namespace, Default::default()))
                 }
@@ -145,7 +154,7 @@ impl Live {
             let notes = notes.without_abandoned(desired, &claims);
             inventory.claims.extend(claims);
             if notes.networks.contains(&desired.name) {
-                inventory.noted.insert(namespace.to_owned());
+                inventory.namespaces_with_notes.insert(namespace.to_owned());
             }
             let own = format!("{}-record-", desired.name);
             inventory.digests.extend(
@@ -176,15 +185,15 @@ impl Live {
         Ok(inventory)
     }
 
-    /// See [`Inventory::bundles`].
+    /// Reads the checksums of the operators' bundles and of this run's bundle, by the bundle's key.
     async fn bundles(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
         let scope = self.scope();
         let name = names::operator(&self.desired.name);
         let operators = readable(scope).map(|namespace| Key::new(namespace, &name));
-        let keys: BTreeSet<_> = operators.chain(scope.agent().cloned()).collect();
+        let keys: BTreeSet<_> = operators.chain(scope.agent_bundle().cloned()).collect();
         let answers = keys.into_iter().map(|key| async move {
-            let is_needed =
-                scope.agent().is_some() || scope.managed_namespaces().contains(&*key.namespace);
+            let is_needed = scope.agent_bundle().is_some()
+                || scope.managed_namespaces().contains(&*key.namespace);
             match self.cluster.bundle_checksum(&key).await {
                 Err(cluster::Error::Forbidden(_)) if !is_needed => Ok(None),
                 checksum => Ok(checksum?.map(|checksum| (key, checksum))),
@@ -213,17 +222,17 @@ fn is_for_jobs(
     object.kind == "Secret" && secrets.contains(&object.key)
 }
 
-/// One record for each channel, out of those in all namespaces.
+/// Selects one record for each channel, by channel name, from the records of all namespaces.
 fn newest_records(
     scope: RunScope<'_>,
     project: &ProjectFacts,
     mut records: Vec<(&str, Record)>,
 ) -> BTreeMap<String, Record> {
     // Each agent counts the revisions of its own record.
-    let is_agent = scope.agent().is_some();
+    let is_agent = scope.agent_bundle().is_some();
     let prefers_home =
         is_agent || project.jobs_run_loop || !scope.desired.operated_namespaces().is_empty();
-    let home = scope.home();
+    let home = scope.record_namespace();
     records.sort_by_key(|(namespace, record)| {
         Reverse((prefers_home && *namespace == home, record.revision))
     });
@@ -232,7 +241,7 @@ fn newest_records(
         match newest.entry(record.channel.clone()) {
             Entry::Vacant(first) => drop(first.insert(record)),
             Entry::Occupied(_) if is_agent => {}
-            Entry::Occupied(mut first) => first.get_mut().complete(&record),
+            Entry::Occupied(mut first) => first.get_mut().complete_from(&record),
         }
     }
     newest
@@ -247,7 +256,7 @@ fn orgs_in<'a>(desired: &'a Desired, namespace: &str) -> impl Iterator<Item = &'
         .map(|org| &*org.msp_id)
 }
 
-/// A run must see all that it may change.
+/// Fails with `Forbidden` if the run could not observe a namespace that it may change.
 fn check_visible(scope: RunScope<'_>, observed: &Observed) -> Result<(), cluster::Error> {
     let mut managed = scope.managed_namespaces().into_iter();
     match managed.find_map(|namespace| observed.hidden.get(namespace)) {
@@ -256,7 +265,8 @@ fn check_visible(scope: RunScope<'_>, observed: &Observed) -> Result<(), cluster
     }
 }
 
-/// An agent has no rights in a namespace that has only Kafka.
+/// The namespaces whose notes this run reads: all except partners' namespaces without an org. An
+/// agent has no rights in a namespace that has only Kafka.
 fn readable(scope: RunScope<'_>) -> impl Iterator<Item = &str> {
     scope
         .desired

@@ -24,8 +24,9 @@ use tokio::time::Instant;
 const TIME_TO_CATCH_UP: Duration = Duration::from_secs(3);
 
 impl Live {
-    /// Observes the network. Fails only if the cluster does not answer; all other failures are part
-    /// of the observation.
+    /// Observes the workloads, nodes and channels, and compares channels with the wanted `configs`,
+    /// by channel name. Fails only if the cluster does not answer; all other failures are part of
+    /// the observation.
     pub(super) async fn observe(
         &self,
         configs: &BTreeMap<String, WantedConfig>,
@@ -36,7 +37,8 @@ impl Live {
     }
 }
 
-/// See [`super::Nodes::observe`].
+/// Asks all running nodes and the partners' orderers, and adds the nodes and channels to
+/// `observed`. Channels with an entry in `configs` are also compared with that configuration.
 pub(super) async fn ask_nodes(
     live: &Live,
     configs: &BTreeMap<String, WantedConfig>,
@@ -52,17 +54,18 @@ pub(super) async fn ask_nodes(
         .managed_nodes()
         .flat_map(|node| &node.channels)
         .collect::<BTreeSet<_>>();
-    let of_partners = desired
+    let partner_probes = desired
         .nodes
         .iter()
         .filter(|node| node.role == Role::Orderer && scope.is_partner(&node.key.namespace))
         .map(|node| NodeProbe::of_partner(live, node, channels));
-    let (mut probes, of_partners) = tokio::join!(concurrently(running), concurrently(of_partners));
+    let (mut probes, partner_probes) =
+        tokio::join!(concurrently(running), concurrently(partner_probes));
 
     let mut heights = BTreeMap::new();
     for (channel, ledger) in probes
         .iter()
-        .chain(&of_partners)
+        .chain(&partner_probes)
         .flat_map(NodeProbe::ledgers)
     {
         let highest = heights.entry(channel.clone()).or_default();
@@ -78,8 +81,8 @@ pub(super) async fn ask_nodes(
         probe.ask_chaincodes().await;
     }))
     .await;
-    probes.extend(of_partners);
-    hashes::compare(&mut probes, heights).await;
+    probes.extend(partner_probes);
+    hashes::fetch_for_comparison(&mut probes, heights).await;
 
     let channels = desired.channels.iter().filter_map(|wanted| {
         let height = *heights.get(&wanted.name)?;
@@ -93,7 +96,8 @@ pub(super) async fn ask_nodes(
     }
 }
 
-/// What Kubernetes knows.
+/// Observes the workloads, and the CAs and revocations in the orgs' Secrets. Asks only Kubernetes,
+/// and no node.
 pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     let desired = &live.desired;
     let scope = live.scope();
@@ -101,11 +105,11 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
         emptied_databases: live.emptied_databases.clone(),
         ..Observed::default()
     };
-    let (of_partners, namespaces): (Vec<_>, Vec<_>) = desired
+    let (partner_namespaces, namespaces): (Vec<_>, Vec<_>) = desired
         .namespaces()
         .into_iter()
         .partition(|namespace| scope.is_partner(namespace));
-    for namespace in of_partners {
+    for namespace in partner_namespaces {
         let reason = "it has its own agent".to_owned();
         observed.hidden.insert(namespace.to_owned(), reason);
     }

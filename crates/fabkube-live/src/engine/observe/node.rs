@@ -21,21 +21,26 @@ use std::str::FromStr;
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// A node's ledgers by channel name, each as observed or with the error of asking for it.
 type Ledgers = BTreeMap<String, Fact<ObservedLedger>>;
 
 /// A running node, with its open connections and its answers so far.
 pub(super) struct NodeProbe<'a> {
     pub live: &'a Live,
     pub node: &'a desired::DesiredNode,
+    /// The client that asks the node, or why none could be created.
     pub client: Fact<Client>,
+    /// The node's answers so far.
     pub found: ObservedNode,
 }
 
 /// How a node is asked about its channels.
 pub(super) enum Client {
+    /// A peer, called as an administrator.
     Peer(PeerClient),
+    /// An orderer, called as an administrator, with a client for its admin port if that is usable.
     Orderer(OrdererClient, Option<Box<Participation>>),
-    /// Without an administrator.
+    /// A node whose org has no usable administrator. Only its public metrics show its channels.
     Anonymous(OperationsClient),
 }
 
@@ -87,7 +92,7 @@ impl<'a> NodeProbe<'a> {
 
         let found = ObservedNode {
             version,
-            anonymous: admin.err(),
+            credentials_error: admin.err(),
             details,
             has_other_key,
             ..ObservedNode::new(ledgers)
@@ -148,7 +153,7 @@ impl<'a> NodeProbe<'a> {
         let mut ledgers = Ledgers::new();
         for channel in node.channels.iter().filter(|name| channels.contains(name)) {
             client = live
-                .own_orderer(node, channel)
+                .orderer_as_admin(node, channel)
                 .map(|orderer| Client::Orderer(orderer, None));
             let Ok(client) = &mut client else { break };
             match client.ledgers(std::slice::from_ref(channel)).await {
@@ -165,13 +170,13 @@ impl<'a> NodeProbe<'a> {
         }
     }
 
-    /// The ledgers that were seen, by channel.
+    /// The node's ledgers that were observed without an error, each with its channel's name.
     pub(super) fn ledgers(&self) -> impl Iterator<Item = (&String, &ObservedLedger)> {
         let all = self.found.ledgers.iter().flatten();
         all.filter_map(|(channel, ledger)| Some((channel, ledger.as_ref().ok()?)))
     }
 
-    /// The height of a ledger that was seen.
+    /// The height of the node's ledger of a channel; `None` if no such ledger was observed.
     pub(super) fn height(&self, channel: &str) -> Option<u64> {
         let (_, ledger) = self.ledgers().find(|(name, _)| *name == channel)?;
         Some(ledger.height)
@@ -185,7 +190,8 @@ impl<'a> NodeProbe<'a> {
         })
     }
 
-    /// Asks again until the node has reached these heights, or the time is up.
+    /// Asks for the node's ledgers again until they reach `heights`, by channel name, or `until`
+    /// has passed. If the node still lags then, it notes the last warning of its container.
     pub(super) async fn catch_up(&mut self, heights: &BTreeMap<String, u64>, until: Instant) {
         let mut is_last = false;
         while self.lags(heights) {
@@ -222,15 +228,15 @@ impl<'a> NodeProbe<'a> {
             Client::Peer(peer) => Some(peer.blocks(channel)),
             // The orderer of a partner can need another caller for each channel.
             Client::Orderer(..) => {
-                let orderer = self.live.own_orderer(self.node, channel);
+                let orderer = self.live.orderer_as_admin(self.node, channel);
                 Some(orderer.ok()?.blocks(channel))
             }
             Client::Anonymous(_) => None,
         }
     }
 
-    /// A peer does not list a channel whose ledger it has failed to load. Only its log tells that
-    /// from one that it has not joined.
+    /// Searches a peer's log for channels whose ledgers it has failed to load. A peer does not list
+    /// these, so only its log distinguishes them from channels that it has not joined.
     pub(super) async fn ask_unloaded(&mut self) {
         let node = self.node;
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.found.ledgers) else {
@@ -247,7 +253,8 @@ impl<'a> NodeProbe<'a> {
             .collect();
     }
 
-    /// Only a peer's log shows how it copes with the orderers of other companies.
+    /// Searches a peer's log for trouble in channels that have consenters of other companies, and
+    /// notes it in the observed ledgers. Only the log shows such trouble.
     pub(super) async fn ask_about_other_orderers(&mut self) {
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &mut self.found.ledgers) else {
             return;
@@ -267,12 +274,13 @@ impl<'a> NodeProbe<'a> {
         for channel in shared {
             if let Some(Ok(ledger)) = ledgers.get_mut(&channel.name) {
                 ledger.is_shut_out = is_shut_out(&recent, &channel.name);
-                ledger.is_newer_than_process = has_started_without(&first, &channel.name);
+                ledger.has_joined_since_start = has_started_without(&first, &channel.name);
             }
         }
     }
 
-    /// Reads block 0 of the channels that have a genesis block in the project.
+    /// Notes the data hash of the node's genesis block, for each channel that has a genesis block
+    /// in the project. Does nothing unless the observation is for a plan.
     pub(super) async fn ask_genesis(&mut self) {
         let (Some(input), Ok(ledgers)) = (&self.live.plan_input, &mut self.found.ledgers) else {
             return;
@@ -289,7 +297,7 @@ impl<'a> NodeProbe<'a> {
                 .live
                 .session(self.node, |session| session.genesis.get(name).cloned())
             {
-                ledger.genesis = known;
+                ledger.genesis_data_hash = known;
                 continue;
             }
             let blocks = match client {
@@ -301,8 +309,8 @@ impl<'a> NodeProbe<'a> {
             // read it.
             let block = blocks.get(BlockPosition::Number(0)).await;
             if !block.as_ref().is_err_and(Error::is_transient) {
-                ledger.genesis = block.ok().map(|block| block.data_hash());
-                let known = ledger.genesis.clone();
+                ledger.genesis_data_hash = block.ok().map(|block| block.data_hash());
+                let known = ledger.genesis_data_hash.clone();
                 self.live.session(self.node, |session| {
                     session.genesis.insert(name.clone(), known)
                 });
@@ -342,7 +350,7 @@ impl<'a> NodeProbe<'a> {
 impl Client {
     fn new(live: &Live, node: &desired::DesiredNode) -> Fact<Self> {
         Ok(match (live.admin(&node.org), node.role) {
-            (Ok(_), Role::Peer) => Self::Peer(live.own_peer(node)?),
+            (Ok(_), Role::Peer) => Self::Peer(live.peer_as_admin(node)?),
             (Ok(admin), Role::Orderer) => {
                 let participation = match live.endpoint(node, Listener::Admin, Some(admin)) {
                     Ok(endpoint) if admin.tls().is_some() => {
@@ -350,7 +358,7 @@ impl Client {
                     }
                     _ => None,
                 };
-                Self::Orderer(live.own_orderer(node, "")?, participation)
+                Self::Orderer(live.orderer_as_admin(node, "")?, participation)
             }
             (Err(_), _) => {
                 let endpoint = live.endpoint(node, Listener::Operations, None)?;
@@ -359,7 +367,8 @@ impl Client {
         })
     }
 
-    /// `wanted` is for orderers that cannot list their channels.
+    /// Asks the node for its channels and their heights. An orderer that cannot list its channels
+    /// is asked for each channel in `wanted`.
     async fn ledgers(&mut self, wanted: &[String]) -> Fact<Ledgers> {
         let mut ledgers = Ledgers::new();
         match self {
@@ -408,7 +417,8 @@ impl Client {
     }
 }
 
-/// See [`Node::has_other_key`].
+/// Whether a node presents another TLS key than the files have. `false` if that cannot be found
+/// out.
 async fn has_other_key(live: &Live, node: &desired::DesiredNode, pod: &ObservedPod) -> bool {
     if !pod.may_have_other_secrets() || node.tls_key.is_none() {
         return false;
@@ -446,6 +456,8 @@ fn ledger_at(height: u64) -> ObservedLedger {
     }
 }
 
+/// Adds an orderer's view of consensus to its ledgers: whether it leads, whether the channel has a
+/// leader, and how many consenters are active.
 async fn add_consensus(ledgers: &mut Ledgers, client: &Client, metrics: Option<&NodeMetrics>) {
     let leadership = &metrics.map(NodeMetrics::leadership).unwrap_or_default();
     let active = &metrics
@@ -490,6 +502,7 @@ async fn packages(peer: &PeerClient, desired: &Desired) -> Fact<Packages> {
     Ok(packages)
 }
 
+/// Whether a peer has the package of a chaincode, and discovery finds enough endorsers for it.
 async fn runnable(
     peer: &PeerClient,
     packages: &Fact<Packages>,

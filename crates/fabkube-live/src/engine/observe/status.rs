@@ -1,4 +1,4 @@
-//! The observation for the status, which must not blame a node for the way to it.
+//! The observation for the status, which must not blame a node for a failed port-forward.
 
 use crate::cluster::{self, concurrently};
 use crate::engine::{Live, is_unanswered};
@@ -13,9 +13,9 @@ impl Live {
     /// Observes everything that the status needs.
     ///
     /// If the API server drops or stalls a port-forward, that looks like a failure of the node. So
-    /// a node has only failed if it does so twice, and if a new port-forward can be opened
+    /// a node has only failed if it gives no answer twice, and if a new port-forward can be opened
     /// afterwards.
-    pub async fn examine(&self) -> Result<Observed, cluster::Error> {
+    pub async fn observe_for_status(&self) -> Result<Observed, cluster::Error> {
         let mut observed = self.observe(&BTreeMap::new()).await?;
         let first = unanswered(&mut observed);
         if !first.is_empty() || has_unanswered_channel(&observed) {
@@ -58,7 +58,8 @@ impl Live {
         Ok(observed)
     }
 
-    /// A pod keeps running without its Secrets and ConfigMaps, so its state does not show their loss.
+    /// Notes the Secrets and ConfigMaps that workloads mount, but that do not exist. A pod keeps
+    /// running without them, so its state does not show their loss.
     async fn add_missing_mounts(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
         let mut mounts = BTreeMap::<_, Vec<&String>>::new();
         for workload in &self.desired.workloads {
@@ -79,7 +80,7 @@ impl Live {
                 if !existing.contains(name) {
                     observed
                         .activity
-                        .missing
+                        .missing_mounts
                         .insert((kind, Key::new(namespace, name)));
                 }
             }
@@ -87,6 +88,8 @@ impl Live {
         Ok(())
     }
 
+    /// Adds the certificates in the network's Secrets to the observation, if a record lists any
+    /// revocation.
     async fn add_certificates(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
         let mut records = observed.inventory.records.values();
         if records.all(|record| record.revoked.is_empty()) {
@@ -115,6 +118,8 @@ impl Live {
         dialer.dial().await.map(drop)
     }
 
+    /// Adds the Lease holders, Jobs, operators' last history entries, pods, volume claims and
+    /// records of all namespaces to the observation.
     async fn add_activity(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
         let cluster = &self.cluster;
         let network = &self.desired.name;
@@ -138,10 +143,12 @@ impl Live {
                 && !observed.hidden.contains_key(&namespace)
             {
                 let reason = (error.to_string(), error.help());
-                activity.unread.insert(namespace.clone(), reason);
+                activity
+                    .unreadable_namespaces
+                    .insert(namespace.clone(), reason);
             }
             if let Some(holder) = optional(holder)? {
-                activity.holders.insert(namespace.clone(), holder);
+                activity.lease_holders.insert(namespace.clone(), holder);
             }
             if let Some(job) = optional(job)? {
                 activity.jobs.insert(namespace.clone(), job);
@@ -168,7 +175,8 @@ impl Live {
     }
 }
 
-/// The status does not need the rights for these facts.
+/// Turns a forbidden request or an unreadable record into the default value, for facts that the
+/// status can do without.
 fn optional<T: Default>(answer: Result<T, cluster::Error>) -> Result<T, cluster::Error> {
     match answer {
         Err(cluster::Error::Forbidden(_) | cluster::Error::Record(_)) => Ok(T::default()),

@@ -20,7 +20,8 @@ struct Inserts<'a> {
 
 impl LedgerIndex {
     /// Adds all of these consecutive blocks, or none. An empty index begins with block `first`.
-    /// Blocks that another process has added meanwhile are skipped.
+    /// Blocks that another process has added meanwhile are skipped. Fails with
+    /// [`Error::BrokenChain`] if a block is damaged or does not continue the hash chain.
     pub(in crate::ledger) fn append(&self, blocks: &[Block], first: u64) -> Result<(), Error> {
         let batch = Transaction::new_unchecked(&self.database, TransactionBehavior::Immediate)?;
         let query = "SELECT hash FROM blocks ORDER BY number DESC LIMIT 1";
@@ -96,8 +97,8 @@ impl<'a> Inserts<'a> {
         Ok(())
     }
 
-    /// Peers drop the policy of a key that does not exist (fabric
-    /// `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
+    /// Adds a row for one write. A write that changes only the policy of a missing key is skipped,
+    /// as peers do (fabric `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
     fn add_write(&mut self, write: &Write, height: Height) -> Result<(), Error> {
         let kept;
         let value = match &write.update {

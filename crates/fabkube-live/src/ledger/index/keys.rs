@@ -11,13 +11,13 @@ use rusqlite::{OptionalExtension, Row, params};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-/// Peers note under this key that `Init` was called. Chaincodes do not see it.
+/// The key under which peers note that `Init` was called. Chaincodes do not see it.
 const INITIALIZED: &str = "\0\u{10ffff}initialized";
 
-/// In bytes. See [`searchable`].
+/// The length in bytes above which [`searchable`] abbreviates a key.
 const LONGEST_KEY: usize = 4096;
 
-/// The writes of one key before a position.
+/// The SQL clauses that select the writes of one key before a position.
 const OF_KEY: &str =
     "FROM writes WHERE chaincode = ? AND collection = ? AND key = ? AND position < ?";
 
@@ -27,7 +27,7 @@ pub struct StateEntry {
     #[serde(flatten)]
     pub key: LedgerKey,
     pub value: Value,
-    /// The transaction that has written it.
+    /// The block and position of the transaction that wrote the current value.
     pub version: Height,
 }
 
@@ -35,14 +35,15 @@ pub struct StateEntry {
 #[derive(Clone, Debug, Serialize)]
 pub struct KeyChange {
     pub transaction: Summary,
-    /// `None` for a deletion.
+    /// The value that the transaction wrote; `None` if it deleted the key.
     pub value: Option<Value>,
 }
 
 /// The endorsement policy of a key, and the transaction that has set it.
 pub(in crate::ledger) struct KeyPolicy {
+    /// The block and position of the transaction that set the policy.
     pub height: Height,
-    /// Encoded; empty if it was removed.
+    /// The policy as encoded in the write set; empty if the transaction removed it.
     pub policy: Vec<u8>,
 }
 
@@ -53,7 +54,8 @@ struct Stored {
     value: Option<Vec<u8>>,
 }
 
-/// SQLite notices damage to its structure, but not to the content of a row.
+/// The CRC-32 of a row of `writes`. SQLite notices damage to its structure, but not to the content
+/// of a row.
 pub(super) fn checksum(key: &[u8], position: i64, value: Option<&[u8]>) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
     for part in [key, &position.to_le_bytes(), value.unwrap_or_default()] {
@@ -62,8 +64,8 @@ pub(super) fn checksum(key: &[u8], position: i64, value: Option<&[u8]>) -> u32 {
     hasher.finalize()
 }
 
-/// SQLite reads a whole key for each comparison, so one huge key would slow down the search for
-/// all others. A digest replaces its end.
+/// A key as the index stores it for searches: a digest replaces the end of a long key. SQLite reads
+/// a whole key for each comparison, so one huge key would slow down the search for all others.
 pub(super) fn searchable(key: &[u8]) -> Vec<u8> {
     if key.len() <= LONGEST_KEY {
         return key.to_vec();
@@ -86,7 +88,7 @@ fn has_expired(definition: &StoredDefinition, collection: &str, age: u64) -> boo
 }
 
 impl Stored {
-    /// From the columns `key, position, value, checksum`.
+    /// Reads the columns `key, position, value, checksum`. Fails if the checksum does not match.
     fn read(row: &Row<'_>) -> Result<Self, Error> {
         let key: Vec<u8> = row.get(0)?;
         let value: Option<Vec<u8>> = row.get(2)?;
@@ -99,7 +101,7 @@ impl Stored {
 }
 
 impl LedgerIndex {
-    /// The transaction that would come next.
+    /// The block and position that the next transaction would have.
     fn now(&self) -> Height {
         height(self.end())
     }
@@ -131,8 +133,9 @@ impl LedgerIndex {
         }
     }
 
-    /// At most `most` of the selected keys in order, beginning behind `after`. Without a prefix and
-    /// a collection, the keys of all collections follow the public ones.
+    /// The current entries whose keys begin with the selection, in key order: at most `most`, and
+    /// only those after the key `after`. Without a prefix and a collection, the keys of all
+    /// collections follow the public ones.
     pub fn state(
         &self,
         selection: &KeySelection,
@@ -148,7 +151,7 @@ impl LedgerIndex {
         collections.retain(|collection| *collection >= after.collection);
         let definition = self.definition(chaincode, self.now())?;
 
-        // With `max`, SQLite takes the other columns from the same row.
+        // With `max`, SQLite takes the other columns from the row that has the maximum.
         let mut statement = self.database.prepare(
             "SELECT ifnull(long_key, key), max(position), value, checksum FROM writes
              WHERE chaincode = ? AND collection = ? AND key >= ? AND key < ? AND position < ?
@@ -190,7 +193,8 @@ impl LedgerIndex {
         Ok(entries)
     }
 
-    /// The whole key that a user means, if it was ever written.
+    /// Finds the stored key that a user's text stands for: a plain, composite or private key.
+    /// `None` if no valid transaction has written such a key.
     pub fn key(&self, selection: &KeySelection) -> Result<Option<LedgerKey>, Error> {
         let (candidates, padding) = match selection.collection {
             Some(_) => (selection.prefixes(), &[0xff; 33][..]),
@@ -247,7 +251,7 @@ impl LedgerIndex {
         changes.collect()
     }
 
-    /// The endorsement policy that a key has now, if it has its own.
+    /// The current key-level endorsement policy of a key, as text; `None` if the key has none.
     pub fn policy(&self, key: &LedgerKey) -> Result<Option<String>, Error> {
         let own = self.policy_before(&key.stored(), self.now())?;
         let text = own.map(|own| policy_text(&own.policy));
@@ -259,6 +263,7 @@ impl LedgerIndex {
         self.definition(chaincode, self.now())
     }
 
+    /// The definition that a chaincode had just before the transaction at `before`.
     pub(in crate::ledger) fn definition(
         &self,
         chaincode: &str,
@@ -267,6 +272,8 @@ impl LedgerIndex {
         StoredDefinition::read(chaincode, |key| self.value_before(key, before))
     }
 
+    /// The value that a key had just before the transaction at `before`. `None` if the key did not
+    /// exist, was deleted, or was private data that had expired.
     pub(in crate::ledger) fn value_before(
         &self,
         key: &StateKey,
@@ -294,7 +301,8 @@ impl LedgerIndex {
         Ok(stored.value)
     }
 
-    /// A policy lasts until it is replaced, or its key is deleted.
+    /// The last change of a key's own endorsement policy before the transaction at `before`. `None`
+    /// if there is none, or if the key was deleted since.
     pub(in crate::ledger) fn policy_before(
         &self,
         key: &StateKey,

@@ -19,9 +19,9 @@ use rusqlite::{Connection, Row, params};
 use std::path::Path;
 use std::time::Duration;
 
-/// A `position` is a [`Height`] as one number. A `value` is NULL after a deletion. A write that
-/// changes only the key's `policy` repeats the value, and has `is_kept`. `long_key` is NULL unless
-/// `key` is abbreviated.
+/// The schema of the index. A `position` is a [`Height`] as one number. A `value` is NULL after a
+/// deletion. A write that changes only the key's `policy` repeats the value, and has `is_kept`.
+/// `long_key` is NULL unless `key` is abbreviated.
 const TABLES: &str = "
     CREATE TABLE IF NOT EXISTS blocks (
         number INTEGER PRIMARY KEY, hash BLOB, codes BLOB, commit_hash BLOB);
@@ -41,13 +41,14 @@ const TABLES: &str = "
 const SUMMARIES: &str = "SELECT position, id, time, msp_id, sender, code, is_config, chaincode, \
                          function, is_unreadable FROM transactions";
 
-/// More than any block has transactions: Fabric's messages have at most 100 MB.
+/// The number of positions reserved for each block. No block has that many transactions, because
+/// Fabric's messages have at most 100 MB.
 const BLOCK: i64 = 1 << 24;
 
-/// An index, as of one height.
+/// The SQLite index of a channel's transactions and writes, which answers as of one ledger height.
 pub struct LedgerIndex {
     database: Connection,
-    /// The number of blocks that answers cover.
+    /// The ledger height as of which the index answers. Later blocks in the file are ignored.
     pub(super) height: u64,
 }
 
@@ -101,17 +102,19 @@ fn summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
 }
 
 impl LedgerIndex {
-    /// Opens or creates the file.
+    /// Opens or creates the index in `file`, for answers as of the ledger height `height`.
     pub(super) fn open(file: &Path, height: u64) -> Result<Self, Error> {
         let database = Connection::open(file)?;
         database.busy_timeout(Duration::from_secs(60))?;
-        // In KiB. The changes of a batch stay in it, so that readers wait only for the commit.
+        // A negative cache size is in KiB. The changes of a batch stay in the cache, so that
+        // readers wait only for the commit.
         database.execute_batch("PRAGMA cache_size = -32768; PRAGMA cache_spill = OFF")?;
         database.execute_batch(TABLES)?;
         Ok(Self { database, height })
     }
 
-    /// The numbers of its blocks. They begin after 0 if the peers began from a snapshot.
+    /// The range of block numbers in the index. It begins after 0 if the peers began from a
+    /// snapshot.
     pub fn blocks(&self) -> Result<std::ops::Range<u64>, Error> {
         let query = "SELECT (SELECT min(number) FROM blocks), (SELECT max(number) + 1 FROM blocks)";
         let (start, end): (Option<i64>, Option<i64>) =
@@ -119,12 +122,14 @@ impl LedgerIndex {
         Ok(start.unwrap_or(0).unsigned_abs()..end.unwrap_or(0).unsigned_abs())
     }
 
-    /// The first block that its answers cover.
-    pub fn first(&self) -> Result<u64, Error> {
+    /// The number of the oldest block in the index, which is above 0 if the peers began from a
+    /// snapshot. For an empty index, the ledger's height.
+    pub fn oldest_block(&self) -> Result<u64, Error> {
         Ok(self.blocks()?.next().unwrap_or(self.height))
     }
 
-    /// Whether it has this very block, and came from a peer with the same verdicts and state.
+    /// Whether the index has this block with the same hash and validation codes, and with the same
+    /// commit hash if both have one.
     pub(super) fn has(&self, block: &Block) -> Result<bool, Error> {
         let hashes = block.hashes();
         let query = "SELECT 1 FROM blocks WHERE number = ?1 AND hash = ?2 AND codes = ?3
@@ -134,11 +139,12 @@ impl LedgerIndex {
         Ok(self.database.prepare(query)?.exists(values)?)
     }
 
-    /// The position after its last transaction.
+    /// The position after the last transaction that answers cover.
     fn end(&self) -> i64 {
         integer(self.height).saturating_mul(BLOCK)
     }
 
+    /// The summary of the transaction at this block and position. Fails if the index lacks it.
     pub(super) fn summary(&self, height: Height) -> Result<Summary, Error> {
         let query = format!("{SUMMARIES} WHERE position = ?");
         let mut statement = self.database.prepare(&query)?;
@@ -166,8 +172,9 @@ impl LedgerIndex {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Why state and history may differ from those of the peers, if they may.
-    pub fn doubt(&self) -> Result<Option<String>, Error> {
+    /// A warning that state and history may differ from those of the peers, which names the valid
+    /// transactions that fabkube cannot decode. `None` if there are none.
+    pub fn unreadable_warning(&self) -> Result<Option<String>, Error> {
         let query = "SELECT position FROM transactions WHERE is_unreadable AND position < ?
                      ORDER BY position";
         let mut statement = self.database.prepare(query)?;
@@ -205,7 +212,8 @@ impl LedgerIndex {
         Ok(rows.collect::<Result<_, _>>()?)
     }
 
-    /// Counts all transactions. `now` is in seconds since 1970.
+    /// Counts all transactions by organization, chaincode and period. `now` is in seconds since
+    /// 1970.
     pub fn activity(&self, now: i64) -> Result<ChannelActivity, Error> {
         let query = "SELECT time, msp_id, chaincode, valid, invalid FROM counts WHERE block < ?
                      ORDER BY rowid";

@@ -14,15 +14,16 @@ use std::collections::BTreeSet;
 /// What a restore has to do besides replacing data.
 #[derive(Default)]
 pub struct RestoreAdjustments<'a> {
-    /// The orderers that have to start with keys that were replaced since.
+    /// The orderers that must start with keys that were replaced after the backup, each with those
+    /// keys.
     pub former_keys: Vec<(&'a DesiredNode, &'a RetiredKeys)>,
-    /// Whether its channels accept keys that were replaced or revoked since.
+    /// Whether the backup's channels accept keys that were replaced or revoked after it.
     pub accepts_old_keys: bool,
 }
 
 impl BackupIndex {
-    /// Compares the backup with the files. Fails if the nodes could not use it. `former` are the
-    /// keys that the project has replaced.
+    /// Compares the backup with the files, and returns what a restore must adjust. Fails if the
+    /// nodes could not use the backup. `former` are the keys that the project has replaced.
     pub fn fit<'a>(
         &self,
         input: &'a PlanInput,

@@ -12,39 +12,42 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use time::OffsetDateTime;
 
-/// A change that another fabkube would misread needs a new number.
+/// The version of the index format. Raise it for a change that another fabkube would misread.
 const FORMAT: u32 = 2;
 
-/// The content of a backup.
+/// The table of contents of a backup: its network, channels, records and volume archives.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupIndex {
-    /// That of its folder.
+    /// The name of the backup, which is also the name of its folder.
     #[serde(skip)]
     pub name: String,
+    /// The name of the network that was saved.
     pub network: String,
-    /// When it began, in seconds since 1970.
+    /// When the backup began, in seconds since 1970.
     pub created: i64,
-    /// Fingerprints of the keys of each org's CAs, by [`fabkube_generate::desired::Org::name`].
+    /// Fingerprints of the keys of each org's CAs, by
+    /// [`fabkube_generate::desired::DesiredOrg::name`].
     pub authorities: BTreeMap<String, BTreeSet<String>>,
-    /// The hash of each channel's genesis block, in hex.
+    /// The data hash of each channel's genesis block, in hex, by channel name.
     pub blocks: BTreeMap<String, String>,
-    /// See [`super::log_users`].
+    /// The names of the orderers that may get a channel's Raft log in a restore, by channel name.
     pub log_users: BTreeMap<String, BTreeSet<String>>,
     /// The version of Fabric that the nodes ran.
     pub fabric_version: String,
-    /// By name. A channel is missing if its configuration could not be read.
+    /// The saved channels, by name. A channel is missing if its configuration could not be read.
     pub channels: BTreeMap<String, SavedChannel>,
+    /// The records that the channels had at the time of the backup.
     pub records: Vec<Record>,
     pub volumes: Vec<VolumeArchive>,
 }
 
-/// A channel, as the saved orderer had it.
+/// The height, consensus type and consenters that a channel had at the saved orderer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SavedChannel {
-    /// The number of its blocks.
+    /// The number of blocks in the channel.
     pub height: u64,
-    /// `OrdererType`.
+    /// The consensus type, as in `OrdererType` of configtx.yaml.
     pub consensus: String,
     /// The fingerprints of the consenters' TLS keys.
     pub consenters: Vec<String>,
@@ -53,25 +56,27 @@ pub struct SavedChannel {
 /// A tar archive of one volume, in parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VolumeArchive {
-    /// See [`fabkube_generate::desired::Workload::owner`].
+    /// The pod that had the volume, as [`fabkube_generate::desired::DesiredWorkload::owner`]
+    /// identifies it.
     pub owner: String,
-    /// Of its claim template: `data` or `couchdb`.
+    /// The name of the volume's claim template: `data` or `couchdb`.
     pub name: String,
-    /// The folder of its parts, below that of the backup.
+    /// The folder with the archive's parts, relative to the backup's folder.
     pub folder: String,
     pub parts: Vec<BackupPart>,
 }
 
-/// A gzip file, encrypted with age. The decrypted parts of a volume together are a gzip file, too.
+/// One part of a volume's archive: a gzip file, encrypted with age. The decrypted parts of a volume
+/// together are a gzip file, too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupPart {
-    /// In bytes, before compression.
+    /// The size of the part's content in bytes, before compression.
     pub size: u64,
-    /// Of the file, in hex.
+    /// The SHA-256 hash of the stored file, in hex.
     pub sha256: String,
 }
 
-/// The file of an index.
+/// The stored form of a [`BackupIndex`]: encrypted, and authenticated with an HMAC.
 #[derive(Serialize, Deserialize)]
 pub struct IndexFile {
     format: u32,
@@ -79,14 +84,15 @@ pub struct IndexFile {
     key: String,
     /// The name of the backup. Otherwise, the store could pass off an old one as a new one.
     name: String,
-    /// The HMAC of `name` and `index`.
+    /// The HMAC of `format`, `name` and `index`.
     checksum: String,
-    /// Encrypted, in base64.
+    /// The JSON of the [`BackupIndex`], encrypted, in base64.
     index: String,
 }
 
 impl IndexFile {
-    /// Fails if it is not the index of a backup, or has an unknown format.
+    /// Parses the index file of the backup `name`, without authenticating it. Fails if `bytes` are
+    /// not an index file, or have an unknown format.
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         match serde_json::from_slice::<Self>(bytes) {
             Ok(file) if file.format == FORMAT => Ok(file),
@@ -103,7 +109,8 @@ impl IndexFile {
         fields.to_string().into_bytes()
     }
 
-    /// Fails unless somebody with this key has written it for the backup with this name.
+    /// Checks that a holder of `key` has written this file for the backup `name`. Fails otherwise,
+    /// or if `key` is `None`.
     pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
         let Some(key) = key.filter(|key| key.recipient() == self.key) else {
             let problem =
@@ -123,7 +130,8 @@ impl IndexFile {
         Ok(())
     }
 
-    /// Its content. Nothing is decrypted before it is authenticated.
+    /// Authenticates the file, and only then decrypts the index. Fails if the key or the name is
+    /// wrong, or if the file is damaged.
     pub fn open(&self, name: &str, key: Option<&BackupKey>) -> Result<BackupIndex, Problem> {
         self.authenticate(name, key)?;
         let json = self.decrypt(key);
@@ -143,7 +151,7 @@ impl IndexFile {
 }
 
 impl VolumeArchive {
-    /// In bytes, before compression.
+    /// The size of the whole archive in bytes, before compression.
     pub fn size(&self) -> u64 {
         self.parts
             .iter()
@@ -152,27 +160,31 @@ impl VolumeArchive {
 }
 
 impl BackupIndex {
-    /// When it was saved, for messages.
+    /// The time at which the backup began, as text for messages.
     pub fn time(&self) -> String {
         let time = OffsetDateTime::from_unix_timestamp(self.created);
-        fabkube_model::words::minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
+        fabkube_model::words::format_minute(time.unwrap_or(OffsetDateTime::UNIX_EPOCH))
     }
 
-    /// A backup without volumes and records.
+    /// The index of a new backup, with the CAs and genesis blocks of the files, but without volumes
+    /// and records. `created` is in seconds since 1970.
     pub fn new(name: &str, input: &PlanInput, created: i64) -> Self {
         let orgs = input.scope().managed_orgs();
         let blocks = input
             .channels
             .genesis
             .iter()
-            .map(|(channel, genesis)| (channel.clone(), hex::encode(&genesis.hash)));
+            .map(|(channel, genesis)| (channel.clone(), hex::encode(&genesis.data_hash)));
         Self {
             name: name.to_owned(),
             network: input.desired.name.clone(),
             created,
             authorities: orgs
                 .map(|org| {
-                    let used = org.authorities.iter().filter(|ca| !org.has_left(ca));
+                    let used = org
+                        .authorities
+                        .iter()
+                        .filter(|ca| !org.has_stopped_using_ca(ca));
                     (org.name.clone(), used.cloned().collect())
                 })
                 .collect(),
@@ -181,7 +193,7 @@ impl BackupIndex {
         }
     }
 
-    /// Notes what the files must fit at a restore.
+    /// Fills in the observed Fabric version and channels, which a restore compares with the files.
     pub fn describe(&mut self, scope: RunScope<'_>, observed: &Observed) {
         let versions = scope
             .managed_nodes()
@@ -199,7 +211,7 @@ impl BackupIndex {
         self.channels = channels.collect();
     }
 
-    /// Its [`IndexFile`].
+    /// Encrypts and authenticates the index, and returns the JSON of its [`IndexFile`].
     pub fn to_bytes(&self, key: &BackupKey) -> io::Result<Vec<u8>> {
         let encrypted = key.encrypt(&serde_json::to_vec(self)?, Vec::new())?;
         let mut file = IndexFile {
@@ -213,7 +225,8 @@ impl BackupIndex {
         Ok(serde_json::to_vec(&file)?)
     }
 
-    /// The problem with a backup; `reason` continues the sentence.
+    /// The problem that the backup `name` cannot be used. `reason` continues the sentence "the
+    /// backup NAME …".
     pub fn unusable(name: &str, reason: &str) -> Problem {
         let message = format!("the backup `{name}` {reason}");
         Problem::new(Code::UnusableBackup, message).help(advice!(
@@ -222,7 +235,8 @@ impl BackupIndex {
         ))
     }
 
-    /// Refuses a backup whose ledgers the project's nodes could not use.
+    /// Fails if the backup is from another network, has other genesis blocks, or is from before a
+    /// CA was replaced. The project's nodes could not use its ledgers.
     pub fn check_network(&self, input: &PlanInput) -> Result<(), Problem> {
         let shared: Vec<_> = input
             .desired
@@ -241,7 +255,8 @@ impl BackupIndex {
             ));
         }
         if let Some((org, _)) = shared.iter().find(|(org, saved)| {
-            !saved.is_subset(&org.authorities) || saved.iter().any(|ca| org.has_left(ca))
+            !saved.is_subset(&org.authorities)
+                || saved.iter().any(|ca| org.has_stopped_using_ca(ca))
         }) {
             let reason = format!("is from before a CA of `{}` was replaced", org.name);
             return Err(Self::unusable(&self.name, &reason).help(

@@ -26,7 +26,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The height of each channel, by its name.
 pub(crate) type Heights = BTreeMap<String, u64>;
 
-/// One orderer's data works for all only if all have the same channels.
+/// Checks that one orderer's data can serve all orderers. Fails if the run is limited to some orgs,
+/// if the orderers have different channels, or if none is a consenter of every channel. Succeeds if
+/// the run manages no orderer.
 pub(crate) fn check_orderers(scope: RunScope<'_>) -> Result<(), Problem> {
     let all: Vec<_> = scope.desired.orderers().collect();
     if !all.iter().any(|orderer| scope.manages(&orderer.org)) {
@@ -61,23 +63,25 @@ fn candidates(scope: RunScope<'_>) -> impl Iterator<Item = &DesiredNode> {
     })
 }
 
-/// Peers and Fabric CAs, which are saved first and one at a time.
-pub(crate) fn saved_first(scope: RunScope<'_>) -> impl Iterator<Item = &DesiredWorkload> {
+/// The managed peers and Fabric CAs, which a backup saves first and one at a time.
+pub(crate) fn workloads_backed_up_first(
+    scope: RunScope<'_>,
+) -> impl Iterator<Item = &DesiredWorkload> {
     scope
         .stateful_sets()
         .filter(|set| !set.is_orderer() && !set.is_broker())
 }
 
-/// Kafka and ZooKeeper, which stop together. They come last, because they must have all messages
-/// that the orderer has read.
-pub(crate) fn saved_last(scope: RunScope<'_>) -> Vec<&DesiredWorkload> {
+/// The Kafka and ZooKeeper workloads, which a backup stops together. They are saved last, because
+/// they must have all messages that the orderer has read.
+pub(crate) fn workloads_backed_up_last(scope: RunScope<'_>) -> Vec<&DesiredWorkload> {
     scope
         .stateful_sets()
         .filter(|set| set.is_broker())
         .collect()
 }
 
-/// The highest ledger of each channel.
+/// The height of the highest observed ledger of each channel.
 pub(crate) fn heights(observed: &Observed) -> Heights {
     observed
         .channels
@@ -86,9 +90,10 @@ pub(crate) fn heights(observed: &Observed) -> Heights {
         .collect()
 }
 
-/// The orderer to save: it has these heights, and if possible leads no channel. `Ok(None)` if none
-/// is saved, and the reason if it has to wait.
-pub(crate) fn saved_orderer<'a>(
+/// Chooses the orderer to back up: one that has reached the heights in `goal`, and if possible
+/// leads no channel. Returns `Ok(None)` if this run saves no orderer, and fails with the reason if
+/// the backup has to wait.
+pub(crate) fn orderer_to_back_up<'a>(
     scope: RunScope<'a>,
     observed: &Observed,
     goal: &Heights,
@@ -113,7 +118,8 @@ pub(crate) fn saved_orderer<'a>(
         .find(|workload| workload.key == best.key))
 }
 
-/// Why no pod may stop now: another one is not ready, or has not caught up with `before`.
+/// Why a backup may not stop the next pod yet: a pod is not ready, or a node has not caught up with
+/// the observation `before`. `None` if it may.
 pub(crate) fn wait_to_stop(
     scope: RunScope<'_>,
     observed: &Observed,
@@ -154,8 +160,8 @@ fn has_recovered(old: &ObservedLedger, new: &ObservedLedger) -> bool {
     new.height >= old.height && !has_lost_leader && runs_chaincodes
 }
 
-/// The orderers that may use the Raft log of each channel, by their names. The logs of BFT belong
-/// to one node, which tolerates their loss.
+/// The names of the orderers that may use a channel's Raft log, by channel name. A BFT channel has
+/// none: its logs belong to one node, which tolerates their loss.
 pub(crate) fn log_users(
     desired: &Desired,
     observed: &Observed,
@@ -179,7 +185,8 @@ pub(crate) fn log_users(
 #[derive(Debug)]
 pub struct RestoreTarget<'a> {
     pub set: &'a DesiredWorkload,
-    /// The channels whose consensus logs it must not get.
+    /// The names of the channels whose consensus logs this orderer must not get from the backup.
+    /// Empty for other StatefulSets.
     pub without_logs: Vec<&'a str>,
 }
 
@@ -197,7 +204,8 @@ fn has_orderers(scope: RunScope<'_>, index: &BackupIndex) -> bool {
         .any(|set| set.is_orderer() && index.has(set))
 }
 
-/// The nodes that were added after a backup, and that the files lack because they are of its time.
+/// The nodes in the cluster that were added after a backup, and that the files lack because they
+/// date from the time of the backup. Empty if the backup has no records.
 pub(crate) fn later_nodes(
     desired: &Desired,
     observed: &Observed,
@@ -222,8 +230,10 @@ pub(crate) fn later_nodes(
         .collect()
 }
 
-/// What a restore replaces, or why it must not. If the orderers go back, nodes that the backup
-/// lacks start empty, because they would be ahead. `later` are the [`later_nodes`].
+/// The StatefulSets whose volumes a restore replaces. Fails if the backup does not fit the files,
+/// has none of the nodes, or would restore only some orderers. If the orderers are restored, nodes
+/// that the backup lacks start empty, because they would be ahead. `later` is the result of
+/// `later_nodes`.
 pub fn targets<'a>(
     input: &'a PlanInput,
     index: &'a BackupIndex,
@@ -280,7 +290,8 @@ pub fn targets<'a>(
     Ok(targets)
 }
 
-/// A node that the files lack would keep the blocks that all others forget.
+/// Fails if a restore replaces the orderers' ledgers, but leaves out a node that the files lack.
+/// That node would keep the blocks that all others forget.
 pub(crate) fn check_other_nodes(
     desired: &Desired,
     observed: &Observed,
@@ -290,7 +301,7 @@ pub(crate) fn check_other_nodes(
         .removed_nodes(desired)
         .filter(|key| targets.iter().all(|target| target.set.key != **key))
         .collect();
-    if others.is_empty() || !goes_back(targets) {
+    if others.is_empty() || !restores_orderers(targets) {
         return Ok(());
     }
     let message = format!(
@@ -305,6 +316,6 @@ pub(crate) fn check_other_nodes(
 }
 
 /// Whether a restore replaces the ledgers of orderers.
-pub(crate) fn goes_back(targets: &[RestoreTarget<'_>]) -> bool {
+pub(crate) fn restores_orderers(targets: &[RestoreTarget<'_>]) -> bool {
     targets.iter().any(|target| target.set.is_orderer())
 }

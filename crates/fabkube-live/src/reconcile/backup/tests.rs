@@ -32,7 +32,7 @@ fn saved() -> (Case, BackupIndex) {
 }
 
 fn orderer(case: &Case) -> Result<&str, String> {
-    let found = saved_orderer(case.input.scope(), &case.observed, &heights(&case.observed))?;
+    let found = orderer_to_back_up(case.input.scope(), &case.observed, &heights(&case.observed))?;
     Ok(&found.unwrap().key.name)
 }
 

@@ -20,6 +20,7 @@ pub(crate) enum Cure<'a> {
     Rebuild(&'a DesiredNode),
     /// Deletes all ledgers of a node, unless it has the last copy of a block.
     Empty(&'a DesiredNode),
+    /// Restores a channel's quorum by copying one consenter's ledger to the others.
     QuorumRecovery(QuorumRecovery<'a>),
 }
 
@@ -28,9 +29,12 @@ pub(crate) enum Cure<'a> {
 #[derive(Clone, Debug)]
 pub(crate) struct QuorumRecovery<'a> {
     pub channel: &'a str,
+    /// The consenter whose ledger is copied.
     pub survivor: &'a DesiredNode,
+    /// The consenters that get the copy.
     pub others: Vec<&'a DesiredNode>,
-    /// A BFT log belongs to one node, and all start without one.
+    /// Whether the channel uses Raft, so that the consensus log is copied too. A BFT log belongs to
+    /// one node, and all nodes start without one.
     pub is_raft: bool,
 }
 
@@ -42,7 +46,8 @@ enum Depth {
 }
 
 impl NodeFault {
-    /// `None` if the node has blocks that no other has, so that every cure would lose them.
+    /// The data that a cure for this fault must replace. `None` if the node has blocks that no
+    /// other has, so that every cure would lose them.
     fn depth(&self) -> Option<Depth> {
         match self {
             Self::Database | Self::Unloaded { .. } | Self::StaleState { .. } => {
@@ -70,7 +75,7 @@ pub(crate) fn cures<'a>(
     for node in scope.managed_nodes() {
         let of_node = damage
             .iter()
-            .filter(|damage| damage.is_of(&node.key))
+            .filter(|damage| damage.is_of_node(&node.key))
             .filter_map(|damage| damage.fault()?.depth());
         let Some(depth) = of_node.max() else { continue };
         let had = done.iter().rfind(|cure| {
@@ -105,7 +110,9 @@ pub(crate) fn cures<'a>(
     }
     for channel in &desired.channels {
         let survivor = damage.iter().find_map(|damage| match damage {
-            Damage::LostQuorum { survivor, .. } if damage.stops(&channel.name) => survivor.as_ref(),
+            Damage::LostQuorum { survivor, .. } if damage.stops_ordering(&channel.name) => {
+                survivor.as_ref()
+            }
             _ => None,
         });
         let name = &channel.name;
@@ -125,7 +132,8 @@ pub(crate) fn cures<'a>(
     Ok(cures)
 }
 
-/// An orderer's own files may be too damaged to show which blocks only it has. The peers show it.
+/// Fails if `node` is an orderer, and no other orderer has all blocks of one of its channels. Its
+/// own files may be too damaged to show which blocks only it has, so the peers' heights count.
 fn check_spare(desired: &Desired, observed: &Observed, node: &DesiredNode) -> Result<(), Problem> {
     if node.role != Role::Orderer {
         return Ok(());
@@ -197,7 +205,7 @@ fn rescue<'a>(
 }
 
 impl<'a> Cure<'a> {
-    /// The nodes that stop for it.
+    /// The nodes that must stop during the cure. In a quorum recovery, the survivor comes first.
     pub(crate) fn nodes(&self) -> Vec<&'a DesiredNode> {
         match self {
             Self::Rebuild(node) | Self::Empty(node) => vec![node],
@@ -205,7 +213,7 @@ impl<'a> Cure<'a> {
         }
     }
 
-    /// What it does and what it loses, as a step of a plan.
+    /// Describes the cure as a step of a plan: what it does, and what it loses.
     pub(crate) fn step(&self, desired: &Desired) -> Step {
         let node = self.nodes()[0];
         let mut step = match self {
@@ -220,9 +228,8 @@ impl<'a> Cure<'a> {
                     "it fetches all blocks again; fabkube first checks that an orderer has them",
                 );
                 match node.role {
-                    Role::Peer => {
-                        step.destroying(Harm::LosesPrivateData.of(&[&node.key.qualified()]))
-                    }
+                    Role::Peer => step
+                        .with_hazard(Harm::LosesPrivateData.into_hazard(&[&node.key.qualified()])),
                     Role::Orderer => step,
                 }
             }
@@ -252,7 +259,7 @@ impl<'a> Cure<'a> {
                 .push("deletes all databases in its external CouchDB".to_owned()),
             (Some(CouchDbLocation::External), false) => step
                 .hazards
-                .push(Harm::KeepsState.of(&[&node.key.qualified()])),
+                .push(Harm::KeepsState.into_hazard(&[&node.key.qualified()])),
             (Some(CouchDbLocation::InPod) | None, _) => {}
         }
         step

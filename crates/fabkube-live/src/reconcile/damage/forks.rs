@@ -17,10 +17,11 @@ struct Forks<'a> {
     /// The nodes that have not been found wrong so far.
     trusted: Vec<Witness<'a>>,
     damage: Vec<Damage>,
-    /// See [`has_other_values`].
+    /// The block from which commit hashes differ without a sign of damage, if there is one.
     other_values: Option<u64>,
 }
 
+/// The forks among the ledgers of a channel. Empty if all observed ledgers agree.
 pub(super) fn find(
     desired: &Desired,
     observed: &Observed,
@@ -29,11 +30,12 @@ pub(super) fn find(
     compare(desired, observed, channel).damage
 }
 
-/// The block from which the commit hashes of peers differ, although they have accepted the same
-/// transactions in it. That needs no damage: if a transaction only changes a key's endorsement
-/// policy, the hash covers the value as the database returns it, and CouchDB reformats JSON
-/// (fabric `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
-pub(crate) fn has_other_values(
+/// The number of the block from which the commit hashes of peers differ, although they have
+/// accepted the same transactions in it. `None` if there is no such block. The cause need not be
+/// damage: if a transaction only changes a key's endorsement policy, the hash covers the value as
+/// the database returns it, and CouchDB reformats JSON (fabric
+/// `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
+pub(crate) fn first_differing_commit_hash(
     desired: &Desired,
     observed: &Observed,
     channel: &DesiredChannel,
@@ -99,8 +101,9 @@ fn count_valid(codes: &[u8]) -> usize {
 }
 
 impl<'a> Forks<'a> {
-    /// A wrong state usually makes valid transactions look like conflicts, and is usually that of a
-    /// minority. But several peers can have had the same accident, so both signs must agree.
+    /// Blames the peers that disagree on the valid transactions in a block. A wrong state usually
+    /// makes valid transactions look like conflicts, and is usually that of a minority. But several
+    /// peers can have had the same accident, so both signs must agree.
     fn compare_validation_codes(&mut self, block: u64) {
         let (majority, others) = self.sides(
             block,

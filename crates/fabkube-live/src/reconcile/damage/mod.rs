@@ -7,7 +7,7 @@ mod forks;
 mod tests;
 
 pub(crate) use cure::{Cure, QuorumRecovery, cures};
-pub(crate) use forks::has_other_values;
+pub(crate) use forks::first_differing_commit_hash;
 
 use super::Observed;
 use super::observed::PodState;
@@ -27,22 +27,25 @@ pub enum Damage {
     Node {
         node: Key,
         fault: NodeFault,
-        /// What the node says about it.
+        /// The log lines or the error message in which the node reports the fault. Can be empty.
         details: Vec<String>,
     },
-    /// Peers have blocks that no orderer has, at least from this number on.
+    /// Peers have the blocks `first` to `last`, which no orderer has. If the orderers have replaced
+    /// them, the loss may have begun earlier.
     LostBlocks {
         channel: String,
         first: u64,
         last: u64,
-        /// The orderers have already created other blocks with these numbers.
+        /// Whether the orderers have already created other blocks with these numbers.
         are_replaced: bool,
     },
     /// Too many consenters have lost their ledger.
     LostQuorum {
         channel: String,
+        /// The consenters that have no ledger of the channel.
         empty: Vec<Key>,
-        /// `None` if no orderer's ledger can be copied to the others.
+        /// The orderer whose ledger can be copied to the others. `None` if there is no such
+        /// orderer.
         survivor: Option<Key>,
     },
 }
@@ -50,31 +53,21 @@ pub enum Damage {
 /// What is wrong with a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NodeFault {
+    /// A database or a block file is damaged.
     Database,
+    /// An orderer's consensus log is damaged or outdated.
     ConsensusLog,
-    /// A peer runs without this channel.
-    Unloaded {
-        channel: String,
-    },
+    /// A peer has failed to load its ledger of this channel, and runs without it.
+    Unloaded { channel: String },
     /// A peer has lost its ledger, but its CouchDB may still have the state.
-    StaleState {
-        channel: String,
-    },
-    /// A peer has the right blocks, but has drawn other conclusions from them.
-    OtherState {
-        channel: String,
-        block: u64,
-    },
-    OtherBlocks {
-        channel: String,
-        block: u64,
-    },
+    StaleState { channel: String },
+    /// A peer has the right blocks, but its state differs from that of other peers since `block`.
+    OtherState { channel: String, block: u64 },
+    /// The node has forked: its block with the number `block` differs from that of other nodes.
+    OtherBlocks { channel: String, block: u64 },
     /// Peers differ as in [`Self::OtherState`], but nothing shows which of them are right.
-    Disputed {
-        channel: String,
-        block: u64,
-    },
-    /// It crashes because the orderers' next block does not follow its last one.
+    Disputed { channel: String, block: u64 },
+    /// The node crashes because the orderers' next block does not follow its last one.
     RejectsBlocks,
 }
 
@@ -144,7 +137,7 @@ fn of_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> Option
                 && !ledgers.contains_key(*channel)
         })
         .cloned()?;
-    // Otherwise, it has emptied its CouchDB at its start, or when it left a former channel.
+    // In all other cases, the peer has emptied its CouchDB at its start, or on leaving a channel.
     let is_stale = desired.keeps_state(node)
         || !ledgers.is_empty() && observed.channels.contains_key(&channel);
     (is_stale && !observed.emptied_databases.contains(&node.key))
@@ -161,7 +154,7 @@ fn is_empty(
     let found = observed
         .nodes
         .get(&orderer.key)
-        .filter(|found| found.anonymous.is_none());
+        .filter(|found| found.credentials_error.is_none());
     let ledgers = found.and_then(|found| found.ledgers.as_ref().ok());
     // The orderer of a partner may only have failed to answer.
     !scope.is_partner(&orderer.key.namespace)
@@ -233,7 +226,7 @@ fn of_ordering(
 }
 
 impl Damage {
-    /// The name of its node or its channel.
+    /// The name of the damaged node or channel.
     pub fn subject(&self) -> &String {
         match self {
             Self::Node { node, .. } => &node.name,
@@ -248,7 +241,7 @@ impl Damage {
         }
     }
 
-    /// Whether it is a fork between peers that have the same blocks.
+    /// Whether the damage is a fork between peers that have the same blocks.
     fn is_only_of_state(&self) -> bool {
         matches!(
             self.fault(),
@@ -256,23 +249,24 @@ impl Damage {
         )
     }
 
-    /// Whether it is the damage of this node.
-    pub fn is_of(&self, key: &Key) -> bool {
+    /// Whether the node `key` is the damaged one.
+    pub fn is_of_node(&self, key: &Key) -> bool {
         matches!(self, Self::Node { node, .. } if node == key)
     }
 
-    /// Whether a cure needs no decision on who is right.
+    /// Whether it is clear which nodes are wrong. False only for [`NodeFault::Disputed`].
     pub fn is_certain(&self) -> bool {
         !matches!(self.fault(), Some(NodeFault::Disputed { .. }))
     }
 
-    /// Whether it is the damage of this node, or has this node among its causes.
+    /// Whether the node `key` is the damaged one, or is an empty consenter of a lost quorum.
     pub fn concerns(&self, key: &Key) -> bool {
-        self.is_of(key) || matches!(self, Self::LostQuorum { empty, .. } if empty.contains(key))
+        self.is_of_node(key)
+            || matches!(self, Self::LostQuorum { empty, .. } if empty.contains(key))
     }
 
-    /// Whether it keeps the orderers of this channel from ordering it correctly.
-    pub fn stops(&self, name: &str) -> bool {
+    /// Whether the damage keeps the orderers from ordering the channel `name` correctly.
+    pub fn stops_ordering(&self, name: &str) -> bool {
         !matches!(self, Self::Node { .. }) && self.subject() == name
     }
 
@@ -325,7 +319,7 @@ impl Damage {
         }
     }
 
-    /// The remedy.
+    /// The advice that tells the user how to repair the damage.
     pub fn help(&self) -> Advice {
         let repair = command::on_cluster("repair");
         let restore = advice!(
@@ -370,7 +364,7 @@ impl Damage {
         }
     }
 
-    /// The same damage as an obstacle of a plan.
+    /// The damage as a problem, which a plan lists as an obstacle.
     pub fn problem(&self) -> Problem {
         let message = format!("{}: {}", self.subject(), self.message());
         Problem::new(Code::Damage, message).help(self.help())

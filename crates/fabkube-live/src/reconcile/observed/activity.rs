@@ -9,19 +9,22 @@ use std::collections::{BTreeMap, BTreeSet};
 /// What else happens in the network's namespaces. Only the status needs it.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterActivity {
-    /// The entries of [`super::Workload::mounts`] that are known not to exist.
-    pub missing: BTreeSet<(&'static str, Key)>,
-    /// The run that holds the Lease, by namespace.
-    pub holders: BTreeMap<String, String>,
+    /// The kind and key of each Secret or ConfigMap that pods must mount
+    /// ([`super::ObservedWorkload::mounts`]), but that is known not to exist.
+    pub missing_mounts: BTreeSet<(&'static str, Key)>,
+    /// A description of the run that holds the Lease, by namespace.
+    pub lease_holders: BTreeMap<String, String>,
     /// What the operator has last written into the history, by namespace.
     pub operators: BTreeMap<String, history::HistoryEntry>,
-    /// The pods with the network's labels, each with the name of its workload.
+    /// The pods with the network's labels, each with the name of its workload, or `None` if it
+    /// belongs to no workload.
     pub pods: BTreeMap<Key, Option<String>>,
-    /// By namespace.
+    /// The Job of the manifests that were applied last, by namespace.
     pub jobs: BTreeMap<String, ObservedJob>,
-    /// Why the records or the volume claims of a namespace cannot be read, and the remedy.
-    pub unread: BTreeMap<String, (String, Advice)>,
-    /// If a record has revocations: those in the network's Secrets, by namespace and common name.
+    /// Why the records or the volume claims cannot be read, and the remedy, by namespace.
+    pub unreadable_namespaces: BTreeMap<String, (String, Advice)>,
+    /// The certificates in the network's Secrets, by namespace and common name. They are read only
+    /// if a record has revocations.
     pub certificates: BTreeMap<Key, Vec<Certificate>>,
 }
 
@@ -35,14 +38,15 @@ pub struct ObservedJob {
 /// How far a Job has got.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JobState {
-    /// With the newest line of its log, which may say what it waits for.
+    /// The Job is running. Holds the newest line of its log, which may say what it waits for.
     Running(Option<String>),
     Complete,
-    /// Its pod has not started, for this reason.
+    /// The Job's pod has not started, for this reason.
     Stuck(String),
-    /// Its own container has ended, but the container with this name still runs.
+    /// The Job's own container has ended, but the sidecar with this name still runs.
     Held(String),
-    /// With its last line, or else the reason that Kubernetes gives.
+    /// The Job has failed. Holds the last line of its log, or else the reason that Kubernetes
+    /// gives.
     Failed(String),
     /// The user may not list Jobs.
     Hidden,

@@ -7,30 +7,34 @@ use fabric_client::peer::Approvals;
 use fabric_proto::rpc::lifecycle;
 use std::collections::BTreeMap;
 
-/// What an org has approved.
+/// The definitions of one chaincode that an org has approved.
 #[derive(Clone, Debug, Default)]
 pub struct Approved {
-    /// For the committed sequence.
+    /// The definition that the org has approved for the committed sequence, if any.
     pub current: Option<lifecycle::Definition>,
-    /// For the next one; only known if the files need it, or if others could commit it.
+    /// The definition that the org has approved for the next sequence, if any. It is queried only
+    /// if the files need that sequence, or if others could commit it.
     pub next: Option<lifecycle::Definition>,
-    /// Whether none of its peers knows which package it has approved. That is private data, which
-    /// they lose with their volumes.
+    /// Whether none of the org's peers knows which package the org has approved. That is private
+    /// data, which peers lose with their volumes.
     pub is_lost: bool,
 }
 
 /// The definitions of a chaincode in a channel.
 #[derive(Clone, Debug, Default)]
 pub struct ObservedChaincode {
+    /// The definition that the channel uses. `None` if none has been committed.
     pub committed: Option<Definition>,
-    /// The next one, if the files want another definition and an org of theirs has approved it.
+    /// The definition for the next sequence, if the files want another definition than the
+    /// committed one, and one of the project's orgs has approved it.
     pub pending: Option<Definition>,
-    /// By MSP ID, for orgs with a peer that has all blocks.
+    /// The approvals of each org, by MSP ID. Only orgs with a peer that has all blocks are listed.
     pub approved: BTreeMap<String, Approved>,
-    /// For a plan, if the committed definition requires a first call.
+    /// Whether `Init` has been called for the committed definition. `None` if the definition does
+    /// not require `Init`, or if the observation is not for a plan.
     pub is_initialized: Option<Fact<bool>>,
-    /// Whether its first definition replaces a chaincode of Fabric 1.4, with its data. Only asked if
-    /// the files require `Init`.
+    /// Whether the chaincode was instantiated in Fabric 1.4, so that its first definition finds
+    /// existing data. It is queried only if the files require `Init`.
     pub is_instantiated: bool,
 }
 
@@ -59,20 +63,21 @@ pub fn collections(
         .collect()
 }
 
-/// A chaincode definition.
+/// A chaincode definition that peers have reported, with its approvals.
 #[derive(Clone, Debug, Default, serde::Serialize)]
 pub struct Definition {
     pub version: String,
-    /// Fabric 1.4 has neither sequences nor approvals.
+    /// The sequence number of the definition. `None` in Fabric 1.4, which has no sequences.
     pub sequence: Option<u64>,
+    /// Whether each org has approved the definition, by MSP ID. Empty in Fabric 1.4.
     pub approvals: Approvals,
-    /// All its fields.
+    /// The complete definition, as Fabric's message.
     #[serde(skip)]
     pub content: lifecycle::Definition,
 }
 
 impl Definition {
-    /// From a peer's answers.
+    /// Combines a peer's answers about a definition and its approvals.
     pub fn new(content: lifecycle::Definition, approvals: Approvals) -> Self {
         Self {
             version: content.version.clone(),
@@ -86,7 +91,8 @@ impl Definition {
         }
     }
 
-    /// The first key of network.yaml in which it differs from the files.
+    /// The first key of network.yaml in which this definition differs from the files. `None` if
+    /// they match.
     pub fn difference(&self, desired: &desired::DesiredChaincode) -> Option<&'static str> {
         let wanted = &desired.definition;
         if self.version != wanted.version {
@@ -117,7 +123,7 @@ impl Definition {
             .map(|(what, _)| *what)
     }
 
-    /// The end of a help, with the lines of network.yaml that lead to this definition.
+    /// The last part of a help message, with the lines of network.yaml that give this definition.
     pub fn how_to_accept(&self, channel: &str) -> String {
         format!(
             "to accept the committed definition, write these keys in the chaincode's entry:\n{}",
@@ -125,12 +131,12 @@ impl Definition {
         )
     }
 
-    /// Whether it is the definition in the files.
-    pub fn is(&self, desired: &desired::DesiredChaincode) -> bool {
+    /// Whether this definition matches the one in the files.
+    pub fn matches(&self, desired: &desired::DesiredChaincode) -> bool {
         self.difference(desired).is_none()
     }
 
-    /// Whether it is the definition in the files, possibly with a lower sequence.
+    /// Whether this definition matches the one in the files, apart from a lower sequence.
     pub fn has_content_of(&self, desired: &desired::DesiredChaincode) -> bool {
         matches!(self.difference(desired), None | Some("sequence"))
     }

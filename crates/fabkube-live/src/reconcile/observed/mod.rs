@@ -23,44 +23,50 @@ pub type Fact<T> = Result<T, fabric_client::Error>;
 pub struct Observed {
     /// All workloads that fabkube has rendered into the network's namespaces, for any network.
     pub workloads: BTreeMap<Key, ObservedWorkload>,
-    /// Namespaces whose workloads could not be read, each with the reason.
+    /// Why the workloads of a namespace could not be read, by namespace.
     pub hidden: BTreeMap<String, String>,
-    /// Fingerprints of the CAs' keys in each org's Secret, if it exists and can be read.
+    /// Fingerprints of the CAs' keys in each org's Secret, by that Secret. A Secret that does not
+    /// exist or cannot be read has no entry.
     pub authorities: BTreeMap<Key, BTreeSet<String>>,
-    /// The revocations in the same Secrets.
+    /// The revoked certificates that each org's Secret lists, by that Secret.
     pub revoked: BTreeMap<Key, BTreeSet<String>>,
-    /// The nodes whose main container runs.
+    /// The answers of each node whose main container runs, by node.
     pub nodes: BTreeMap<Key, ObservedNode>,
-    /// The channels that at least one node has.
+    /// The channels that at least one node has, by name.
     pub channels: BTreeMap<String, ObservedChannel>,
-    /// The nodes that may restart, and whose Secrets are not known to match the files.
+    /// The nodes that may restart, and whose Secrets differ from the files or cannot be read. It is
+    /// filled only if another tool applies the manifests.
     pub other_secrets: BTreeSet<Key>,
     /// The nodes whose databases this run has emptied. The network itself does not show that.
     pub emptied_databases: BTreeSet<Key>,
-    /// For the status, it has only [`Inventory::stopped`], the records, digests and claims.
+    /// The network's objects, claims and records in Kubernetes. For the status, it has only
+    /// [`Inventory::stopped`], the records, digests and claims.
     pub inventory: Inventory,
-    /// Empty for a plan.
+    /// The Jobs, Leases and other facts that only the status needs. Empty for a plan.
     pub activity: ClusterActivity,
 }
 
-/// What only a plan needs of Kubernetes.
+/// The network's objects, volume claims and records in Kubernetes, mainly for plans.
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
-    /// The desired objects, and all others with the network's labels.
+    /// The state of each object that the files have, and of all others with the network's labels.
     pub objects: BTreeMap<ObjectKey, ObjectState>,
     /// All volume claims in the network's namespaces.
     pub claims: BTreeMap<Key, Claim>,
-    /// By channel.
+    /// The record of each channel, by channel name.
     pub records: BTreeMap<String, Record>,
-    /// What was last carried out in each channel and namespace, by its ConfigMap.
+    /// The digests of the files that were last deployed to each channel, by the ConfigMap that
+    /// stores them. Each namespace has its own.
     pub digests: BTreeMap<Key, desired::Digests>,
-    /// Those of networks with other names in the same namespaces.
+    /// The records of networks with other names in the same namespaces.
     pub other_records: Vec<Record>,
     /// The namespaces in which the network has records or other notes.
-    pub noted: BTreeSet<String>,
-    /// What agents have signed. See [`PublishedSignature::is_genuine`].
+    pub namespaces_with_notes: BTreeSet<String>,
+    /// The signatures of config updates that agents have published. Anyone can publish one, so see
+    /// `PublishedSignature::is_genuine`.
     pub signatures: Vec<PublishedSignature>,
-    /// If others apply the manifests: the checksums of the operators' bundles, and of this run's.
+    /// The checksums of the operators' bundles and of this run's bundle in the cluster, by bundle.
+    /// They are read only if another tool applies the manifests.
     pub bundles: BTreeMap<Key, String>,
     /// The StatefulSets that a backup has stopped, each with its revision after that. An entry has
     /// no meaning for any other revision, so none has to be removed.
@@ -98,29 +104,30 @@ impl Inventory {
     }
 }
 
-/// An object, compared with its manifest.
+/// The state of a Kubernetes object, compared with its manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ObjectState {
     Missing,
     Same,
-    /// It looks the same, but does not say which fields its last manifest had.
+    /// The object matches its manifest, but does not say which fields its last manifest had.
     Unadopted,
     Changed(Changed),
-    /// A dry run failed.
+    /// The API server has rejected a dry run of the manifest.
     Rejected {
         reason: String,
-        /// See [`Changed::applier`].
+        /// The tool that has applied the object, such as `Helm`; `None` if there is no such tool.
         applier: Option<&'static str>,
     },
     /// A workload that has to be applied, but a dry run of its pod failed with this message.
     PodRefused(String),
-    /// It belongs to the network with this name.
+    /// The object belongs to another network, which has this name.
     Foreign(String),
-    /// Its manifest redirects to another company's node, but it serves another purpose.
+    /// The manifest redirects to another company's node, but the existing object with this name
+    /// serves another purpose.
     Occupied,
-    /// Kubernetes is deleting it.
+    /// Kubernetes is deleting the object.
     Deleting,
-    /// It has the network's labels, but no manifest.
+    /// The object has the network's labels, but the files have no manifest for it.
     Extra {
         org: String,
         component: String,
@@ -130,11 +137,12 @@ pub enum ObjectState {
 /// How an object differs from its manifest.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Changed {
-    /// A line for each field, which begins with its path. Values of Secrets are left out.
+    /// A line for each field that differs, beginning with its path. Values of Secrets are left out.
     pub fields: Vec<String>,
-    /// Whether it has an applier, or nothing shows that fabkube has created it for this network.
+    /// Whether another tool has applied the object, or nothing shows that fabkube has created it
+    /// for this network.
     pub is_unowned: bool,
-    /// The tool that has applied it, such as `Helm`.
+    /// The other tool that has applied the object, such as `Helm`; `None` if there is none.
     pub applier: Option<&'static str>,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are
     /// immutable.
@@ -144,20 +152,23 @@ pub struct Changed {
 /// A volume claim.
 #[derive(Clone, Debug, Default)]
 pub struct Claim {
-    /// The requested quantity.
+    /// The requested storage, as a Kubernetes quantity such as `10Gi`.
     pub size: String,
+    /// The name of the claim's StorageClass, if it has one.
     pub class: Option<String>,
-    /// The label `app`: the name of its workload.
+    /// The name of the claim's workload, from the label `app`.
     pub app: String,
-    /// The name of its network, if fabkube has marked it or has deleted its workload.
+    /// The name of the claim's network, if fabkube has marked the claim or has deleted its
+    /// workload. Otherwise empty.
     pub network: String,
+    /// The annotation that says which network the ledgers belong to. `None` if it is not set.
     pub mark: Option<desired::Mark>,
-    /// Why a dry run could not enlarge it to the desired size.
+    /// Why a dry run could not enlarge the claim to the desired size. `None` if none has failed.
     pub refusal: Option<String>,
 }
 
 impl Observed {
-    /// The only pod of a node.
+    /// The pod of a node. `None` if the node has no pod, or its workload was not seen.
     pub fn pod(&self, node: &desired::DesiredNode) -> Option<&ObservedPod> {
         self.workloads.get(&node.key)?.pods.first()
     }
@@ -239,14 +250,14 @@ impl Observed {
         found.is_some_and(|found| !found.is_empty() && !own.any(|ca| found.contains(ca)))
     }
 
-    /// See [`Node::has_other_key`].
+    /// Whether a node has presented another TLS key than the one in the files.
     pub fn has_other_key(&self, node: &desired::DesiredNode) -> bool {
         let found = self.nodes.get(&node.key);
         found.is_some_and(|found| found.has_other_key)
     }
 }
 
-/// One state of a workload.
+/// The UID and the generation of a workload, which together identify one version of its spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Revision {
     pub uid: String,
@@ -256,31 +267,33 @@ pub struct Revision {
 /// A StatefulSet or a Deployment.
 #[derive(Clone, Debug, Default)]
 pub struct ObservedWorkload {
-    /// The name of the network that it belongs to.
+    /// The name of the network that the workload belongs to.
     pub network: String,
-    /// Whether it is a peer or an orderer.
+    /// Whether the workload is a peer or an orderer.
     pub is_node: bool,
-    /// Of the main container in its pod template.
+    /// The image of the main container in the pod template.
     pub image: String,
     /// Digests of the annotations and the variables in its pod template, and of the tag of its
     /// image. These show whether a manifest was applied, even if other tools have added to it.
     pub settings: BTreeSet<String>,
     /// The kinds and names of the Secrets and ConfigMaps that its pods must mount.
     pub mounts: BTreeSet<(&'static str, String)>,
-    /// The package ID, if it is a chaincode server.
+    /// The ID of the chaincode package that the workload serves. `None` if it is not a chaincode
+    /// server.
     pub package: Option<String>,
     pub replicas: u32,
-    /// Its UID and its generation, which change with each change.
+    /// The workload's UID and generation, which identify the current version of its spec.
     pub revision: Revision,
-    /// Whether Kubernetes has not processed its last change yet, or still replaces its pods.
+    /// Whether Kubernetes has not processed the workload's last change yet, or still replaces its
+    /// pods.
     pub is_changing: bool,
     pub pods: Vec<ObservedPod>,
-    /// If it has no pods, why Kubernetes cannot create them.
+    /// Why Kubernetes cannot create pods, if the workload has none.
     pub failure: Option<String>,
 }
 
 impl ObservedWorkload {
-    /// Whether a pod is ready, and is not being deleted.
+    /// Whether at least one pod is ready, and is not being deleted.
     pub fn is_ready(&self) -> bool {
         self.pods.iter().any(|pod| pod.state == PodState::Ready)
     }
@@ -292,31 +305,31 @@ pub struct ObservedPod {
     pub name: String,
     pub uid: String,
     pub state: PodState,
-    /// Whether its main container runs.
+    /// Whether the pod's main container runs.
     pub is_running: bool,
-    /// Of all its containers.
+    /// The total number of restarts of the pod's containers.
     pub restarts: u32,
-    /// Whether its StatefulSet has changed since the pod was created.
+    /// Whether the pod's StatefulSet has changed since the pod was created.
     pub is_outdated: bool,
-    /// The event or the log lines that explain its state.
+    /// The event or the log lines that explain the pod's state.
     pub details: Vec<String>,
 }
 
 impl ObservedPod {
-    /// Whether its details contain one of these phrases.
+    /// Whether the pod's [`Self::details`] contain one of these phrases.
     pub fn mentions(&self, phrases: &[&str]) -> bool {
         let details = self.details.concat();
         phrases.iter().any(|phrase| details.contains(phrase))
     }
 
-    /// Whether it may have read other Secrets than those of its workload's manifest. A container
-    /// reads them again when it restarts.
+    /// Whether the pod may have read other Secrets than those of its workload's manifest. A
+    /// container reads them again when it restarts.
     pub fn may_have_other_secrets(&self) -> bool {
         self.is_outdated || self.restarts > 0
     }
 }
 
-/// The state of a pod, by the cause that comes first.
+/// The state of a pod. If it has several problems, this is the one that comes first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum PodState {
     #[default]
@@ -336,6 +349,7 @@ pub enum PodState {
     MachineDown {
         machine: String,
     },
+    /// This image has not been pulled, because a pull has failed or is not allowed.
     NoImage {
         image: String,
     },
@@ -351,22 +365,24 @@ pub enum PodState {
 /// The answers of a peer or an orderer.
 #[derive(Clone, Debug)]
 pub struct ObservedNode {
-    /// Of Fabric.
+    /// The version of Fabric that the node reports. `None` if it is unknown.
     pub version: Option<String>,
-    /// The channels that it has joined.
+    /// The node's ledger of each channel that it has joined, by channel name.
     pub ledgers: Fact<BTreeMap<String, Fact<ObservedLedger>>>,
-    /// The packages of a peer that an administrator could ask.
+    /// The chaincode packages that are installed on a peer. `None` for orderers, and if no
+    /// administrator could ask.
     pub packages: Option<Fact<Packages>>,
-    /// Why no administrator could ask it. Its ledgers are then those in its metrics.
-    pub anonymous: Option<String>,
-    /// Why the admin port of an orderer did not answer. Its ledgers are then those that it
-    /// delivers.
+    /// Why no administrator could ask the node; `ledgers` then comes from its metrics. `None` if an
+    /// administrator could.
+    pub credentials_error: Option<String>,
+    /// Why the admin port of an orderer did not answer. `ledgers` then has only the channels whose
+    /// blocks the orderer delivers.
     pub admin_error: Option<fabric_client::Error>,
-    /// Whether it has presented another TLS key than that in the files.
+    /// Whether the node has presented another TLS key than the one in the files.
     pub has_other_key: bool,
-    /// The channels whose ledgers a peer has failed to load, each with the line of its log.
+    /// The log line in which a peer reports that it has failed to load a ledger, by channel name.
     pub unloaded: BTreeMap<String, String>,
-    /// Failed health checks, or the last warning in its log if it lags.
+    /// The node's failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
 }
 
@@ -377,7 +393,7 @@ impl ObservedNode {
             version: None,
             ledgers,
             packages: None,
-            anonymous: None,
+            credentials_error: None,
             admin_error: None,
             has_other_key: false,
             unloaded: BTreeMap::new(),
@@ -385,7 +401,8 @@ impl ObservedNode {
         }
     }
 
-    /// The errors of all questions to it that have failed.
+    /// The errors of failed queries for the node's ledgers and chaincodes, for the caller to
+    /// change.
     pub fn errors(&mut self) -> Vec<&mut fabric_client::Error> {
         let ledgers = match &mut self.ledgers {
             Ok(ledgers) => ledgers,
@@ -417,34 +434,39 @@ pub struct PackageUse {
     pub version: String,
 }
 
-/// One channel at one node.
+/// One node's ledger of one channel, and the node's part in that channel.
 #[derive(Clone, Debug, Default)]
 pub struct ObservedLedger {
-    /// The number of its blocks.
+    /// The number of blocks in the ledger.
     pub height: u64,
-    /// `None` without metrics, and for nodes that take no part in Raft or BFT.
+    /// Whether the node leads the channel. `None` without metrics, and for nodes that take no part
+    /// in Raft or BFT.
     pub is_leader: Option<bool>,
-    /// Whether an orderer knows a leader. Only Raft consenters ever deny it.
+    /// Whether an orderer knows a leader; `None` if that is unknown. Only Raft consenters ever deny
+    /// it.
     pub has_leader: Option<bool>,
-    /// How many Raft consenters the leader reaches.
+    /// How many Raft consenters the leader reaches. `None` if this node does not report that.
     pub active_consenters: Option<usize>,
-    /// The hash of the data in its block 0, if the files have a genesis block and the node has
-    /// one.
-    pub genesis: Option<Vec<u8>>,
-    /// By number, for the blocks at which nodes are compared: the last one of each node, and those
-    /// at which commit hashes begin to differ. A block that it has not delivered has no entry.
+    /// The data hash of the node's genesis block. `None` unless both the files and the node have a
+    /// genesis block.
+    pub genesis_data_hash: Option<Vec<u8>>,
+    /// The hashes of the blocks at which nodes are compared, by block number: the last block of
+    /// each node, and the blocks at which commit hashes begin to differ. A block that the node has
+    /// not delivered has no entry.
     pub blocks: BTreeMap<u64, BlockHashes>,
     /// Whether an orderer says that it does not order this channel.
     pub is_passive: bool,
-    /// Why it refuses to deliver blocks. An orderer may still have its vote.
+    /// The error with which the node refuses to deliver blocks, if it does. An orderer may still
+    /// have its vote.
     pub refusal: Option<fabric_client::Error>,
     /// Whether the orderers of other companies refuse this peer. They do not deliver the block that
     /// removes its org, so its ledger does not show that.
     pub is_shut_out: bool,
-    /// Whether a peer is known to have joined since its start, so that its gateway follows the
-    /// orderers. Only asked if other companies can remove orderers.
-    pub is_newer_than_process: bool,
-    /// The desired chaincodes that this peer should run, by name.
+    /// Whether a peer is known to have joined the channel after its process started, so that its
+    /// gateway follows changes of the orderers. It is queried only if other companies can remove
+    /// orderers.
+    pub has_joined_since_start: bool,
+    /// Whether this peer can serve each chaincode that the files give it, by chaincode name.
     pub chaincodes: BTreeMap<String, Fact<Runnable>>,
 }
 
@@ -452,29 +474,32 @@ pub struct ObservedLedger {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Runnable {
     Yes,
-    /// It lacks the package that its org has approved.
+    /// The peer lacks the package that its org has approved.
     NoPackage,
-    /// It knows too few other peers for the endorsement policy.
+    /// The peer knows too few other peers for the endorsement policy.
     NoEndorsers,
 }
 
 /// A channel, as its most advanced nodes have it.
 #[derive(Clone, Debug, Default)]
 pub struct ObservedChannel {
-    /// The highest ledger when the observation began. Nodes had some seconds to reach it.
+    /// The height of the highest ledger when the observation began. The other nodes had some
+    /// seconds to reach it.
     pub height: u64,
-    /// `None` if no node could be asked.
+    /// The members and consenters in the running configuration. `None` if no node could be asked.
     pub config: Option<Fact<Membership>>,
-    /// For a plan: its configuration beside that in the files, or why no update can lead there.
+    /// The running configuration compared with the files, or the problems that prevent an update to
+    /// the files. `None` if it was not read, or if the observation is not for a plan.
     pub comparison: Option<Result<Compared, Vec<Problem>>>,
-    /// The desired chaincodes by name, if a peer could be asked.
+    /// The definitions of each chaincode in the files, by chaincode name. A chaincode has no entry
+    /// if no peer could be asked.
     pub chaincodes: BTreeMap<String, Fact<ObservedChaincode>>,
 }
 
-/// One version of a channel's configuration.
+/// One version of a channel's running configuration, compared with the files.
 #[derive(Clone, Debug)]
 pub struct Compared {
-    /// It grows with each update.
+    /// The sequence of the running configuration, which grows with each update.
     pub sequence: u64,
     pub current: RunningConfig,
     pub comparison: Comparison,

@@ -11,8 +11,9 @@ use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
-/// Two writers with different files would undo each other's work. A run that applies the manifests
-/// itself gives the operators its files first.
+/// The problem to report if a bundle in the cluster was rendered from other files, or if an agent
+/// misses a bundle. Two writers with different files would undo each other's work. A run that
+/// applies the manifests itself gives the operators its files first.
 pub(super) fn other_files(scope: RunScope<'_>, observed: &Observed) -> Option<Problem> {
     let found = &observed.inventory.bundles;
     let operator = names::operator(&scope.desired.name);
@@ -20,7 +21,7 @@ pub(super) fn other_files(scope: RunScope<'_>, observed: &Observed) -> Option<Pr
     let operators = operated
         .iter()
         .map(|namespace| Key::new(namespace, &operator));
-    let missing = scope.agent().and_then(|own| {
+    let missing = scope.agent_bundle().and_then(|own| {
         let mut needed = [own.clone()].into_iter().chain(operators);
         needed.find(|bundle| !found.contains_key(bundle))
     });
@@ -45,8 +46,8 @@ pub(super) fn other_files(scope: RunScope<'_>, observed: &Observed) -> Option<Pr
 }
 
 impl Planner<'_> {
-    /// The plan for an agent. The steps that it may not take are held back, and reported.
-    pub(super) fn without_a_person(&self, mut plan: Plan) -> Plan {
+    /// Restricts a plan to what an agent may do. Other steps are held back, and reported.
+    pub(super) fn restrict_to_agent(&self, mut plan: Plan) -> Plan {
         plan.obstacles.extend(self.removed_nodes());
         let mut plan = self.until_manifests_are_applied(plan);
 
@@ -80,8 +81,8 @@ impl Planner<'_> {
         plan
     }
 
-    /// kubectl applies objects one by one, and can fail for some. Until then, only other nodes are
-    /// repaired, and none restarts.
+    /// Reduces a plan while the manifests of some workloads have not been applied: only other nodes
+    /// are repaired, and none restarts. kubectl applies objects one by one, and can fail for some.
     fn until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
         let unapplied: Vec<_> = self
             .scope

@@ -21,11 +21,12 @@ struct Rollout<'v, 'a> {
     found: &'v observed::ObservedChaincode,
     /// The project's peers in the channel, by MSP ID.
     orgs: &'v BTreeMap<&'a str, Vec<&'a DesiredNode>>,
-    /// See [`Draft::is_changing`].
+    /// Whether a config update of the channel has to come before new chaincode definitions.
     is_changing: bool,
 }
 
 impl<'a> Planner<'a> {
+    /// Plans the lifecycle steps of each selected chaincode in a channel.
     pub(super) fn chaincodes(&self, view: &View<'a>, out: &mut Draft<'a>) {
         let mut orgs = BTreeMap::<_, Vec<_>>::new();
         for &peer in &view.peers {
@@ -38,12 +39,13 @@ impl<'a> Planner<'a> {
             .iter()
             .any(|peer| self.synced(peer, view).is_some());
         // Until the first peer has joined, a channel without transactions has no definitions.
-        let is_unused = view.desired.others.is_empty() && (view.is_new || view.height == 1);
+        let is_unused =
+            view.desired.external_msp_ids.is_empty() && (view.is_new || view.height == 1);
 
         for chaincode in &view.desired.chaincodes {
             if !self.is_selected(chaincode) || !has_peers {
                 // An agent without peers cannot see definitions, so its record would get outdated.
-                let is_blind = !has_peers && self.scope.agent().is_some();
+                let is_blind = !has_peers && self.scope.agent_bundle().is_some();
                 let known = if is_blind { None } else { view.recorded };
                 out.record.keep(known, record_key(chaincode));
                 continue;
@@ -56,7 +58,7 @@ impl<'a> Planner<'a> {
                 _ if is_unused => &undefined,
                 _ => {
                     out.record.keep(view.recorded, record_key(chaincode));
-                    // Otherwise, the peers have steps of their own.
+                    // Without an error, or with outdated peers, the peers' own steps explain this.
                     if let Some(Err(error)) = answer
                         && !view.peers.iter().any(|peer| self.is_outdated(peer))
                     {
@@ -99,7 +101,7 @@ impl<'a> Planner<'a> {
         // A first definition that needs several commits to reach its `sequence` gets its `Init` after
         // the first. Later, it would look like an upgrade.
         let awaits_init = matches!(rollout.found.is_initialized, Some(Ok(false) | Err(_)));
-        let is_committed = committed.is_some_and(|committed| committed.is(chaincode));
+        let is_committed = committed.is_some_and(|committed| committed.matches(chaincode));
         let is_in_effect = is_committed && !self.has_lost_approval(rollout);
         let mut steps = match chaincode.lifecycle {
             Lifecycle::Instantiation if is_committed => Vec::new(),
@@ -107,7 +109,7 @@ impl<'a> Planner<'a> {
             Lifecycle::Definition if is_in_effect || awaits_init => self.complete(rollout),
             Lifecycle::Definition => self.define(rollout, out),
         };
-        if is_in_effect && !view.desired.others.is_empty() {
+        if is_in_effect && !view.desired.external_msp_ids.is_empty() {
             remember_approvals(rollout, out);
             if steps.is_empty() {
                 steps = self.withdraw(rollout);
@@ -148,7 +150,7 @@ impl<'a> Planner<'a> {
             .iter()
             .any(|(org, approved)| approved.is_lost && self.acts_for(rollout, org));
         // A partner shows its loss by approving the committed definition again.
-        let is_lost_by_partner = view.desired.others.is_empty()
+        let is_lost_by_partner = view.desired.external_msp_ids.is_empty()
             && self
                 .scope
                 .partners()
@@ -156,6 +158,7 @@ impl<'a> Planner<'a> {
         is_lost_here || is_lost_by_partner
     }
 
+    /// Whether this run may change a chaincode.
     pub(super) fn is_selected(&self, chaincode: &DesiredChaincode) -> bool {
         let selected = self.scope.limits.chaincodes.as_ref();
         selected.is_none_or(|names| names.contains(&chaincode.name))
@@ -182,7 +185,7 @@ impl<'a> Planner<'a> {
         let reason = match committed.map(|committed| committed.difference(chaincode)) {
             None => String::new(),
             Some(Some(key)) => format!("your files change `{key}`"),
-            Some(None) if view.desired.others.is_empty() => {
+            Some(None) if view.desired.external_msp_ids.is_empty() => {
                 "the peers of an organization have lost its approval".to_owned()
             }
             Some(None) => {
@@ -253,7 +256,8 @@ impl<'a> Planner<'a> {
         steps
     }
 
-    /// What a committed definition can still lack: approvals of the right packages, and `Init`.
+    /// The steps that a committed definition still needs: approvals of the right packages, and
+    /// `Init`.
     fn complete(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
         let Rollout { found, orgs, .. } = *rollout;
         let chaincode = rollout.chaincode;
@@ -313,7 +317,8 @@ impl<'a> Planner<'a> {
         step
     }
 
-    /// All peers of the org endorse, so that each has the approval's private data without gossip.
+    /// The step in which an org approves a definition. All of its peers endorse, so that each has
+    /// the approval's private data without gossip.
     fn approve(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
         let peers = self.endorsing(rollout, org);
         let mut step = rollout.call(LifecycleCall::Approve, definition, &peers);
@@ -431,8 +436,8 @@ impl<'a> Planner<'a> {
             .collect()
     }
 
-    /// After the approval or the commit, peers no longer call the old package. So each of them
-    /// needs the new one, and its server must run.
+    /// Whether a peer of `org` still lacks the new package, or its server does not run yet. After
+    /// the approval or the commit, peers no longer call the old package.
     fn awaits_package(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
         let chaincode = rollout.chaincode;
         let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
@@ -529,7 +534,7 @@ impl Rollout<'_, '_> {
     }
 }
 
-/// All `peers` if they satisfy the policy, or else some of them that do.
+/// All `peers` if they satisfy the policy, or else some of them that do. `None` if none do.
 fn choose_endorsers<'a>(
     policy: Option<&Rule>,
     peers: Vec<&'a DesiredNode>,

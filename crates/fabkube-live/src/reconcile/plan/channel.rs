@@ -15,14 +15,16 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Default)]
 pub(super) struct Channels<'a> {
     pub plan: Plan,
-    /// See [`Draft`].
+    /// The peers whose gateways know removed orderers, each with whether it can restart now.
     pub stale_gateways: BTreeMap<&'a Key, bool>,
+    /// The orderers that have to restart for a new consensus type.
     pub migrating: Vec<&'a DesiredNode>,
     /// Whether the files lack a revocation that a record has.
     pub undoes_revocations: bool,
 }
 
 impl<'a> Planner<'a> {
+    /// Plans the joins, config updates, chaincodes and records of all channels.
     pub(super) fn channels(&self, views: &[View<'a>]) -> Channels<'a> {
         let mut all = Channels {
             plan: Plan::refused(self.impossible_migrations(views)),
@@ -55,7 +57,7 @@ impl<'a> Planner<'a> {
             self.set_goals(view, out);
             self.find_stale_gateways(view, out);
             self.config(view, &lost, out);
-            self.migrate(view, has_old_types.then_some(&Wait::Earlier), out);
+            self.finish_migration(view, has_old_types.then_some(&Wait::Earlier), out);
             self.chaincodes(view, out);
             self.health(view, out);
 
@@ -82,7 +84,7 @@ impl<'a> Planner<'a> {
         all
     }
 
-    /// The record without its values, which the comparisons add.
+    /// The next record of a channel, without its `values`, which the comparisons add.
     fn next_record(&self, view: &View<'a>) -> Record {
         let nodes = &self.desired.nodes;
         let mut before = view.recorded.cloned().unwrap_or_default();
@@ -112,7 +114,7 @@ impl<'a> Planner<'a> {
             channel: view.name().to_owned(),
             authorities: orgs.flat_map(|org| org.authorities.clone()).collect(),
             namespaces: &namespaces.map(str::to_owned).collect() | &self.desired.other_namespaces,
-            is_shared: !view.desired.others.is_empty(),
+            is_shared: !view.desired.external_msp_ids.is_empty(),
             fabric_version: oldest
                 .map(|version| version.to_string())
                 .or(before.fabric_version),
@@ -123,7 +125,7 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Whether a peer's CouchDB has the state of a channel. See `Fault::StaleState`.
+    /// Whether a peer's CouchDB has the state of a channel. See `NodeFault::StaleState`.
     fn has_couchdb_state(&self, peer: &DesiredNode, view: &View<'a>, record: &Record) -> bool {
         let is_empty = self.observed.has_no_ledgers(peer) || view.is_new;
         let has_forgotten = is_empty && !self.desired.keeps_state(peer);
@@ -132,8 +134,9 @@ impl<'a> Planner<'a> {
             && (has_ledger || record.peers.contains(&peer.key.name) && !has_forgotten)
     }
 
-    /// Each approval of a chaincode is private data of its org. A peer asks the others for it until
-    /// `peer.gossip.pvtData.pullRetryThreshold` has passed.
+    /// The reason to show while a node lags. Each approval of a chaincode is private data of its
+    /// org, and a peer asks the others for it until `peer.gossip.pvtData.pullRetryThreshold` has
+    /// passed.
     fn why_it_lags(&self, node: &DesiredNode, view: &View<'a>) -> String {
         let mut reason = format!("is fetching the blocks of `{}`", view.name());
         let mut siblings = view.peers.iter().filter(|peer| peer.org == node.org);
@@ -155,10 +158,10 @@ impl<'a> Planner<'a> {
             .iter()
             .map(|node| &*node.msp_id)
             .collect();
-        let mut companies = view.desired.others.clone();
+        let mut companies = view.desired.external_msp_ids.clone();
         let running = view.members().into_iter().flatten();
         companies.extend(running.filter(|id| !own.contains(id)).map(str::to_owned));
-        // Other orderers fetch blocks only now and then.
+        // Orderers that are not consenters are skipped: they fetch blocks only now and then.
         for node in self.managed(&quorum.own).chain(self.managed(&view.peers)) {
             let found = self.observed.nodes.get(&node.key);
             let ledger = found.and_then(|found| found.ledgers.as_ref().ok()?.get(name));
@@ -211,7 +214,8 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Writes the record, if it has changed.
+/// The step that writes the record. `None` if it has not changed, or if the channel's configuration
+/// is unknown.
 fn record_step(view: &View<'_>, record: &Record) -> Option<Step> {
     if view.comparison.is_none() || view.recorded == Some(record) {
         return None;
@@ -223,7 +227,7 @@ fn record_step(view: &View<'_>, record: &Record) -> Option<Step> {
     Some(Step::new(action, Effect::None, "record", &view.name()))
 }
 
-/// The record comes before the changes that it announces.
+/// Adds the step `record` to a plan, and makes the changes that the record announces wait for it.
 fn after_record(mut plan: Plan, record: Step) -> Plan {
     for step in &mut plan.steps {
         if step.action.kind().needs_record() {

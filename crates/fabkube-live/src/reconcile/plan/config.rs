@@ -142,7 +142,7 @@ impl<'a> Planner<'a> {
             // If the files drop a consenter before the channel has its new key, the record lists
             // that consenter under the new key.
             let has_new_key = match &key.part {
-                SettingPart::Consenter(key) if comparison.replaced.contains(key) => true,
+                SettingPart::Consenter(key) if comparison.new_tls_keys.contains(key) => true,
                 SettingPart::Consenter(_) if wanted.is_none() => recorded
                     .zip(old)
                     .is_some_and(|(record, old)| record.has_digest(old)),
@@ -180,12 +180,13 @@ impl<'a> Planner<'a> {
         differences
     }
 
-    /// Nodes must have their new version and their new certificates before a channel requires them.
+    /// Whether a difference must wait until nodes have restarted. Nodes must have their new version
+    /// and their new certificates before a channel requires them.
     pub(super) fn awaits_restarts(&self, view: &View<'a>, difference: &Difference<'a>) -> bool {
         let mut nodes = self
             .managed(&view.orderers)
             .chain(self.managed(&view.peers));
-        if let Some(msp_id) = difference.revoking() {
+        if let Some(msp_id) = difference.revoking_msp_id() {
             return nodes.any(|node| node.msp_id == msp_id && self.may_use_old_key(node, view));
         }
         (difference.key.is_value("Capabilities") || difference.key.is_value("MSP"))
@@ -212,7 +213,7 @@ impl<'a> Planner<'a> {
             step.hazards.extend(difference.hazards(view.name(), orgs));
         }
         for difference in differences {
-            step.details.extend(difference.locked_out(orgs));
+            step.details.extend(difference.locked_out_users_line(orgs));
         }
         step.hazards.extend(doubts(view, differences));
 
@@ -221,7 +222,7 @@ impl<'a> Planner<'a> {
             .filter(|difference| difference.key.is_value("AnchorPeers"))
             .filter(|difference| difference.wanted.is_some())
             .filter_map(|difference| difference.key.group.last())
-            .filter(|org| view.desired.without_anchors.contains(org))
+            .filter(|org| view.desired.orgs_without_anchors.contains(org))
             .collect();
         if !without_anchors.is_empty() {
             step.reason = format!(
@@ -238,7 +239,9 @@ impl<'a> Planner<'a> {
 fn doubts(view: &View<'_>, differences: &[&Difference<'_>]) -> Vec<Hazard> {
     let change: String = differences
         .iter()
-        .filter(|difference| !difference.key.is_consenter() && difference.revoking().is_none())
+        .filter(|difference| {
+            !difference.key.is_consenter() && difference.revoking_msp_id().is_none()
+        })
         .filter_map(|difference| difference.wanted.or(difference.running))
         .map(|setting| &*setting.digest)
         .collect();
@@ -248,13 +251,17 @@ fn doubts(view: &View<'_>, differences: &[&Difference<'_>]) -> Vec<Hazard> {
     {
         for (key, reason) in &comparison.doubts {
             let reason = reason.clone();
-            hazards.push(Harm::MayBreakChannel { reason }.of(&[view.name(), key, &change]));
+            hazards.push(Harm::MayBreakChannel { reason }.into_hazard(&[
+                view.name(),
+                key,
+                &change,
+            ]));
         }
     }
     hazards
 }
 
-/// Says how the files can follow the changes that somebody else has made.
+/// The problem that says how the files can follow the changes that somebody else has made.
 fn changed_by_others(view: &View<'_>, differences: &[&Difference<'_>]) -> Problem {
     let mut lines = Vec::new();
     for &difference in differences {

@@ -23,11 +23,11 @@ use fabkube_model::words::first_few;
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Turn {
-    /// Those that do not work come first: changing them costs no vote. One that fabkube cannot ask
-    /// counts as working, which is the cautious assumption.
+    /// Whether the consenter works. Those that do not come first, because changing them costs no
+    /// vote. One that fabkube cannot ask counts as working, which is the cautious assumption.
     is_working: bool,
     change: Operation,
-    /// The leader comes last, so that there is only one election.
+    /// Whether the consenter is the leader, which comes last so that there is only one election.
     leads: bool,
 }
 
@@ -107,8 +107,9 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Why a consenter without a ledger may not simply join. If too many start again without their
-    /// blocks, they form a quorum of their own, and create other blocks with the same numbers.
+    /// Why a consenter without a ledger may not join yet; `None` if it may. If too many start again
+    /// without their blocks, they form a quorum of their own, and create other blocks with the same
+    /// numbers.
     pub(super) fn wait_to_rejoin(
         &self,
         node: &DesiredNode,
@@ -159,7 +160,7 @@ impl<'a> Planner<'a> {
         let is_complete = quorum.size == 2 && synced.len() == 1;
         // And a channel with only its genesis block has nothing to lose. Peers of other companies
         // and peers that do not answer may have more blocks.
-        let may_be_unused = view.height < 2 && view.desired.others.is_empty();
+        let may_be_unused = view.height < 2 && view.desired.external_msp_ids.is_empty();
         let is_unused = may_be_unused && !view.peers.iter().any(|peer| self.is_away(peer, view));
         if is_complete || is_unused {
             // The old leader would expect the empty consenter to remember its votes.
@@ -282,8 +283,9 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A new consenter raises the quorum at once, but votes only when it has all blocks. So the
-    /// present ones must be able to reach the new quorum without it.
+    /// Why a consenter may not be added yet; `None` if it may. A new consenter raises the quorum at
+    /// once, but votes only when it has all blocks. So the present ones must be able to reach the
+    /// new quorum without it.
     fn wait_to_add(
         &self,
         node: Option<&DesiredNode>,
@@ -311,8 +313,8 @@ impl<'a> Planner<'a> {
         (quorum.up < needed).then(|| view.too_few())
     }
 
-    /// Those that stay must be a quorum of the smaller channel. If `node` is unknown, it is
-    /// assumed to be one that works.
+    /// Why a consenter may not be removed yet; `None` if it may. The remaining consenters must be a
+    /// quorum of the smaller channel. If `node` is `None`, the consenter is assumed to work.
     fn wait_to_remove(&self, node: Option<&DesiredNode>, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let own = quorum

@@ -21,8 +21,9 @@ pub(super) fn record_key(chaincode: &DesiredChaincode) -> String {
 /// What it means to replace the committed definition.
 #[derive(Default)]
 pub(super) struct Replacement {
+    /// The reasons why the replacement needs consent. Empty if it needs none.
     pub hazards: Vec<Hazard>,
-    /// Whether the files have an earlier version.
+    /// Whether the files have an earlier version than the committed definition.
     pub is_rollback: bool,
 }
 
@@ -104,7 +105,7 @@ pub(super) fn check_definition(
 
     // With the sequence, consent for one change is not valid for the same change a year later.
     let change = [view.name(), name, &next.to_string(), &old, &new];
-    let hazards = harms.into_iter().map(|harm| harm.of(&change));
+    let hazards = harms.into_iter().map(|harm| harm.into_hazard(&change));
     (out.plan.refusals.len() == refusals).then(|| Replacement {
         hazards: hazards.collect(),
         is_rollback,
@@ -116,8 +117,8 @@ fn requires_init(chaincode: &DesiredChaincode) -> bool {
     chaincode.definition.init_required || chaincode.lifecycle == Lifecycle::Instantiation
 }
 
-/// Refuses an upgrade for which Fabric calls `Init`, if the files only say how to start without data.
-/// Fabric remembers the version that was initialized (`core/chaincode/chaincode_support.go`,
+/// Refuses an upgrade for which Fabric calls `Init`, if the files only say how to start without
+/// data. Fabric remembers the version that was initialized (`core/chaincode/chaincode_support.go`,
 /// CheckInit), so the same version needs no second call.
 pub(super) fn missing_arguments(
     view: &View<'_>,
@@ -171,7 +172,7 @@ fn unusable_number(
 
     let next = sequence.saturating_add(1);
     let written = chaincode.definition.sequence.unsigned_abs();
-    let is_shared = !view.desired.others.is_empty();
+    let is_shared = !view.desired.external_msp_ids.is_empty();
     if written >= next || written == 0 && !is_shared {
         return None;
     }
@@ -237,7 +238,8 @@ fn members(collection: &StaticCollectionConfig) -> BTreeSet<String> {
         .collect()
 }
 
-/// Compares versions such as `1.10` and `v2`. Others, such as commit hashes, have no order.
+/// Whether `version` is older than `than`, for versions such as `1.10` and `v2`. `None` for
+/// versions without an order, such as commit hashes.
 fn is_older(version: &str, than: &str) -> Option<bool> {
     Some(numbers(version)? < numbers(than)?)
 }

@@ -8,13 +8,15 @@ use fabkube_model::network::Rule;
 use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
 
-/// A setting that differs.
+/// A setting that differs between a channel's running configuration and the files.
 pub(super) struct Difference<'a> {
     pub key: &'a SettingKey,
+    /// The setting in the channel. `None` if the files add it.
     pub running: Option<&'a Setting>,
+    /// The setting in the files. `None` if it is to be removed.
     pub wanted: Option<&'a Setting>,
     pub origin: DifferenceOrigin,
-    /// Who must sign its change.
+    /// The policy that the signatures for this change must satisfy.
     pub guard: &'a Rule,
 }
 
@@ -64,8 +66,9 @@ impl<'a> Difference<'a> {
         lines
     }
 
-    /// The MSP ID, if only revocations and administrators of an MSP differ.
-    pub(super) fn revoking(&self) -> Option<&str> {
+    /// The MSP ID, if the setting is an MSP that differs only in revocations and administrators.
+    /// Otherwise `None`.
+    pub(super) fn revoking_msp_id(&self) -> Option<&str> {
         let (old, new) = self.running.zip(self.wanted)?;
         (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
     }
@@ -83,15 +86,16 @@ impl<'a> Difference<'a> {
         Some((org, [&old.roots, &new.roots]))
     }
 
-    /// A line with the users that it locks out, if it drops a CA.
-    pub(super) fn locked_out(&self, orgs: &[DesiredOrg]) -> Option<String> {
+    /// A line for the plan that names the users who need new certificates, if the change drops one
+    /// of their org's root CAs.
+    pub(super) fn locked_out_users_line(&self, orgs: &[DesiredOrg]) -> Option<String> {
         let (org, [old, new]) = self.roots(orgs)?;
         let users = first_few(20, org.users.iter());
         (!old.is_subset(new) && !org.users.is_empty())
             .then(|| format!("applications need the new certificates and keys of {users}"))
     }
 
-    /// Why its change in this channel needs consent.
+    /// The reasons why this change of a channel needs consent. Empty if it needs none.
     pub(super) fn hazards(&self, channel: &str, orgs: &[DesiredOrg]) -> Vec<Hazard> {
         let key = self.key.to_string();
         let mut harms = Setting::hazards(self.key, self.running, self.wanted);
@@ -117,7 +121,10 @@ impl<'a> Difference<'a> {
         let [old, new] =
             [self.running, self.wanted].map(|side| side.map_or("", |side| &side.digest));
         let change = [channel, &key, old, new];
-        harms.into_iter().map(|harm| harm.of(&change)).collect()
+        harms
+            .into_iter()
+            .map(|harm| harm.into_hazard(&change))
+            .collect()
     }
 }
 
@@ -126,7 +133,7 @@ pub(super) fn is_consenter_of(key: &SettingKey, node: &DesiredNode) -> bool {
     matches!(&key.part, SettingPart::Consenter(key) if node.tls_key.as_ref() == Some(key))
 }
 
-/// Why the origin of a value makes its change destructive.
+/// The harm of overwriting the value `what`, if somebody else may have changed it too.
 pub(super) fn overwrites(origin: DifferenceOrigin, what: &str) -> Option<Harm> {
     let what = what.to_owned();
     match origin {

@@ -1,4 +1,5 @@
-//! Keeps the [`Digests`] in the cluster true, by which the scripts of Jobs see what is carried out.
+//! Keeps the [`Digests`] in the cluster up to date. They tell the scripts of Jobs which files have
+//! been deployed.
 
 use super::draft::Plan;
 use super::planner::Planner;
@@ -32,7 +33,7 @@ impl<'a> Planner<'a> {
             let differs = match wanted.get(key) {
                 Some(wanted) => digests != wanted,
                 // Only a person removes a channel.
-                None => scope.agent().is_none(),
+                None => scope.agent_bundle().is_none(),
             };
             let marked = digests.unfinished();
             if differs && marked != *digests && managed.contains(&*key.namespace) {
@@ -48,7 +49,8 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    /// Each namespace has the digests of the channels that its nodes join.
+    /// The digests that the cluster should have, by ConfigMap. Each namespace has those of the
+    /// channels that its nodes join.
     fn wanted_digests(&self) -> BTreeMap<Key, Digests> {
         let desired = self.desired;
         let mut all = BTreeMap::new();
@@ -63,7 +65,7 @@ impl<'a> Planner<'a> {
             for node in desired.members(channel) {
                 all.entry(Key::new(&node.key.namespace, &name))
                     .or_insert_with_key(|key| {
-                        digests.after(self.observed.inventory.digests.get(key))
+                        digests.with_versions_from(self.observed.inventory.digests.get(key))
                     });
             }
         }
@@ -94,7 +96,7 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Whether applying the earlier manifests again would not undo a step.
+/// Whether a step changes the network so that applying the earlier manifests would not undo it.
 fn changes_network(step: &Step) -> bool {
     matches!(
         step.action.kind(),

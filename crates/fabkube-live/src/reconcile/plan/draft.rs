@@ -8,16 +8,16 @@ use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::Problem;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What has to happen, and what cannot.
+/// The steps that bring the network in line with the files, and the problems that are in the way.
 #[derive(Clone, Debug, Default)]
 pub struct Plan {
-    /// In the order in which they usually run.
+    /// All steps that can be foreseen, in the order in which they usually run.
     pub steps: Vec<Step>,
-    /// If there is one, no step may run.
+    /// The problems that stop the whole plan: if there is any, no step may run.
     pub refusals: Vec<Problem>,
     /// Differences that no step resolves. They do not stop the steps.
     pub obstacles: Vec<Problem>,
-    /// Each is also an obstacle.
+    /// The forks and other damage that were found. Each is also listed in `obstacles`.
     pub damage: Vec<Damage>,
 }
 
@@ -47,13 +47,14 @@ impl Plan {
             })
     }
 
-    /// Everything that needs consent. If the plan has a step without consent, none of its steps
-    /// may run, because the record notes changes before they happen.
+    /// The IDs of the hazards of all steps. If one lacks consent, no step of the plan may run,
+    /// because the record notes changes before they happen.
     pub fn hazards(&self) -> BTreeSet<HazardId> {
         let all = self.steps.iter().flat_map(|step| &step.hazards);
         all.map(|hazard| hazard.id.clone()).collect()
     }
 
+    /// A plan without steps, and with these refusals.
     pub(super) fn refused(refusals: impl IntoIterator<Item = Problem>) -> Self {
         Self {
             refusals: refusals.into_iter().collect(),
@@ -61,6 +62,7 @@ impl Plan {
         }
     }
 
+    /// Adds the steps, refusals and obstacles of `other`, but not its damage.
     pub(super) fn append(&mut self, other: Self) {
         self.steps.extend(other.steps);
         self.refusals.extend(other.refusals);
@@ -88,11 +90,11 @@ pub(super) struct Draft<'a> {
     pub plan: Plan,
     /// The record as it should be.
     pub record: Record,
-    /// Whether an update of settings has to come before new chaincode definitions.
+    /// Whether a config update of the channel has to come before new chaincode definitions.
     pub is_changing: bool,
     /// Whether peers still send transactions to orderers that the configuration no longer lists.
     pub has_stale_gateways: bool,
-    /// The peers that have to restart for that reason, and whether they can do so now.
+    /// The peers that must restart to forget removed orderers, each with whether it can do so now.
     pub stale_gateways: BTreeMap<&'a Key, bool>,
     /// The orderers that have to restart for a new consensus type.
     pub migrating: Vec<&'a DesiredNode>,

@@ -47,7 +47,7 @@ impl<'a> Planner<'a> {
 
         for &peer in &view.peers {
             let ledger = self.observed.ledger(peer, view.name());
-            let is_following = ledger.is_some_and(|ledger| ledger.is_newer_than_process);
+            let is_following = ledger.is_some_and(|ledger| ledger.has_joined_since_start);
             if is_following || self.lacks_ledger(peer, view.name()) {
                 continue;
             }
@@ -60,7 +60,7 @@ impl<'a> Planner<'a> {
             }
             if (is_stale || will_lose) && self.scope.manages(&peer.org) {
                 out.has_stale_gateways |= is_stale;
-                // It must be in the record, and must have the new configuration when it starts.
+                // The pod must be in the record, and the peer must restart with the new config.
                 let is_due = known.contains(&pod.uid) && self.synced(peer, view).is_some();
                 out.stale_gateways.insert(&peer.key, is_due);
             }

@@ -7,7 +7,7 @@ use fabkube_generate::channel::{UpdateGroup, UpdateOrder};
 use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeMap;
 
-/// The groups that have at least one difference.
+/// The differences in each update group. A group without differences has no entry.
 pub(super) type Groups<'d, 'a> = BTreeMap<UpdateGroup, Vec<&'d Difference<'a>>>;
 
 impl<'a> Planner<'a> {
@@ -41,7 +41,7 @@ impl<'a> Planner<'a> {
         if let Some(last) = groups.get_mut(&UpdateGroup::AfterConsensus) {
             last.sort_by_key(|difference| difference.key.is_ordering_org());
         }
-        if !view.desired.others.is_empty() && !view.is_migrating() && lost.is_empty() {
+        if !view.desired.external_msp_ids.is_empty() && !view.is_migrating() && lost.is_empty() {
             self.combine_shared(&mut groups);
         }
         groups
@@ -50,15 +50,16 @@ impl<'a> Planner<'a> {
     fn group_of_setting(&self, difference: &Difference<'a>, view: &View<'a>) -> UpdateGroup {
         if !self.can_sign(difference.guard) {
             UpdateGroup::SharedSettings
-        } else if difference.revoking().is_some() && !self.awaits_restarts(view, difference) {
+        } else if difference.revoking_msp_id().is_some() && !self.awaits_restarts(view, difference)
+        {
             UpdateGroup::Revocations
         } else {
             UpdateGroup::OwnSettings
         }
     }
 
-    /// The one exception to the groups. If exactly one consenter is added or removed, all
-    /// that other companies must sign becomes one update, so that they sign only once.
+    /// Merges all that other companies must sign into one update, so that they sign only once. This
+    /// exception to the groups applies only if exactly one consenter is added or removed.
     fn combine_shared(&self, groups: &mut Groups<'_, 'a>) {
         let Some(&[consenter]) = groups.get(&UpdateGroup::Consensus).map(Vec::as_slice) else {
             return;

@@ -11,8 +11,8 @@ use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
-/// Why the cluster has another project's network, if it has. If nodes were asked for their genesis
-/// blocks, [`other_channel`] can find more.
+/// The problem to report if the cluster has another project's network; otherwise `None`. If nodes
+/// were asked for their genesis blocks, `other_channel` can find more.
 pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> {
     let reason = match observed.owner(desired) {
         Owner::Other(volume) => {
@@ -26,7 +26,8 @@ pub fn other_network(desired: &Desired, observed: &Observed) -> Option<Problem> 
     Some(Problem::new(Code::OtherNetwork, reason).help(remedy()))
 }
 
-/// The evidence that is left if no volume has a mark.
+/// The evidence of another network in Secrets, TLS certificates and records, as a message. It is
+/// used only if no volume has a mark.
 fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     if let Some(org) = desired.orgs.iter().find(|org| observed.is_foreign(org)) {
         return Some(format!(
@@ -42,7 +43,7 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
         && inventory
             .records
             .values()
-            .any(|record| record.is_of(desired));
+            .any(|record| record.belongs_to(desired));
     if !is_proven
         && let Some((key, _)) = observed
             .nodes
@@ -55,7 +56,7 @@ fn other_keys(desired: &Desired, observed: &Observed) -> Option<String> {
     }
 
     let records = inventory.records.values().chain(&inventory.other_records);
-    let foreign = records.filter(|record| !record.is_of(desired));
+    let foreign = records.filter(|record| !record.belongs_to(desired));
     let names: BTreeSet<_> = foreign.flat_map(|record| &record.nodes).collect();
     let claim = desired
         .nodes
@@ -97,13 +98,19 @@ fn other_objects(desired: &Desired, observed: &Observed) -> Option<String> {
     })
 }
 
-/// Why a node has another channel than the files under the same name, if one has.
+/// The problem to report if a node has a channel whose genesis block differs from the one in the
+/// files; otherwise `None`.
 pub(crate) fn other_channel(input: &PlanInput, observed: &Observed) -> Option<Problem> {
     input.desired.channels.iter().find_map(|channel| {
-        let own = &input.channels.genesis.get(&channel.name)?.hash;
+        let own = &input.channels.genesis.get(&channel.name)?.data_hash;
         let node = input.desired.members(channel).find(|node| {
             let ledger = observed.ledger(node, &channel.name);
-            ledger.is_some_and(|ledger| ledger.genesis.as_ref().is_some_and(|found| found != own))
+            ledger.is_some_and(|ledger| {
+                ledger
+                    .genesis_data_hash
+                    .as_ref()
+                    .is_some_and(|found| found != own)
+            })
         })?;
         let name = &channel.name;
         let message = format!(
@@ -124,7 +131,8 @@ pub(crate) fn other_channel(input: &PlanInput, observed: &Observed) -> Option<Pr
 }
 
 impl Planner<'_> {
-    /// Without an administrator, a node's state is unknown, and stays so.
+    /// The refusals for administrators whose certificates are revoked, or whose keys cannot be
+    /// used. Without an administrator, a node's state stays unknown.
     pub(super) fn unusable_keys(&self) -> Vec<Problem> {
         let mut refusals = Vec::new();
         for org in self
@@ -145,7 +153,13 @@ impl Planner<'_> {
 
         let reasons: BTreeSet<_> = self
             .managed_nodes()
-            .filter_map(|node| self.observed.nodes.get(&node.key)?.anonymous.as_ref())
+            .filter_map(|node| {
+                self.observed
+                    .nodes
+                    .get(&node.key)?
+                    .credentials_error
+                    .as_ref()
+            })
             .collect();
         refusals.extend(reasons.into_iter().map(|reason| {
             Problem::new(Code::MissingPrivateKey, reason).help(advice!(
@@ -158,7 +172,7 @@ impl Planner<'_> {
         refusals
     }
 
-    /// Why a node cannot change to the version of Fabric in the files.
+    /// The refusal if a node cannot change directly to the Fabric version in the files.
     pub(super) fn version_jump(&self) -> Option<Problem> {
         let wanted = self.desired.version;
         let records = self.observed.inventory.records.values();

@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Default)]
 pub(super) struct Departures<'a> {
     pub plan: Plan,
+    /// The names of the channels that each peer has to leave, by peer.
     pub unjoins: BTreeMap<&'a Key, Vec<String>>,
 }
 
@@ -63,8 +64,9 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// A channel that starts again, for example after `destroy --delete-volumes`, has the
-    /// consenters and the CAs of its genesis block. `views` has all channels of the network.
+    /// Refuses a new channel whose genesis block has consenters, CAs or a consensus type that the
+    /// files no longer have. That happens if it starts again, for example after
+    /// `destroy --delete-volumes`. `views` has all channels of the network.
     pub(super) fn check_genesis(&self, view: &View<'a>, views: &[View<'a>], out: &mut Draft<'a>) {
         // Orderers have a system channel as soon as they start, even if it can never get a leader.
         let is_only_started = view.desired.created_by == CreatedBy::SystemBlock
@@ -72,7 +74,7 @@ impl<'a> Planner<'a> {
             && view.recorded.is_none()
             && view.digests.is_empty()
             && views.iter().filter(|view| view.found.is_some()).count() == 1;
-        if !(view.is_new || is_only_started) || !view.desired.others.is_empty() {
+        if !(view.is_new || is_only_started) || !view.desired.external_msp_ids.is_empty() {
             return;
         }
         let genesis = self.input.channels.genesis.get(view.name());
@@ -127,12 +129,13 @@ impl<'a> Planner<'a> {
             let new = comparison.wanted.get(key);
             old.roots
                 .iter()
-                .any(|root| orgs.iter().any(|org| org.has_left(root)))
+                .any(|root| orgs.iter().any(|org| org.has_stopped_using_ca(root)))
                 && new.is_some_and(|new| !new.roots.is_subset(&old.roots))
         })
     }
 
-    /// `lost` are the consenters that must leave the configuration before they join again.
+    /// Plans the joins of the orderers that lack a channel. `lost` are the consenters that must
+    /// leave the configuration before they join again.
     pub(super) fn join_orderers(
         &self,
         view: &View<'a>,
@@ -189,7 +192,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// `snapshot_wait` is set while a peer joins another channel by a snapshot.
+    /// Plans the joins of the peers that lack a channel. `snapshot_wait` is set while a peer joins
+    /// another channel by a snapshot.
     pub(super) fn join_peers(
         &self,
         view: &View<'a>,
@@ -204,15 +208,15 @@ impl<'a> Planner<'a> {
                 may_have.insert(&peer.org);
             }
             if self.synced(peer, view).is_some() {
-                // The last one, because peers make no blocks meanwhile, and most clients use the
-                // first.
+                // An org's last peer is the source, because a peer commits no blocks during a
+                // snapshot, and most clients use the first peer.
                 sources.insert(&peer.org, &peer.key);
             }
         }
         let members = view.members();
-        // See `View::is_new`.
+        // Peers join only after the record lists an orderer, which `View::is_new` relies on.
         let is_early = view.desired.created_by == CreatedBy::Block
-            && view.desired.others.is_empty()
+            && view.desired.external_msp_ids.is_empty()
             && self.manages_any(&view.quorum.own)
             && view
                 .recorded
@@ -236,13 +240,13 @@ impl<'a> Planner<'a> {
                 Some(source) => self
                     .join_by_snapshot(peer, view, source)
                     .after(snapshot_wait.clone()),
-                None => self.join_by_first_block(peer, view),
+                None => self.join_by_genesis_block(peer, view),
             };
             // A peer that is about to get a snapshot must not start with all blocks instead.
             let is_source_away =
                 wants_snapshot && snapshot.is_none() && may_have.contains(&peer.org);
             // In a shared channel, the peer's own blocks may be the only ones that show the update.
-            let is_outside = view.desired.others.is_empty()
+            let is_outside = view.desired.external_msp_ids.is_empty()
                 && members
                     .as_ref()
                     .is_some_and(|members| !members.contains(&*peer.msp_id));
@@ -261,7 +265,7 @@ impl<'a> Planner<'a> {
         step.because(reason)
     }
 
-    fn join_by_first_block(&self, peer: &DesiredNode, view: &View<'a>) -> Step {
+    fn join_by_genesis_block(&self, peer: &DesiredNode, view: &View<'a>) -> Step {
         if self.input.channels.genesis.contains_key(view.name()) {
             return self.join(peer, view, JoinSource::Genesis);
         }
@@ -269,7 +273,7 @@ impl<'a> Planner<'a> {
         self.join(
             peer,
             view,
-            JoinSource::FirstBlock(source.unwrap_or_default()),
+            JoinSource::GenesisFromNode(source.unwrap_or_default()),
         )
         .later_if(view.source.is_none())
     }
@@ -323,8 +327,8 @@ impl<'a> Planner<'a> {
                         let harm = Harm::DeletesLedgers {
                             channels: vec![name.clone()],
                         };
-                        let step =
-                            leave(node, name).destroying(harm.of(&[&node.key.qualified(), name]));
+                        let step = leave(node, name)
+                            .with_hazard(harm.into_hazard(&[&node.key.qualified(), name]));
                         all.plan
                             .add(step.because("not in your files").later_if(is_needed));
                         match view {
@@ -343,7 +347,8 @@ impl<'a> Planner<'a> {
         all
     }
 
-    /// Other companies keep a channel that the files no longer have, and need its consenters.
+    /// The refusal if an orderer is a consenter of a channel that the files no longer have, but
+    /// that other companies still use.
     fn needed_by_others(&self, orderer: &DesiredNode, channel: &str) -> Option<Problem> {
         let record = self.observed.inventory.records.get(channel)?;
         let ledger = self.observed.ledger(orderer, channel)?;

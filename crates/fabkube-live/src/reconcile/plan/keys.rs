@@ -26,14 +26,14 @@ fn ordered_by<'v, 'a>(
 }
 
 impl View<'_> {
-    /// Whether a consenter has a former key in this channel. If the configuration is unknown, the
-    /// record says so.
+    /// Whether this channel still has a replaced key of a consenter. If the configuration is
+    /// unknown, the record decides.
     pub(super) fn has_old_key(&self, node: &DesiredNode) -> bool {
         match (self.comparison, self.recorded) {
             (Some(comparison), _) => node
                 .tls_key
                 .iter()
-                .any(|key| comparison.replaced.contains(key)),
+                .any(|key| comparison.new_tls_keys.contains(key)),
             (None, Some(record)) if !self.is_new && record.orderers.contains(&node.key.name) => {
                 record.keys.contains_key(&node.key.name) && !record.has_tls_key_of(node)
             }
@@ -54,7 +54,7 @@ impl View<'_> {
         });
         let step = Step::new(action, Effect::Remove, "replace backup key", &self.name());
         Some(Step {
-            hazards: vec![Harm::ChangesBackupKey.of(&[self.name(), old, new])],
+            hazards: vec![Harm::ChangesBackupKey.into_hazard(&[self.name(), old, new])],
             ..step.because(format!("the cluster has {old}, and your files have {new}"))
         })
     }
@@ -73,7 +73,7 @@ impl View<'_> {
                     msp_id: msp_id.clone(),
                     number: lost.len(),
                 };
-                hazards.push(harm.of(&[self.name(), msp_id, &lost.join(" ")]));
+                hazards.push(harm.into_hazard(&[self.name(), msp_id, &lost.join(" ")]));
             }
         }
         if hazards.is_empty() {
@@ -152,8 +152,9 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// After a restore, channels accept the keys that were replaced or revoked since the backup.
-    /// Peers start only when that has ended, so that these keys cannot be used.
+    /// Whether a peer that a restore has stopped must not start yet. After a restore, channels
+    /// accept the keys that were replaced or revoked since the backup. Peers start only when that
+    /// has ended, so that these keys cannot be used.
     fn stays_stopped(&self, node: &DesiredNode, views: &[View<'a>]) -> bool {
         node.role == Role::Peer
             && self.observed.is_stopped_by_backup(&node.key)
@@ -184,9 +185,10 @@ impl<'a> Planner<'a> {
         view.has_old_key(node) && self.observed.is_passive(node, view.name())
     }
 
-    /// After the update, a BFT consenter with its old key would store blocks with its own invalid
-    /// signature. But it must not be away while others sign the update. Raft changes the
-    /// channel first, as Fabric's guide says.
+    /// Whether a consenter restarts with its new key before the channel gets that key. After the
+    /// update, a BFT consenter with its old key would store blocks with its own invalid signature.
+    /// But it must not be away while others sign the update. Raft changes the channel first, as
+    /// Fabric's guide says.
     fn restarts_first(&self, view: &View<'a>) -> bool {
         let quorum = &view.quorum;
         view.desired.is_bft
@@ -199,7 +201,7 @@ impl<'a> Planner<'a> {
                 .all(|consenter| self.scope.limits.signers.contains(&consenter.msp_id))
     }
 
-    /// Why a channel cannot get the new key of a consenter now.
+    /// Why a channel cannot get the new key of a consenter yet; `None` if it can.
     pub(super) fn wait_to_replace(&self, node: &DesiredNode, view: &View<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let is_early = self.rotation.turn != Some(&node.key)

@@ -7,14 +7,20 @@ use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
+    /// Adds the steps that mark volume claims with their network, and makes joins wait for them.
     pub(super) fn with_marks(&self, mut plan: Plan) -> Plan {
         // A volume that was restored from a snapshot has ledgers but no mark, and may be of another
-        // network. If a node had shown another first block, the plan would have been refused. A node
-        // that lacks the first block is compared with the others by a later one.
+        // network. If a node had shown another genesis block, the plan would have been refused. A
+        // node that lacks the genesis block is compared with the others by a later one.
         let nodes = self.observed.nodes.values();
-        let has_seen_first_block = nodes
-            .flat_map(|node| node.ledgers.iter().flatten())
-            .any(|(_, ledger)| ledger.as_ref().is_ok_and(|ledger| ledger.genesis.is_some()));
+        let has_seen_genesis_block =
+            nodes
+                .flat_map(|node| node.ledgers.iter().flatten())
+                .any(|(_, ledger)| {
+                    ledger
+                        .as_ref()
+                        .is_ok_and(|ledger| ledger.genesis_data_hash.is_some())
+                });
 
         let mut waiting = BTreeSet::new();
         for node in self.managed_nodes() {
@@ -24,8 +30,8 @@ impl Planner<'_> {
                 continue;
             };
             let found = found.mark.as_ref();
-            let mark = mark.after(found);
-            let is_compared = has_seen_first_block && self.has_shown_blocks(node);
+            let mark = mark.merged_with(found);
+            let is_compared = has_seen_genesis_block && self.has_shown_blocks(node);
             let is_own = found.is_some() || is_compared || self.observed.has_no_ledgers(node);
             if is_own && found != Some(&mark) {
                 waiting.insert(&node.key);
@@ -45,6 +51,6 @@ impl Planner<'_> {
         let channels = node.channels.iter();
         let mut ledgers = channels.filter_map(|channel| self.observed.ledger(node, channel));
         !self.is_damaged(node)
-            && ledgers.any(|ledger| ledger.genesis.is_some() || !ledger.blocks.is_empty())
+            && ledgers.any(|ledger| ledger.genesis_data_hash.is_some() || !ledger.blocks.is_empty())
     }
 }

@@ -93,7 +93,8 @@ impl<'a> Planner<'a> {
         refusals
     }
 
-    /// The steps up to the new type in the configuration.
+    /// The steps that start maintenance mode, and put the new consensus type into the
+    /// configuration.
     pub(super) fn begin_migration(
         &self,
         view: &View<'a>,
@@ -113,10 +114,10 @@ impl<'a> Planner<'a> {
             .details
             .extend(types.map(|(old, new)| format!("{old} → {new}")));
         update.interrupts = true;
-        let hazard = Harm::ChangesConsensus.of(&[view.name(), &update.details.concat()]);
+        let hazard = Harm::ChangesConsensus.into_hazard(&[view.name(), &update.details.concat()]);
         update = update
             .because("all orderers restart, and transactions stop until the end")
-            .destroying(hazard);
+            .with_hazard(hazard);
         start
             .into_iter()
             .chain([update])
@@ -124,8 +125,15 @@ impl<'a> Planner<'a> {
             .collect()
     }
 
-    /// The steps after it. `wait` is set while other channels still have their old type.
-    pub(super) fn migrate(&self, view: &View<'a>, wait: Option<&Wait>, out: &mut Draft<'a>) {
+    /// Plans the rest of a migration after the configuration has the new consensus type: the
+    /// restart of the orderers, and the end of maintenance mode. `wait` is set while other channels
+    /// still have their old type.
+    pub(super) fn finish_migration(
+        &self,
+        view: &View<'a>,
+        wait: Option<&Wait>,
+        out: &mut Draft<'a>,
+    ) {
         let (Some(comparison), Some(migration)) = (view.comparison, out.record.migration.clone())
         else {
             return;
@@ -166,7 +174,8 @@ impl<'a> Planner<'a> {
         out.plan.add(end.later_if(is_early));
     }
 
-    /// `None` if the channel has this state.
+    /// The update that starts or ends maintenance mode. `None` if the channel already has `state`,
+    /// or if its configuration is unknown.
     fn change_state(&self, view: &View<'a>, state: ConsensusState) -> Option<Step> {
         let comparison = view
             .comparison

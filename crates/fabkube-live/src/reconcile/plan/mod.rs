@@ -86,8 +86,8 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     plan.append(planner.readiness(&plan));
     plan.append(planner.prune(&views, &plan));
 
-    if input.scope().agent().is_some() {
-        plan = planner.without_a_person(plan);
+    if input.scope().agent_bundle().is_some() {
+        plan = planner.restrict_to_agent(plan);
     }
     plan = planner.with_marks(plan);
     plan = planner.with_digests(plan);

@@ -25,7 +25,8 @@ fn applied_by(tool: &str) -> String {
     format!("{tool} has applied this object: let it apply the change, and add `--skip-manifests`")
 }
 
-/// The same while consenters get new keys. The tool would replace all keys at once.
+/// The remedy for an object that another tool has applied, while consenters get new keys. The tool
+/// would replace all keys at once.
 fn must_take_over(tool: &str) -> String {
     format!(
         "{tool} has applied this object, but orderers must get their new keys one by one: pause \
@@ -34,7 +35,8 @@ fn must_take_over(tool: &str) -> String {
 }
 
 impl<'a> Planner<'a> {
-    /// Applies namespaces first, and workloads after everything that their pods mount.
+    /// Plans the steps that apply manifests and enlarge volumes. Namespaces come first, and
+    /// workloads after everything that their pods mount.
     pub(super) fn objects(&self) -> Objects {
         let mut plan = Plan::default();
         if self.scope.applies_manifests() {
@@ -63,7 +65,7 @@ impl<'a> Planner<'a> {
             plan.refusals.extend(refusal(object, found));
             match apply(object, found, advice) {
                 Some(step) if self.rotation.holds_object(object, self.facts) => {
-                    plan.add(step.later())
+                    plan.add(step.later());
                 }
                 Some(step) => steps.push((object, step)),
                 None => {}
@@ -84,7 +86,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Other tools cannot apply a StatefulSet with other volumes, so waiting for them is useless.
+    /// The refusal if the files change the volumes of a StatefulSet that another tool has to apply.
+    /// That tool cannot do it, so waiting is useless.
     fn refused_volume(&self) -> Option<Problem> {
         let volumes = self.observed.changed_volumes(&self.input.project);
         let key = volumes
@@ -107,7 +110,8 @@ impl<'a> Planner<'a> {
             })
     }
 
-    /// Not all peers can change their state database, and Kafka's volumes never change.
+    /// Refuses impossible changes of claim templates. Not all peers can change their state
+    /// database, and Kafka's volumes never change.
     fn check_templates(&self, plan: &mut Plan) {
         let volumes = self.input.project.volumes.iter();
         let wanted: BTreeSet<_> = volumes
@@ -180,7 +184,8 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Deletes objects last, after the `other` steps, when no channel needs them.
+    /// Plans the deletion of objects that the files no longer have. It comes after the `other`
+    /// steps, when no channel needs them.
     pub(super) fn prune(&self, views: &[View<'a>], other: &Plan) -> Plan {
         let mut plan = Plan::default();
         let objects = self.observed.inventory.objects.iter();
@@ -214,7 +219,7 @@ impl<'a> Planner<'a> {
             let mut step = Step::new(Action::Delete(object.clone()), Effect::Remove, title, key);
             if object.kind == "StatefulSet" {
                 check_consenter(key, views, &mut plan);
-                step = step.destroying(Harm::RemovesNode.of(&change));
+                step = step.with_hazard(Harm::RemovesNode.into_hazard(&change));
             } else if object.is_workload() && component == names::CHAINCODE {
                 let server = self.observed.workloads.get(key);
                 let definitions = server.and_then(|server| uses.get(server.package.as_ref()?));
@@ -223,14 +228,15 @@ impl<'a> Planner<'a> {
                         is_early = true;
                     } else {
                         let channel = definition.channel.clone();
-                        step = step.destroying(Harm::RemovesServer { channel }.of(&change));
+                        step =
+                            step.with_hazard(Harm::RemovesServer { channel }.into_hazard(&change));
                     }
                 }
             }
             if !named.contains(&*key.namespace) {
                 step.subject = key.qualified();
                 let namespace = key.namespace.clone();
-                step = step.destroying(Harm::DeletesElsewhere { namespace }.of(&change));
+                step = step.with_hazard(Harm::DeletesElsewhere { namespace }.into_hazard(&change));
             }
             let step = step.because("not in your files");
             match &**component {
@@ -255,7 +261,8 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Only the first volume is reported: they usually have the same cause.
+/// Refuses a change of a volume, unless the plan already refuses one: they usually have the same
+/// cause.
 fn refuse_volume(message: String, remedy: &str, plan: &mut Plan) {
     let mut known = plan.refusals.iter();
     if known.any(|known| known.code == Code::ImmutableVolume) {
@@ -296,7 +303,7 @@ fn apply(object: &ObjectKey, found: &ObjectState, advice: fn(&str) -> String) ->
         }
         if changed.is_unowned {
             step.subject = key.qualified();
-            step = step.destroying(Harm::TakesOver.of(&[kind, &key.qualified()]));
+            step = step.with_hazard(Harm::TakesOver.into_hazard(&[kind, &key.qualified()]));
         }
     }
     Some(step)
@@ -358,7 +365,7 @@ fn is_replaced(used: &PackageUse, views: &[View<'_>]) -> bool {
     chaincodes.iter().any(|code| code.name == used.chaincode)
 }
 
-/// Deleting an orderer that stays a consenter would cost the channel a vote.
+/// Refuses to delete an orderer that stays a consenter, because the channel would lose a vote.
 fn check_consenter(orderer: &Key, views: &[View<'_>], plan: &mut Plan) {
     let prefix = format!("{orderer}.{}.", orderer.namespace);
     for view in views {

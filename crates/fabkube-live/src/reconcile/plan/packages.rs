@@ -7,6 +7,7 @@ use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
+    /// Plans the installation of the chaincode packages that managed peers lack.
     pub(super) fn packages(&self) -> Plan {
         let mut plan = Plan::default();
         let mut selected = BTreeSet::new();
@@ -53,6 +54,7 @@ impl Planner<'_> {
         plan
     }
 
+    /// Whether a peer is known to have installed the package with this ID.
     pub(super) fn has_package(&self, peer: &DesiredNode, package: &str) -> bool {
         self.observed
             .nodes

@@ -6,9 +6,11 @@ use crate::reconcile::{Observed, PlanInput, RunScope};
 use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload, Key, ObjectKey, PlanFacts};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Labels and annotations of a workload do not affect its pods.
+/// The path prefix of the fields in a workload's pod template. Other fields, such as the workload's
+/// own labels and annotations, do not affect its pods.
 const POD_TEMPLATE: &str = "spec.template.";
 
+/// The input of a plan, with the facts that all stages derive from it.
 pub(super) struct Planner<'a> {
     pub input: &'a PlanInput,
     pub desired: &'a Desired,
@@ -25,22 +27,26 @@ pub(super) struct Planner<'a> {
     pub damage: Vec<Damage>,
 }
 
-/// The consenters whose new keys a channel does not have yet. See [`Planner::rotation`].
+/// The progress in giving consenters their new keys, one at a time. [`Planner::rotation`] computes
+/// it.
 #[derive(Default)]
 pub(super) struct Rotation<'a> {
-    /// The one that changes now.
+    /// The consenter whose key changes now. `None` if no key is due.
     pub turn: Option<&'a Key>,
-    /// Whether that has begun, so that waiting helps nobody.
+    /// Whether that consenter's change of key has begun, or its pod is not ready, so that waiting
+    /// helps nobody.
     pub has_begun: bool,
-    /// Those that must keep their old keys for now, and the peers that stay stopped.
+    /// The consenters that must keep their old keys for now, and the peers that stay stopped.
     pub held: Vec<&'a DesiredNode>,
 }
 
 impl Rotation<'_> {
+    /// Whether a node must keep its old keys, or stay stopped, for now.
     pub(super) fn holds(&self, node: &DesiredNode) -> bool {
         self.held.iter().any(|other| other.key == node.key)
     }
 
+    /// Whether an object is the StatefulSet or a Secret of a held node, and so must not change yet.
     pub(super) fn holds_object(&self, object: &ObjectKey, facts: &PlanFacts) -> bool {
         self.held.iter().any(|node| match &*object.kind {
             "StatefulSet" => object.key == node.key,
@@ -57,8 +63,9 @@ impl Rotation<'_> {
 #[derive(Clone, Copy)]
 pub(super) enum Presence<'a> {
     Has(&'a ObservedLedger),
+    /// The node has answered that it does not have the channel.
     Lacks,
-    /// It does not run, and has no volume yet.
+    /// The node does not run, and has no volume yet.
     New,
     Unknown,
 }
@@ -107,7 +114,7 @@ impl<'a> Planner<'a> {
         self.scope.managed_nodes()
     }
 
-    /// Those of `nodes` that this run may change.
+    /// The nodes among `nodes` that this run may change.
     pub(super) fn managed(
         &self,
         nodes: &[&'a DesiredNode],
@@ -149,9 +156,12 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn is_damaged(&self, node: &DesiredNode) -> bool {
-        self.damage.iter().any(|damage| damage.is_of(&node.key))
+        self.damage
+            .iter()
+            .any(|damage| damage.is_of_node(&node.key))
     }
 
+    /// Whether it is certain that a node does not run, and has no volume yet.
     pub(super) fn is_new(&self, node: &DesiredNode) -> bool {
         let claims = &self.observed.inventory.claims;
         !self.observed.nodes.contains_key(&node.key)
@@ -159,9 +169,10 @@ impl<'a> Planner<'a> {
             && !claims.contains_key(&node.key.claim("data"))
     }
 
+    /// Whether a node has a channel, as far as this run can tell.
     pub(super) fn presence(&self, node: &DesiredNode, channel: &str) -> Presence<'a> {
         let found = self.observed.nodes.get(&node.key);
-        let found = found.filter(|found| found.anonymous.is_none());
+        let found = found.filter(|found| found.credentials_error.is_none());
         match found.and_then(|found| Some(found.ledgers.as_ref().ok()?.get(channel))) {
             Some(Some(Ok(ledger))) => Presence::Has(ledger),
             // Only its own agent can tell a follower from an empty orderer.
@@ -181,14 +192,14 @@ impl<'a> Planner<'a> {
         )
     }
 
-    /// Why a workload does not work.
+    /// Why a workload does not work, as text for users. `None` if it works.
     pub(super) fn fault(&self, workload: &DesiredWorkload) -> Option<&'static str> {
         match self.observed.workloads.get(&workload.key) {
             None => Some("not deployed"),
             Some(_) if self.unapplied.contains(&workload.key) => {
                 Some("its manifest has not been applied yet")
             }
-            // It becomes ready only after this run.
+            // The operator becomes ready only after this run.
             Some(found) if workload.is_operator() => {
                 let runs = found.pods.iter().any(|pod| pod.is_running) && !found.is_changing;
                 (!runs).then_some("the pod does not run")

@@ -8,8 +8,9 @@ use fabkube_model::network::Role;
 use std::collections::BTreeSet;
 
 impl Planner<'_> {
-    /// A backup, a restore or a repair holds the Lease until it has started its nodes. So these
-    /// steps only run if it has died, or if a restore has left the peers to this plan.
+    /// Plans the start of StatefulSets that a backup, a restore or a repair has stopped. Such a run
+    /// holds the Lease until it has started its nodes, so these steps only run if it has died, or
+    /// if a restore has left the peers to this plan.
     pub(super) fn starts(&self) -> Plan {
         let mut plan = Plan::default();
         for set in self.scope.stateful_sets() {

@@ -25,7 +25,8 @@ pub(super) struct Reasons<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// `other` has the steps of the earlier stages.
+    /// Plans the restarts of nodes with old settings, or with one of the `reasons`. `other` has the
+    /// steps of the earlier stages.
     pub(super) fn restarts(&self, views: &[View<'a>], reasons: &Reasons<'a>, other: &Plan) -> Plan {
         let mut plan = Plan::default();
         let mut migrating = BTreeSet::new();
@@ -79,7 +80,8 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    /// Orderers that do not work restart first, because that costs no vote. Leaders come last.
+    /// Restarts orderers one at a time. Those that do not work go first, because that costs no
+    /// vote. Leaders come last.
     fn restart_orderers(
         &self,
         mut orderers: Vec<&'a DesiredNode>,
@@ -113,8 +115,8 @@ impl<'a> Planner<'a> {
         plan
     }
 
-    /// A gateway that waits for a stopping peer of another org must not stop itself. So peers
-    /// restart one at a time, even in different orgs. Those with revoked keys go first.
+    /// Restarts peers one at a time, even in different orgs, because a gateway that waits for a
+    /// stopping peer of another org must not stop itself. Peers with revoked keys go first.
     fn restart_peers(
         &self,
         mut peers: Vec<&'a DesiredNode>,
@@ -186,11 +188,12 @@ impl<'a> Planner<'a> {
             let harm = Harm::DeletesLedgers { channels: unjoin };
             Step::new(action, Effect::Remove, title, &node.key)
                 .because("not in your files; the peer restarts for this")
-                .destroying(harm.of(&[&node.key.qualified(), &channels]))
+                .with_hazard(harm.into_hazard(&[&node.key.qualified(), &channels]))
         };
         let running = self.observed.version(node);
         if running.is_some_and(|running| running.major == 1) && self.desired.version.major > 1 {
-            step = step.destroying(Harm::LeavesFabric1.of(&[&self.desired.version.to_string()]));
+            step = step
+                .with_hazard(Harm::LeavesFabric1.into_hazard(&[&self.desired.version.to_string()]));
         }
 
         let workload = self.observed.workloads.get(&node.key);

@@ -13,6 +13,7 @@ use fabkube_model::network::Rule;
 use std::collections::BTreeSet;
 
 impl<'a> Planner<'a> {
+    /// Whether the administrators of this run can satisfy a policy without help from others.
     pub(super) fn can_sign(&self, rule: &Rule) -> bool {
         Rule::missing_admins([rule], &self.admins_with([])).is_none()
     }
@@ -26,11 +27,13 @@ impl<'a> Planner<'a> {
         further.map(String::as_str).chain(orgs).collect()
     }
 
+    /// Whether this run signs as an administrator of the org with this MSP ID.
     pub(super) fn signs_for(&self, msp_id: &str) -> bool {
         self.scope.limits.signers.contains(msp_id)
     }
 
-    /// An update with the signatures that its `guards` need.
+    /// The step for a config update, signed by this run's administrators whom the policies in
+    /// `guards` name. If they are not enough, the step asks partners, or waits for other companies.
     pub(super) fn signed(
         &self,
         view: &View<'a>,
@@ -67,7 +70,7 @@ impl<'a> Planner<'a> {
 
         // An agent has no second administrator, so it asks for one only if no other org can help.
         if let Some(others) = &mut others
-            && self.scope.agent().is_some()
+            && self.scope.agent_bundle().is_some()
             && missing(&self.admins_with(named)).is_none()
         {
             others.retain(|msp_id| !self.signs_for(msp_id));
@@ -106,7 +109,7 @@ impl<'a> Planner<'a> {
         let inventory = &self.observed.inventory;
         let signatures = self
             .scope
-            .agent()
+            .agent_bundle()
             .map(|_| inventory.signatures_for(view.name(), view.sequence(), checksum));
         signatures.into_iter().flatten()
     }

@@ -10,30 +10,31 @@ use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests, GenesisFac
 use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
 
-/// One channel with its nodes.
+/// One channel as a plan sees it: in the files, at the nodes, and in the records.
 pub(super) struct View<'a> {
     pub desired: &'a DesiredChannel,
-    /// `None` if no node is known to have the channel.
+    /// The channel as it was observed. `None` if no node is known to have it.
     pub found: Option<&'a observed::ObservedChannel>,
     pub orderers: Vec<&'a DesiredNode>,
     pub peers: Vec<&'a DesiredNode>,
-    /// Of the highest ledger.
+    /// The height of the channel's highest ledger; 0 if no node is known to have one.
     pub height: u64,
-    /// The node that can deliver the most blocks.
+    /// The node that can deliver the most blocks. `None` if no node can deliver any.
     pub source: Option<&'a DesiredNode>,
     /// Whether it is certain that none of the project's nodes has the channel.
     pub is_new: bool,
-    /// Of the running configuration. For a new channel without other companies: of its genesis
-    /// block.
+    /// The running configuration, compared with the files. For a new channel without other
+    /// companies, the configuration in its genesis block is compared instead. `None` if unknown.
     pub comparison: Option<&'a Comparison>,
-    /// The record in the cluster.
+    /// The channel's record in the cluster, if it has one.
     pub recorded: Option<&'a Record>,
-    /// What was last carried out, also by scripts, which write no record.
+    /// The digests of the files that were last deployed to the channel, from each namespace.
+    /// Scripts write these too, but no record.
     pub digests: Vec<&'a Digests>,
-    /// Whether every run that changes the channel first marks one of these.
+    /// Whether every run that changes the channel first marks one of the `digests` as unfinished.
     sees_all_digests: bool,
     pub quorum: Quorum<'a>,
-    /// Whether its orderers have lost their quorum or some blocks.
+    /// Whether the channel's orderers have lost their quorum or some blocks.
     pub is_damaged: bool,
 }
 
@@ -42,7 +43,7 @@ impl<'a> View<'a> {
         &self.desired.name
     }
 
-    /// Of the running configuration.
+    /// The sequence of the running configuration; 0 if that is unknown.
     pub(super) fn sequence(&self) -> u64 {
         let compared = self
             .found
@@ -62,8 +63,8 @@ impl<'a> View<'a> {
         ledger.height.saturating_add(tolerated) < self.height
     }
 
-    /// Whether the running configuration has a node as a consenter. If it is unknown, the files say
-    /// so.
+    /// Whether the running configuration has a node as a consenter. If the configuration is
+    /// unknown, the files decide.
     pub(super) fn has_consenter(&self, node: &DesiredNode) -> bool {
         is_consenter(node, self.desired, self.membership())
     }
@@ -147,15 +148,15 @@ impl<'a> View<'a> {
 }
 
 impl<'a> Planner<'a> {
-    /// The system channel comes first. An agent cannot see the channels that only its partners
-    /// have.
+    /// A view of each channel, with the system channel first. An agent gets none for the channels
+    /// that only its partners have.
     pub(super) fn views(&self) -> Vec<View<'a>> {
         let desired = self.desired;
         let scope = self.scope;
         let mut views = Vec::new();
         for channel in &desired.channels {
             let mut members = desired.members(channel);
-            if scope.agent().is_none() || members.any(|node| scope.manages(&node.org)) {
+            if scope.agent_bundle().is_none() || members.any(|node| scope.manages(&node.org)) {
                 views.push(self.view(channel));
             }
         }
@@ -191,7 +192,7 @@ impl<'a> Planner<'a> {
                 .flatten()
                 .next()
                 .map(|compared| &compared.comparison),
-            None if is_new && desired.others.is_empty() => {
+            None if is_new && desired.external_msp_ids.is_empty() => {
                 genesis_comparison(self.input.channels.genesis.get(&desired.name), &orderers)
             }
             None => None,
@@ -213,9 +214,10 @@ impl<'a> Planner<'a> {
             comparison,
             recorded,
             digests: self.found_digests(name),
-            sees_all_digests: self.scope.agent().is_none() && desired.others.is_empty(),
+            sees_all_digests: self.scope.agent_bundle().is_none()
+                && desired.external_msp_ids.is_empty(),
             quorum: Quorum::new(self.scope, self.observed, desired, membership),
-            is_damaged: self.damage.iter().any(|damage| damage.stops(name)),
+            is_damaged: self.damage.iter().any(|damage| damage.stops_ordering(name)),
             orderers,
             peers,
         }
@@ -246,7 +248,7 @@ impl<'a> Planner<'a> {
         let own = members
             .filter(|node| !self.scope.manages(&node.org))
             .map(|node| &node.msp_id);
-        own.chain(&view.desired.others).cloned().collect()
+        own.chain(&view.desired.external_msp_ids).cloned().collect()
     }
 }
 

@@ -17,22 +17,23 @@ pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
     let mut digests = observed.inventory.digests.values();
     let mut jobs = observed.activity.jobs.values();
     digests.any(Digests::is_unfinished)
-        && observed.activity.holders.is_empty()
+        && observed.activity.lease_holders.is_empty()
         && desired.operated_namespaces().is_empty()
         && jobs.all(|job| !matches!(job.state, JobState::Running(_)))
 }
 
 impl<'a> Diagnosis<'a> {
+    /// Reports other runs of fabkube, the operator, Jobs, and pods that the files do not describe.
     pub(super) fn activity(&mut self) {
         let desired = self.desired;
         let activity = &self.observed.activity;
-        for (namespace, holder) in &activity.holders {
+        for (namespace, holder) in &activity.lease_holders {
             let message = format!("another run of fabkube ({holder}) is changing the network");
             let help = "wait until it has ended; until then, other problems may be temporary";
             self.report(namespace, Cause::Changing.finding(message, help));
         }
 
-        for (namespace, (reason, help)) in &activity.unread {
+        for (namespace, (reason, help)) in &activity.unreadable_namespaces {
             let message = "cannot see whether older files or another network were deployed";
             let finding = Cause::NoAccess.finding(message, help).into_warning();
             self.report(namespace, finding.with_details(slice::from_ref(reason)));
@@ -99,7 +100,7 @@ impl<'a> Diagnosis<'a> {
                 "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
                  values.yaml, and apply the manifests again",
             ),
-            // Its advice to delete the volumes is meant for the other project.
+            // The Job's advice to delete the volumes is meant for the other project.
             JobState::Failed(reason)
                 if reason.contains(&Code::OtherNetwork.to_string())
                     && self.observed.owner(self.desired) == Owner::Files =>
@@ -147,7 +148,8 @@ impl<'a> Diagnosis<'a> {
         self.report(&job.name, finding);
     }
 
-    /// What the operator's present pod has said, unless that is done.
+    /// The last history entry of the operator in a namespace. `None` unless its current pod has
+    /// written the entry, and gives a reason why it is not done.
     pub(super) fn operator_entry(&self, namespace: &str) -> Option<&'a HistoryEntry> {
         let entry = self.observed.activity.operators.get(namespace)?;
         let key = Key::new(namespace, &names::operator(&self.desired.name));
@@ -186,8 +188,8 @@ impl<'a> Diagnosis<'a> {
             .map(str::to_owned)
             .collect();
         let mut finding = finding.with_details(&lines);
-        // Once it is ready, the network has equalled the files, and other findings say whether it
-        // works.
+        // Once the operator is ready, the network has matched the files, and other findings say
+        // whether the network works.
         if self.observed.workloads[&key].is_ready() {
             finding = finding.into_warning();
         }

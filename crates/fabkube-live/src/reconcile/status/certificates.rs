@@ -10,18 +10,21 @@ use serde::Serialize;
 use std::collections::BTreeSet;
 use time::{Duration, OffsetDateTime};
 
-/// The same as for the alert in Prometheus.
+/// How many days before its expiry a certificate is reported, as by the alert in Prometheus.
 const NOTICE_DAYS: i64 = 30;
 
 /// A certificate that needs renewal.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct CertificateStatus {
-    /// `2030-12-31`.
+    /// The date on which the certificate expires, such as `2030-12-31`.
     pub expires: String,
+    /// The name of the node, user or CA that the certificate belongs to.
     pub holder: String,
 }
 
 impl Diagnosis<'_> {
+    /// Reports unfinished CA replacements and expiring certificates. Returns the certificates that
+    /// have expired, or expire within 30 days of `now`.
     pub(super) fn certificates(&mut self, now: OffsetDateTime) -> Vec<CertificateStatus> {
         for org in self.desired.orgs.iter().filter(|org| org.is_replacing_ca()) {
             let help = advice!("run {}", command::apply());
@@ -62,6 +65,7 @@ impl Diagnosis<'_> {
         rows.into_iter().collect()
     }
 
+    /// Reports files, Secrets and nodes with keys from before a revocation or a new CA.
     pub(super) fn older_keys(&mut self) {
         let observed = self.observed;
         let deploy = advice!("run {}", command::apply());

@@ -20,7 +20,7 @@ pub struct ChaincodeStatus {
     pub pending: Option<Definition>,
     /// Whether each server is ready, by name.
     pub servers: BTreeMap<String, bool>,
-    /// Of all its servers.
+    /// The total number of restarts of the chaincode's server pods.
     pub restarts: u32,
 }
 
@@ -34,6 +34,7 @@ fn how_to_agree() -> Advice {
 }
 
 impl Diagnosis<'_> {
+    /// Reports the problems of a chaincode in a channel, and returns its status.
     pub(super) fn chaincode(
         &mut self,
         channel: &DesiredChannel,
@@ -83,7 +84,7 @@ impl Diagnosis<'_> {
         let committed = found
             .committed
             .as_ref()
-            .filter(|definition| definition.is(chaincode));
+            .filter(|definition| definition.matches(chaincode));
         if let (None, Some(other)) = (committed, &found.committed) {
             self.packages_of_other(channel, chaincode, other);
         }
@@ -129,7 +130,7 @@ impl Diagnosis<'_> {
                     "the definition in `{}` differs from your files in `{key}`",
                     channel.name
                 );
-                finding.help = if channel.others.is_empty() {
+                finding.help = if channel.external_msp_ids.is_empty() {
                     advice!("if your files are the newer ones, {}", finding.help)
                 } else {
                     how_to_agree()
@@ -139,7 +140,8 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// Until the definition in the files is committed, clients need the `other` one.
+    /// Reports peers that lack the package or the server of the committed definition `other`.
+    /// Clients need it until the definition in the files is committed.
     fn packages_of_other(
         &mut self,
         channel: &DesiredChannel,
@@ -175,7 +177,7 @@ impl Diagnosis<'_> {
                 && !servers.any(|server| server.package.as_ref() == Some(id))
             {
                 let message = format!("{what} has no server in the cluster");
-                let help = if channel.others.is_empty() {
+                let help = if channel.external_msp_ids.is_empty() {
                     advice!(
                         "run {} to commit the version in your files; old servers are needed until \
                          then, so do not use `kubectl apply --prune`",

@@ -9,41 +9,48 @@ use fabkube_model::{advice, command};
 use fabric_client::Error;
 use serde::Serialize;
 
-/// A channel.
+/// The state of one channel, as `fabkube status` shows it.
 #[derive(Clone, Debug, Serialize)]
 pub struct ChannelStatus {
     pub name: String,
-    /// `OrdererType` of the running channel.
+    /// The consensus type (`OrdererType`) of the running channel. `None` if it is unknown.
     pub consensus: Option<String>,
-    /// Known if it is an orderer of this project that has metrics.
+    /// The name of the leading orderer. `None` unless it belongs to this project and has metrics.
     pub leader: Option<String>,
-    /// Only for Raft and BFT.
+    /// The numbers of consenters. `None` for Solo and Kafka, or if the configuration is unknown.
     pub quorum: Option<QuorumStatus>,
+    /// The number of blocks in the highest ledger. `None` if no node is known to have the channel.
     pub height: Option<u64>,
-    /// The nodes that should have it.
+    /// The ledger of each node that should have the channel.
     pub nodes: Vec<LedgerStatus>,
 }
 
-/// Numbers of consenters.
+/// How many consenters a channel has, how many it needs, and how many work.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct QuorumStatus {
+    /// The number of all consenters, including those of other companies.
     pub consenters: usize,
+    /// The number of consenters that make a quorum.
     pub needed: usize,
+    /// The number of consenters that are known to order the channel.
     pub up: usize,
-    /// Those of other companies, and those that could not be asked.
+    /// The number of consenters that belong to other companies, or could not be asked.
     pub unknown: usize,
 }
 
-/// A channel at one node.
+/// The state of one node's ledger of a channel.
 #[derive(Clone, Debug, Serialize)]
 pub struct LedgerStatus {
+    /// The name of the node.
     pub name: String,
+    /// The number of blocks in the node's ledger. `None` if the ledger was not seen.
     pub height: Option<u64>,
-    /// In blocks.
+    /// How many blocks the node is behind the highest ledger. `None` if its ledger was not seen.
     pub lag: Option<u64>,
 }
 
 impl Diagnosis<'_> {
+    /// Reports the problems of a channel, and returns its status.
     pub(super) fn channel(&mut self, channel: &DesiredChannel) -> ChannelStatus {
         let desired = self.desired;
         let observed = self.observed;
@@ -75,7 +82,7 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// Reports a fact that no node has answered.
+    /// Reports that `what`, such as a channel's configuration, could not be read from any node.
     pub(super) fn unreadable(&mut self, subject: &String, what: &str, error: &Error) {
         let finding = Cause::Unreadable.finding(
             format!("cannot read {what}"),
@@ -206,7 +213,8 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// One anchor peer is enough for all orgs to find each other.
+    /// Reports orgs without anchor peers. That is an error only if no org has any, because one
+    /// anchor peer is enough for all orgs to find each other.
     fn anchor_peers(&mut self, channel: &DesiredChannel, config: &Membership) {
         let orgs = &config.anchor_peers;
         let mut without: Vec<_> = orgs
@@ -215,7 +223,7 @@ impl Diagnosis<'_> {
             .map(|(org, _)| org)
             .collect();
         // Other companies set their own anchor peers.
-        if without.len() < orgs.len() && !channel.others.is_empty() {
+        if without.len() < orgs.len() && !channel.external_msp_ids.is_empty() {
             without.retain(|name| self.desired.orgs.iter().any(|own| own.msp_id == **name));
         }
         if orgs.len() < 2 || without.is_empty() {

@@ -5,7 +5,8 @@ use crate::reconcile::damage::{self, Damage};
 use fabkube_model::{advice, command};
 
 impl Diagnosis<'_> {
-    /// Comes first, because it explains what else is wrong with these nodes and channels.
+    /// Reports forks and lost data. Call it before the other checks of nodes and channels, because
+    /// damage explains what else is wrong with them.
     pub(super) fn damage(&mut self) {
         let desired = self.desired;
         let observed = self.observed;
@@ -22,14 +23,17 @@ impl Diagnosis<'_> {
             .extend(all.iter().map(|damage| damage.subject().clone()));
 
         for channel in &desired.channels {
-            if all.iter().any(|damage| damage.stops(&channel.name)) {
+            if all
+                .iter()
+                .any(|damage| damage.stops_ordering(&channel.name))
+            {
                 let orderers = desired.orderers_of(channel);
                 let running = orderers.filter(|node| observed.nodes.contains_key(&node.key));
                 self.findings
                     .damaged
                     .extend(running.map(|node| node.key.name.clone()));
             }
-            if let Some(block) = damage::has_other_values(desired, observed, channel) {
+            if let Some(block) = damage::first_differing_commit_hash(desired, observed, channel) {
                 let message = format!(
                     "the peers' commit hashes differ since block {block}, although they have \
                      accepted the same transactions in it, so a later fork would go unnoticed"

@@ -4,12 +4,13 @@ use fabkube_model::advice::Advice;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// One problem, with everything that has it.
+/// One problem of a running network, with all the subjects that it affects.
 #[derive(Clone, Debug, Serialize)]
 pub struct Finding {
     pub severity: FindingSeverity,
     pub cause: Cause,
-    /// Names of workloads, channels, chaincodes, namespaces or holders of certificates.
+    /// The names of the affected workloads, channels, chaincodes, namespaces or certificate
+    /// holders.
     pub subjects: Vec<String>,
     pub message: String,
     /// Events or log lines of the first subject.
@@ -34,8 +35,10 @@ pub enum FindingSeverity {
 pub enum Cause {
     /// The files are from before a revocation or a new CA.
     OlderFiles,
-    /// So are the Secrets, or the key that a node has read from them.
+    /// The Secrets, or the key that a node has read from them, are from before a revocation or a
+    /// new CA.
     OlderSecrets,
+    /// The cluster has the volumes, keys or nodes of another project's network.
     OtherNetwork,
     /// The volumes have this network, but the manifests of another one were applied.
     OtherSecrets,
@@ -47,13 +50,14 @@ pub enum Cause {
     JobHeld,
     /// A Secret or a ConfigMap that pods mount does not exist.
     MissingMount,
+    /// The operator needs a person, or one of its steps keeps failing.
     OperatorBlocked,
     CertificateExpired,
     MachineDown,
     NoQuorum,
     /// The registry has refused an image.
     NoImage,
-    /// A pull has failed, but the next one may succeed.
+    /// An image pull has failed, but the next one may succeed.
     SlowPull,
     UnboundClaim,
     Unschedulable,
@@ -66,6 +70,7 @@ pub enum Cause {
     /// A node answers, but refuses to deliver blocks.
     NoBlocks,
     NotJoined,
+    /// The files make an orderer a consenter, but the channel does not have its TLS key.
     NotConsenter,
     NoLeader,
     Lagging,
@@ -81,13 +86,18 @@ pub enum Cause {
     NotApplied,
     /// Nothing says from which files the channels were deployed, or a change is unfinished.
     NoRecord,
+    /// A query has failed, so a channel, a chaincode or a node could not be checked.
     Unreadable,
+    /// The user lacks the Kubernetes permissions for a check.
     NoAccess,
+    /// No administrator's key can be used, so only pods and metrics were checked.
     NoCredentials,
     CertificateExpiring,
     /// A revocation, or the replacement of a CA, is not complete.
     OldKeys,
+    /// A pod, an image or a volume differs from the files, or an earlier change is unfinished.
     Outdated,
+    /// A pod or a node exists, or a node is in a channel, although the files do not say so.
     NotInFiles,
     /// Another run holds the Lease.
     Changing,
@@ -137,7 +147,7 @@ impl Finding {
         }
     }
 
-    /// The same finding, as one that does not affect the health.
+    /// Turns the finding into a warning, which does not affect the network's health.
     pub fn into_warning(self) -> Self {
         Self {
             severity: FindingSeverity::Warning,
@@ -151,15 +161,18 @@ pub(super) fn is_about_genesis(line: &str) -> bool {
     line.contains("genesis block") && line.contains("render --new-network")
 }
 
+/// The findings that a status has collected so far.
 #[derive(Default)]
 pub(super) struct Findings {
     all: Vec<Finding>,
-    /// Damage explains all other errors of these subjects.
+    /// The names of the damaged nodes and channels. Their further errors are dropped, because the
+    /// damage explains them.
     pub damaged: BTreeSet<String>,
 }
 
 impl Findings {
-    /// Findings with the same message become one.
+    /// Adds a finding about `subject`, or adds `subject` to an earlier finding with the same
+    /// message and severity. Errors of damaged subjects are dropped.
     pub(super) fn add(&mut self, subject: &impl ToString, finding: Finding) {
         let subject = subject.to_string();
         if finding.severity == FindingSeverity::Error && self.damaged.contains(&subject) {
@@ -182,7 +195,7 @@ impl Findings {
         }
     }
 
-    /// Whether an error is about this subject.
+    /// Whether this subject is damaged, or an error has been reported for it.
     pub(super) fn has_error(&self, subject: &String) -> bool {
         let mut errors = self
             .all

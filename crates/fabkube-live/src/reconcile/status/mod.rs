@@ -35,12 +35,12 @@ pub struct Status {
     pub network: String,
     pub namespaces: Vec<String>,
     pub health: Health,
-    /// The worst first.
+    /// All findings, the most severe first.
     pub problems: Vec<Finding>,
     pub nodes: Vec<NodeStatus>,
     pub channels: Vec<ChannelStatus>,
     pub chaincodes: Vec<ChaincodeStatus>,
-    /// Only those that have expired, or expire within 30 days.
+    /// The certificates that have expired, or expire within 30 days.
     pub certificates: Vec<CertificateStatus>,
 }
 
@@ -69,7 +69,7 @@ impl Diagnosis<'_> {
         self.findings.add(subject, finding);
     }
 
-    /// A command of kubectl for the pod of a node.
+    /// The suggested command `kubectl VERB POD` for the pod of a node.
     fn kubectl(verb: &str, node: &DesiredNode) -> command::SuggestedCommand {
         let arguments = format!("{verb} {}", node.pod());
         command::kubectl_in(&node.key.namespace, &arguments)
@@ -77,7 +77,7 @@ impl Diagnosis<'_> {
 }
 
 impl Status {
-    /// Checks an observation. `now` decides which certificates have expired.
+    /// Computes the status from an observation. `now` decides which certificates have expired.
     pub fn new(
         scope: RunScope<'_>,
         project: &ProjectFacts,
@@ -165,7 +165,8 @@ impl Status {
         job.details.last().map(String::as_str)
     }
 
-    /// Whether an error needs a person, unless a tool is just applying the remedy.
+    /// Whether the status has an error that will not pass by itself, such as a missing image or
+    /// Secret. It needs a person, unless a tool is just applying the remedy.
     pub fn is_stuck(&self) -> bool {
         self.problems.iter().any(|finding| {
             let is_lasting = matches!(
@@ -176,7 +177,8 @@ impl Status {
         })
     }
 
-    /// The worst problem, unless the network is healthy or waiting cannot help.
+    /// The most severe problem, for which `status --wait` keeps waiting. `None` if the network is
+    /// healthy, or if waiting cannot help.
     pub fn awaited(&self) -> Option<&Finding> {
         let first = self.problems.first()?;
         let is_final = |finding: &Finding| {

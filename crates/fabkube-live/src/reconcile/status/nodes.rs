@@ -11,7 +11,7 @@ use fabkube_model::{advice, command};
 use fabric_client::Error;
 use serde::Serialize;
 
-/// A peer or an orderer.
+/// The state of one peer or orderer, as `fabkube status` shows it.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct NodeStatus {
@@ -19,15 +19,18 @@ pub struct NodeStatus {
     pub namespace: String,
     pub role: Role,
     pub msp_id: String,
+    /// Whether the node's pod is ready. `None` if its namespace cannot be read.
     pub ready: Option<bool>,
-    /// Of Fabric, as the node reports it.
+    /// The version of Fabric that the node reports. `None` if it is unknown.
     pub version: Option<String>,
+    /// The total number of restarts of the containers in the node's pod.
     pub restarts: u32,
-    /// Whether its pod needs a restart to get changed settings.
+    /// Whether the node's pod needs a restart to get changed settings.
     pub outdated: bool,
 }
 
 impl Diagnosis<'_> {
+    /// Reports a node's failed answers, and its missing or extra channels. Returns its status.
     pub(super) fn node(&mut self, node: &DesiredNode) -> NodeStatus {
         self.answers(node);
 
@@ -54,7 +57,7 @@ impl Diagnosis<'_> {
         let Some(found) = self.observed.nodes.get(&node.key) else {
             return;
         };
-        if let Some(reason) = &found.anonymous {
+        if let Some(reason) = &found.credentials_error {
             self.failure(node, &Error::Credentials(reason.clone()));
         }
         let ledgers = match &found.ledgers {
@@ -122,7 +125,7 @@ impl Diagnosis<'_> {
         Cause::NotJoined.finding(format!("not joined to {names}"), self.run_apply())
     }
 
-    /// The remedy for steps that the operator and the Jobs also take.
+    /// The advice to run `apply`, or to wait for the operator or a Job that takes the same steps.
     pub(super) fn run_apply(&self) -> Advice {
         let deploy = command::apply();
         let operated = self.desired.operated_namespaces();

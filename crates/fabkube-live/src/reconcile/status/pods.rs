@@ -8,8 +8,8 @@ use fabkube_model::network::ImageBuild;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 
-/// How container runtimes and the kubelet report a pull that will never succeed. Any other failure
-/// can be that of a slow or busy registry.
+/// The phrases with which container runtimes and the kubelet report a pull that will never succeed.
+/// Any other failure can come from a slow or busy registry.
 const REFUSED_PULL: &[&str] = &[
     "not found",
     "manifest unknown",
@@ -24,20 +24,21 @@ const REFUSED_PULL: &[&str] = &[
     "x509",
 ];
 
-/// How they report an image for another kind of CPU.
+/// The phrases with which container runtimes report an image for another kind of CPU.
 const OTHER_PLATFORM: &[&str] = &[
     "exec format error",
     "no match for platform",
     "no matching manifest",
 ];
 
-/// How Fabric's libraries end if a chaincode looks for a peer that has started it.
+/// The phrases with which Fabric's libraries exit if a chaincode starts no server, and instead
+/// looks for a peer that has started it.
 const NO_SERVER: &[&str] = &["peer.address"];
 
-/// How Go and Erlang report a full volume.
+/// The phrases with which Go and Erlang report a full volume.
 const FULL_DISK: &[&str] = &["no space left", "disk quota exceeded", "enospc"];
 
-/// How the scheduler reports machines that cannot reach a local volume.
+/// The phrases with which the scheduler reports machines that cannot reach a local volume.
 const LOCAL_VOLUME: &[&str] = &[
     "volume node affinity",
     "PersistentVolume's node affinity",
@@ -147,7 +148,8 @@ impl Diagnosis<'_> {
         Some(finding.with_details(&pod.details))
     }
 
-    /// The files may already have the cure for whatever is wrong with such a pod.
+    /// The advice for a failing pod that still has old settings. The files may already have the
+    /// cure.
     pub(super) fn help_for_outdated_pod() -> Advice {
         advice!(
             "the pod still has its old settings: run {}",
@@ -171,7 +173,8 @@ impl Diagnosis<'_> {
         Cause::Unschedulable.finding("no machine can run the pod", help)
     }
 
-    /// The remedy names all such claims, because `apply` refuses a new class while one is left.
+    /// The finding for a pod whose volume claims are unbound. The remedy names all such claims,
+    /// because `apply` refuses a new class while one is left.
     fn unbound_claims(&self) -> Finding {
         let mut objects = BTreeMap::<_, Vec<_>>::new();
         for desired in &self.desired.workloads {

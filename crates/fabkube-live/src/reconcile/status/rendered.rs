@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The files as `render` prints them, for a status that waits until the network has them.
 pub struct RenderedFiles {
     pub desired: Desired,
+    /// The digests that show whether each workload's manifest has been applied.
     pub settings: SettingDigests,
     /// The digests of each channel, by channel name.
     pub digests: BTreeMap<String, Digests>,
@@ -69,7 +70,7 @@ impl Status {
                 let found = observed.inventory.digests.get(&key);
                 // A restore marks the digests as unfinished, although the files are the same.
                 found.is_some_and(|found| {
-                    digests.after(Some(found)).unfinished() != found.unfinished()
+                    digests.with_versions_from(Some(found)).unfinished() != found.unfinished()
                 })
             });
             if differs && awaits_apply(&rendered.desired, observed) {
@@ -139,8 +140,8 @@ fn has_lost_records(rendered: &RenderedFiles, observed: &Observed) -> bool {
     observed.inventory.digests.is_empty()
         && observed.inventory.records.is_empty()
         && observed.hidden.is_empty()
-        && observed.activity.unread.is_empty()
-        && observed.activity.holders.is_empty()
+        && observed.activity.unreadable_namespaces.is_empty()
+        && observed.activity.lease_holders.is_empty()
         && jobs.all(|job| job.state == JobState::Complete)
         && rendered.desired.channels.iter().any(|channel| {
             let digests = rendered.digests.get(&channel.name);

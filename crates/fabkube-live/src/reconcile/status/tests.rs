@@ -78,13 +78,13 @@ fn desired() -> Desired {
             created_by: CreatedBy::Block,
             is_bft: false,
             has_other_consenters: false,
-            others: BTreeSet::new(),
-            without_anchors: Vec::new(),
+            external_msp_ids: BTreeSet::new(),
+            orgs_without_anchors: Vec::new(),
             place: Place::default(),
         }],
         version: FabricVersion::new(2, 5, 16),
         other_namespaces: BTreeSet::new(),
-        first_blocks: BTreeSet::new(),
+        genesis_fingerprints: BTreeSet::new(),
         cluster_domain: String::new(),
         allowed_hazards: BTreeSet::new(),
     }
@@ -301,7 +301,7 @@ fn unqueryable_orderers_are_not_reported_as_down() {
 #[test]
 fn health_is_unknown_without_keys() {
     let mut case = healthy();
-    case.node("a").anonymous = Some("no key".into());
+    case.node("a").credentials_error = Some("no key".into());
     case.expect("Unknown; NoCredentials a");
 }
 
@@ -365,7 +365,7 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
 #[test]
 fn unreadable_records_are_a_warning() {
     let mut case = healthy();
-    case.observed.activity.unread =
+    case.observed.activity.unreadable_namespaces =
         [("fabric".into(), ("damaged".into(), "delete it".into()))].into();
     case.expect("Healthy; NoAccess fabric");
 }
@@ -494,7 +494,7 @@ fn the_remedy_for_unbound_claims_names_all_of_them() {
 #[test]
 fn a_pruned_secret_is_an_error_although_the_pods_run() {
     let mut case = healthy();
-    case.observed.activity.missing = [("Secret", key("a-msp"))].into();
+    case.observed.activity.missing_mounts = [("Secret", key("a-msp"))].into();
     assert!(case.expect("Unhealthy; MissingMount a-msp").is_stuck());
 }
 

@@ -9,14 +9,16 @@ use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::slice;
 
-/// Overlays and admission webhooks can change the registry of an image, and add a digest.
+/// Whether two images are equal apart from their repository prefix and an added digest. Overlays
+/// and admission webhooks can change both.
 fn is_same_image(found: &str, desired: &str) -> bool {
     let [found, desired] = [found, desired].map(|image| image.rsplit('/').next().unwrap_or(image));
     found == desired || found.split('@').next() == Some(desired)
 }
 
 impl Diagnosis<'_> {
-    /// Whether the cluster has this project's network. If not, nothing else is worth reporting.
+    /// Whether the cluster has this project's network. If not, this method reports why, and nothing
+    /// else is worth reporting.
     pub(super) fn is_deployed(&mut self) -> bool {
         let desired = self.desired;
         let observed = self.observed;
@@ -60,7 +62,8 @@ impl Diagnosis<'_> {
         false
     }
 
-    /// The evidence that is left if no volume has a mark.
+    /// A namespace whose Secrets or TLS certificates are from other CAs. This evidence is used only
+    /// if no volume has a mark.
     fn namespace_with_other_keys(&self) -> Option<String> {
         let observed = self.observed;
         // The Secrets are better evidence: a single pod may only have missed a change of CAs.
@@ -146,6 +149,8 @@ impl Diagnosis<'_> {
         ))
     }
 
+    /// Reports workloads that are missing, failing, outdated or not in the files, as well as
+    /// missing mounts and changed volumes.
     pub(super) fn workloads(&mut self) {
         for workload in &self.desired.workloads {
             for finding in self.workload(workload) {
@@ -154,7 +159,7 @@ impl Diagnosis<'_> {
         }
 
         let deploy = command::apply();
-        for (kind, key) in &self.observed.activity.missing {
+        for (kind, key) in &self.observed.activity.missing_mounts {
             let message = format!("missing {kind}: the pods that mount it cannot start");
             let help = advice!(
                 "run {}, or apply your manifests again, including their Secrets; if you have \
@@ -188,7 +193,7 @@ impl Diagnosis<'_> {
             Some(found) => found,
         };
         if found.replicas == 0 {
-            let holder = self.observed.activity.holders.get(&key.namespace);
+            let holder = self.observed.activity.lease_holders.get(&key.namespace);
             let (message, help) = match (self.observed.is_stopped_by_backup(key), holder) {
                 (true, Some(_)) => (
                     "stopped for a backup, a restore or a repair",

@@ -4,7 +4,8 @@ use crate::fs::gitignore;
 use ignore::gitignore::Gitignore;
 use std::path::{Path, PathBuf};
 
-/// Each has its own matcher: for Docker, a later line about a folder overrides one about a file.
+/// One line of a `.dockerignore`. Each line has its own matcher, because for Docker, a later line
+/// about a folder overrides one about a file.
 struct IgnoreRule {
     pattern: Gitignore,
     /// The pattern's folders before the first wildcard.
@@ -43,11 +44,12 @@ impl IgnoreRule {
     }
 }
 
-/// Paths are relative to the folder of the file.
+/// The patterns of a `.dockerignore`. Its methods take paths relative to the folder of that file.
 pub(super) struct DockerRules(Vec<IgnoreRule>);
 
 impl DockerRules {
-    /// Fails with the number of the first line that is not a supported pattern.
+    /// Parses a `.dockerignore`. Fails with the number (from 1) of the first line that is not a
+    /// supported pattern.
     pub(super) fn parse(text: &str) -> Result<Self, u32> {
         let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
         (1_u32..)
@@ -75,6 +77,7 @@ impl DockerRules {
         exceptions.any(|rule| rule.prefix.starts_with(folder) || folder.starts_with(&rule.prefix))
     }
 
+    /// Removes all lines except those that begin with `!`.
     pub(super) fn keep_only_exceptions(&mut self) {
         self.0.retain(|rule| rule.is_exception);
     }

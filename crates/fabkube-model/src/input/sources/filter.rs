@@ -15,7 +15,8 @@ use std::path::{Path, PathBuf};
 /// The extensions of files with encrypted keys, which their content does not show.
 const KEY_STORES: [&str; 5] = ["p12", "pfx", "jks", "keystore", "key"];
 
-/// A folder's `.dockerignore` decides about the paths that it matches, and the repository's
+/// Decides which files of a chaincode's folder are left out of its image and its package. The
+/// folder's `.dockerignore` decides about the paths that it matches, and the repository's
 /// `.gitignore` files about the others. Paths are relative to the folder.
 pub struct Filter {
     dir: Dir,
@@ -26,7 +27,8 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// `dir` is the opened `folder`, or its Go module.
+    /// Reads the ignore rules for `dir`, which is the opened `folder` or its Go module. Fails if
+    /// they cannot be read, or if the `.dockerignore` has an unsupported pattern.
     pub fn new(dir: &Dir, folder: &SourceFolder) -> Result<Self, fs::Error> {
         let file = Path::new(DOCKERIGNORE);
         let bytes = dir.read(file)?.unwrap_or_default();
@@ -42,7 +44,8 @@ impl Filter {
         })
     }
 
-    /// For `META-INF`, which peers need even if the `.dockerignore` keeps it out of the image.
+    /// A filter for the CouchDB indexes in `META-INF`. It uses only the `!` lines of the
+    /// `.dockerignore`, because peers need the indexes even if they are kept out of the image.
     pub fn for_indexes(dir: &Dir, folder: &SourceFolder) -> Result<Self, fs::Error> {
         let mut filter = Self::new(dir, folder)?;
         filter.docker.keep_only_exceptions();
@@ -137,7 +140,8 @@ impl Filter {
         })
     }
 
-    /// Looks at a file, or at all files in a folder, also at those that git does not track.
+    /// Whether a file, or every file in a folder, is readable and has no private key. Files that
+    /// git does not track count, too.
     fn has_no_key(&self, path: &Path) -> bool {
         let files = match self.dir.is_dir(path) {
             Ok(true) => self.dir.walk(path),

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 pub struct SourceFolder {
     /// The folder of network.yaml.
     pub base: NamedPath,
-    /// Relative to `base`.
+    /// The path of the chaincode's folder, relative to `base`.
     pub path: PathBuf,
     /// The place of the chaincode in network.yaml.
     pub place: Place,
@@ -30,17 +30,18 @@ impl Serialize for SourceFolder {
 }
 
 impl SourceFolder {
-    /// Its path, for messages.
+    /// The path of the chaincode's folder, for messages.
     pub fn shown(&self) -> PathBuf {
         self.base.join(&self.path).to_path_buf()
     }
 
-    /// The folder of network.yaml.
+    /// Opens the folder of network.yaml.
     pub fn project(&self) -> Result<Dir, fs::Error> {
         Dir::named(&self.base)
     }
 
-    /// Opens it, unless it is outside of the project's repository. It need not exist.
+    /// Opens the chaincode's folder, which need not exist. Fails if it is outside the project's
+    /// repository, or among the network's keys.
     pub fn open(&self) -> Result<Dir, Stop> {
         let dir = self
             .project()?
@@ -50,7 +51,7 @@ impl SourceFolder {
         Ok(dir)
     }
 
-    /// Whether it exists, and may be opened.
+    /// Whether the chaincode's folder exists, and may be opened.
     pub(crate) fn exists(&self) -> bool {
         self.open()
             .is_ok_and(|dir| dir.is_dir(Path::new("")).unwrap_or(false))
@@ -113,7 +114,8 @@ impl SourceFolder {
         Err(problem.at(&self.place).help(help).into())
     }
 
-    /// Finds a key that was copied by mistake, by its certificate.
+    /// Whether `bytes` has a private key that belongs to one of the network's certificates, and so
+    /// was copied by mistake.
     fn is_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
         let store = Dir::named(&self.keys)?;
         for file in store.walk(Path::new(""))? {
@@ -130,7 +132,8 @@ impl SourceFolder {
     }
 }
 
-/// The problem of a path in network.yaml for which [`Dir::nearby`] has failed.
+/// Converts an error of [`Dir::nearby`] for a path in network.yaml. A refused path becomes a
+/// problem at `place`, which asks the user to move the files into the repository.
 pub fn misplaced(error: fs::Error, place: &Place) -> Stop {
     let fs::Error::Refused(refusal) = error else {
         return error.into();

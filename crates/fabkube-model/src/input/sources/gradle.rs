@@ -21,7 +21,7 @@ pub(super) fn adapt(dockerfile: &str, properties: &str) -> String {
     dockerfile.replace(NEWEST, image)
 }
 
-/// The major and the minor version.
+/// The major and minor version of Gradle in a wrapper's `distributionUrl`.
 fn version(properties: &str) -> Option<(u32, u32)> {
     let mut lines = properties.lines().map(str::trim);
     let url = lines.find(|line| line.starts_with("distributionUrl"))?;

@@ -94,7 +94,7 @@ const IN_NPM_LOCK: &str =
 enum Start {
     Server,
     Client(Place),
-    /// It leaves that to the contract API.
+    /// The code has neither call, so it probably leaves the start to the contract API.
     Unknown,
 }
 
@@ -167,7 +167,8 @@ impl Library {
         Ok(client.map_or(Start::Unknown, Start::Client))
     }
 
-    /// Where the chaincode demands a version without a server.
+    /// The line in which the chaincode requires a version of the library that is too old to start a
+    /// server; `None` if there is no such line.
     fn old_version(&self, context: &BuildContext) -> Result<Option<Place>, Error> {
         for (file, pattern) in self.versions.iter().filter(|(file, _)| context.has(file)) {
             let text = context.text(file)?;
@@ -190,7 +191,7 @@ fn newest(version: &str) -> [u32; 3] {
     std::array::from_fn(|_| numbers.next().unwrap_or(u32::MAX))
 }
 
-/// Libraries and tests mention both ways to start.
+/// Whether a file is neither a dependency nor a test. Those mention both ways to start a chaincode.
 fn is_own_code(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     let folders = ["vendor", "node_modules", "test", "tests", "testdata"];

@@ -21,10 +21,11 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-/// The name under which a builder finds its instructions.
+/// The file name under which an image builder finds its instructions.
 pub const DOCKERFILE: &str = "Dockerfile";
 
-/// The file that overrides the `.gitignore` files.
+/// The name of the file that excludes a chaincode's files from builds. It overrides the
+/// `.gitignore` files.
 pub const DOCKERIGNORE: &str = ".dockerignore";
 
 /// The port on which a chaincode server listens, as in fabric-samples.
@@ -33,14 +34,15 @@ pub const PORT: u16 = 9999;
 /// How many hex digits of the digest become the tag.
 const TAG_DIGITS: usize = 12;
 
-/// No build needs these, and some change all the time. The last two contain private keys.
+/// The files that are left out of every build, as lines of a `.dockerignore`. No build needs them,
+/// some change all the time, and the last two contain private keys.
 const ALWAYS_IGNORED: &str = ".idea\n.vscode\n**/.DS_Store\n**/.*.sw?\n**/*~\n\
                               **/__debug_bin*\n**/peerOrganizations\n**/ordererOrganizations";
 
-/// A folder with one of these has the files of a network.
-const OF_PROJECTS: [&str; 2] = ["fabkube.lock", "crypto-config.yaml"];
+/// The files that mark a subfolder as a network's project, which is left out of builds.
+const PROJECT_MARKERS: [&str; 2] = ["fabkube.lock", "crypto-config.yaml"];
 
-/// Why a folder cannot be built.
+/// Why no image can be built from a chaincode's folder.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
     #[error("does not exist")]
@@ -51,8 +53,10 @@ pub enum Error {
     IsProject,
     #[error("cannot be read: {0}")]
     Unreadable(String),
+    /// The files have changed since the image's tag was computed.
     #[error("has changed meanwhile")]
     Changed,
+    /// A file or path is unsafe to use, such as a private key or a link out of the repository.
     #[error("cannot be used: {}", .0.message)]
     Refused(Box<Problem>),
 }
@@ -78,29 +82,33 @@ impl From<Stop> for Error {
     }
 }
 
-/// The files of a build.
+/// The list of a chaincode's files that the image builder gets.
 #[derive(Clone, Debug)]
 pub struct BuildContext {
     folder: SourceFolder,
+    /// The chaincode's folder.
     pub dir: Dir,
-    /// Below `dir`, sorted.
+    /// The sorted paths of the files and links, relative to `dir`.
     pub files: Vec<PathBuf>,
-    /// The lock file of a package manager, such as `go.sum`, if it is left out.
+    /// The name of a package manager's lock file, such as `go.sum`, that an ignore rule keeps out
+    /// of the build; `None` if there is no such rule.
     pub ignored_lock_file: Option<&'static str>,
     recipe: &'static Recipe,
 }
 
-/// The files of a build, as they were when the project was read.
+/// The files from which a chaincode's image is built, with their digest from the time when the
+/// project was read.
 #[derive(Clone, Debug)]
 pub struct BuildSources {
     pub context: BuildContext,
-    /// `None` if the folder has its own.
+    /// The standard Dockerfile for the chaincode's language; `None` if its folder has its own.
     pub dockerfile: Option<Dockerfile>,
-    /// Of the names and contents of the files, and of which are executable.
+    /// The hash of the files' names, contents and executable bits.
     digest: Sha256,
     /// Whether the folder has `META-INF`, with CouchDB indexes.
     pub has_indexes: bool,
-    /// Of tracked files that are left out, and of a chaincode that seems to start no server.
+    /// The warnings about tracked files that are left out, and about a chaincode that seems to
+    /// start no server.
     pub warnings: Vec<Problem>,
 }
 
@@ -110,7 +118,9 @@ impl BuildContext {
         self.dir.path(self.recipe.marker.as_ref())
     }
 
-    /// Lists the files in a folder, except ignored ones and those of networks.
+    /// Lists the files in a chaincode's folder, except ignored files, keys and nested projects.
+    /// Fails if the folder is missing, is the project's own, or has no file that says how to build
+    /// it.
     pub fn list(folder: &SourceFolder) -> Result<Self, Error> {
         Ok(Self::list_with_filter(folder)?.0)
     }
@@ -139,7 +149,9 @@ impl BuildContext {
                 let is_project = kind.is_dir()
                     && (whole == project.real()
                         || folder.is_among_keys(&whole)?
-                        || OF_PROJECTS.iter().any(|marker| whole.join(marker).exists()));
+                        || PROJECT_MARKERS
+                            .iter()
+                            .any(|marker| whole.join(marker).exists()));
                 // A broken link named `Dockerfile` would replace the standard one.
                 let is_left_out =
                     is_project || path == Path::new(DOCKERFILE) || always.excludes(&path);
@@ -219,7 +231,8 @@ fn header(mode: u32, size: usize) -> tar::Header {
 }
 
 impl BuildSources {
-    /// Reads the files of [`BuildContext::list`].
+    /// Reads and hashes the files of [`BuildContext::list`], and chooses a Dockerfile. Fails like
+    /// that function, and if a file has a private key or is an unsafe link.
     pub fn read(folder: &SourceFolder) -> Result<Self, Error> {
         let (context, filter) = BuildContext::list_with_filter(folder)?;
         let digest = context.archive(Sha256::new())?;
@@ -249,7 +262,7 @@ impl BuildSources {
             return Err(Error::Changed);
         }
         let mut archive = tar::Archive::new(&*bytes);
-        // BuildKit takes files with the same size and time for unchanged.
+        // BuildKit assumes that a file with the same size and time is unchanged.
         archive.set_preserve_mtime(false);
         Ok(archive.unpack(dir)?)
     }

@@ -34,17 +34,17 @@ enum Tool {
     Maven,
 }
 
-/// How to build one kind of folder.
+/// How to build an image from one kind of chaincode folder, such as a Go module.
 #[derive(Debug)]
 pub(super) struct Recipe {
-    /// The file by which it is recognized.
+    /// The name of the file that identifies this kind of folder, such as `go.mod`.
     pub marker: &'static str,
     tool: Tool,
     /// The results of builds on the user's machine, as lines of a `.dockerignore`.
     pub ignored: &'static str,
 }
 
-/// The first that matches is used.
+/// All recipes. The first whose marker file exists is used.
 const RECIPES: [Recipe; 7] = [
     Recipe::new(DOCKERFILE, Tool::Docker, ""),
     Recipe::new("go.mod", Tool::Go, ""),
@@ -64,6 +64,7 @@ impl Recipe {
         }
     }
 
+    /// The recipe for a folder; `None` if the folder has no known marker file.
     pub(super) fn of(dir: &Dir) -> Option<&'static Self> {
         RECIPES
             .iter()
@@ -113,8 +114,8 @@ fn npm(context: &BuildContext) -> Result<String, Error> {
     Ok(text)
 }
 
-/// The lock file that the build lacks because it is ignored. It need not exist: other clones do not
-/// have it, and must build the same image.
+/// The name of the lock file that the build lacks because it is ignored, if any. The file need not
+/// exist: other clones do not have it, and must build the same image.
 pub(super) fn ignored_lock_file(
     context: &BuildContext,
     filter: &mut Filter,
@@ -141,15 +142,15 @@ impl Dockerfile {
         &self.0
     }
 
-    /// Its base images without their registry, such as `library/node:22`.
+    /// The Dockerfile's base images without their registry, such as `library/node:22`.
     pub fn base_images(&self) -> impl Iterator<Item = &str> {
         self.0
             .lines()
             .filter_map(|line| line.strip_prefix(FROM_DOCKER_HUB)?.split(' ').next())
     }
 
-    /// Its text for a build. `prefix` is the registry of the base images with a final slash, or
-    /// empty. The commands of the build get the arguments with these `names` as variables.
+    /// The Dockerfile's text for a build. `prefix` is the registry of the base images with a final
+    /// slash, or empty. Each of the `names` is declared as a build argument (`ARG`).
     pub fn text<'a>(&self, prefix: &str, names: impl Iterator<Item = &'a String>) -> String {
         let text = self.0.replace(FROM_DOCKER_HUB, &format!("FROM {prefix}"));
         let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();

@@ -5,14 +5,19 @@ use super::{ImageSettings, ResourceSettings, ServiceAccountSettings};
 use crate::yaml::Spanned;
 use serde::Deserialize;
 
+/// `backup` in values.yaml: where backups are stored, and when they are made.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct BackupSettings {
+    /// A folder for backups on the user's machine. Empty: `backups`.
     pub folder: Spanned<String>,
+    /// The name of a PersistentVolumeClaim that stores backups.
     pub claim: Spanned<String>,
     pub s3: S3Settings,
     pub azure: AzureSettings,
+    /// When a CronJob makes backups, in cron format. Empty: never.
     pub schedule: Spanned<String>,
+    /// How many scheduled backups to keep.
     pub keep: Spanned<i64>,
 }
 
@@ -21,6 +26,7 @@ pub struct BackupSettings {
 pub struct S3Settings {
     pub url: Spanned<String>,
     pub region: Spanned<String>,
+    /// The name of the Secret with the access key. Empty: credentials come from the environment.
     pub secret: Spanned<String>,
 }
 
@@ -28,9 +34,12 @@ pub struct S3Settings {
 #[serde(default, rename_all = "camelCase")]
 pub struct AzureSettings {
     pub url: Spanned<String>,
+    /// The name of the Secret with the shared access signature. Empty: credentials come from the
+    /// environment.
     pub secret: Spanned<String>,
 }
 
+/// `fabkube` in values.yaml: fabkube's own image, for agents that run it in the cluster.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct FabkubeSettings {
@@ -38,6 +47,8 @@ pub struct FabkubeSettings {
 }
 
 pod_section! {
+    /// `jobs` in values.yaml: the Jobs that set up channels and chaincodes. The settings of their
+    /// pods also apply to flows and scheduled backups.
     JobSettings {
         enabled: Option<bool>,
         image: ImageSettings,
@@ -47,6 +58,8 @@ pod_section! {
 }
 
 pod_section! {
+    /// `operator` in values.yaml. `allow` lists the IDs of the destructive changes that the
+    /// operator or a Job may make.
     OperatorSettings {
         enabled: Spanned<bool>,
         allow: Vec<Spanned<String>>,
@@ -58,5 +71,6 @@ pod_section! {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct AdministratorSettings {
+    /// Whether to render the administrators' keys as Secrets even if no pod of fabkube needs them.
     pub secrets: bool,
 }

@@ -8,6 +8,8 @@ use crate::input::choices::CaLogLevel;
 use crate::yaml::{FreeMap, Spanned, VariantName};
 
 pod_section! {
+    /// `ca` in values.yaml: an org's Fabric CA server. `user` and `initial_password` belong to its
+    /// first user, who can register others.
     CaSettings {
         enabled: Spanned<bool>,
         user: Spanned<String>,

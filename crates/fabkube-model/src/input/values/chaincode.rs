@@ -9,6 +9,7 @@ use crate::yaml::{FreeMap, Ordered, Spanned, VariantName};
 use serde::Deserialize;
 
 pod_section! {
+    /// `chaincode` in values.yaml: how chaincodes are built and run.
     ChaincodeSettings {
         runtime: Spanned<VariantName<RuntimeKind>>,
         registry: Spanned<String>,
@@ -34,16 +35,21 @@ pub struct ChaincodeTlsSettings {
     pub enabled: bool,
 }
 
+/// `chaincode.k8s` in values.yaml: the external builder fabric-builder-k8s.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct K8sSettings {
+    /// The image that contains the builder.
     pub image: ImageSettings,
+    /// The namespace for chaincode pods. Empty: the peers' namespace with the suffix `-chaincode`.
     pub namespace: Spanned<String>,
 }
 
+/// `chaincode.dind` in values.yaml: the Docker containers in which peers build and run chaincodes.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct DindSettings {
+    /// Whether each peer has its own Docker, or all peers of an org share one.
     pub servers: Spanned<VariantName<Sharing>>,
     pub image: ImageSettings,
     pub storage: StorageSettings,
@@ -54,5 +60,6 @@ pub struct DindSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct DockerSocketSettings {
     pub path: Spanned<String>,
+    /// The ID of the group that owns the Docker socket on the machine.
     pub group: Spanned<i64>,
 }

@@ -5,6 +5,7 @@ use super::{ImageSettings, ResourceSettings, ServiceAccountSettings};
 use crate::yaml::{FreeMap, Spanned};
 
 pod_section! {
+    /// `cli` in values.yaml: an org's pod with Fabric's command line tools.
     CliSettings {
         enabled: Spanned<bool>,
         log_spec: Spanned<String>,

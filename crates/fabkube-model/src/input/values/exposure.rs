@@ -4,21 +4,27 @@ use crate::input::choices::{ExposeType, TrafficPolicy};
 use crate::yaml::{Ordered, Spanned, VariantName};
 use serde::Deserialize;
 
-/// `expose` of a node, a gateway or a Fabric CA.
+/// `expose` in values.yaml: how a node, a gateway or a Fabric CA is reached from outside the
+/// cluster.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ExposureSettings {
     #[serde(rename = "type")]
     pub kind: Spanned<VariantName<ExposeType>>,
     pub host: Spanned<String>,
+    /// The domain below which each node gets the host `<node>.<domain>`, instead of `host`.
     pub domain: Spanned<String>,
+    /// The port that others connect to. 0: the usual port for the expose type.
     pub port: Spanned<i64>,
+    /// The node port of the Service. 0: allocated from `nodePorts.range`.
     pub node_port: Spanned<i64>,
     pub annotations: Ordered<Spanned<String>>,
+    /// The `ingressClassName` of the Ingress.
     pub class_name: Spanned<String>,
     pub load_balancer_class: Spanned<String>,
     pub load_balancer_source_ranges: Vec<Spanned<String>>,
     pub external_traffic_policy: Spanned<VariantName<TrafficPolicy>>,
+    /// The Kubernetes Gateway that the TLSRoute attaches to.
     pub gateway: RouteParentSettings,
 }
 
@@ -34,5 +40,6 @@ pub struct RouteParentSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct NodePortSettings {
+    /// The range from which node ports are allocated, such as `30000-32767`.
     pub range: Spanned<String>,
 }

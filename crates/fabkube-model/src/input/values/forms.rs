@@ -1,7 +1,8 @@
 //! Help for settings that users often write in another form or place, such as that of Helm charts
 //! or Kubernetes.
 
-/// The end of the path of a setting, and an example.
+/// Examples of correct settings, for the help about a value of the wrong type. Each entry has the
+/// end of a setting's path, and the example.
 pub(crate) const FORMS: &[(&str, &str)] = &[
     (
         ".image",
@@ -65,7 +66,8 @@ pub(crate) const FORMS: &[(&str, &str)] = &[
     (".consenters", "consenters: [{ipBlock: {cidr: 10.0.0.0/8}}]"),
 ];
 
-/// Keys that most charts have, and their help wherever fabkube does not know them.
+/// Keys that most Helm charts have, separated by spaces, with the help to show where fabkube does
+/// not know them. `KEY` in the help stands for the key that was found.
 pub(crate) const HELM_KEYS: &[(&str, &str)] = &[
     (
         "affinity nodeSelector podAnnotations podLabels podSecurityContext priorityClassName \

@@ -5,7 +5,7 @@ use crate::input::choices::SessionAffinityKind;
 use crate::yaml::{Spanned, VariantName};
 use serde::Deserialize;
 
-/// All gateways, or that of one org.
+/// `gateway` in values.yaml: the Service for all peers of an org, which clients connect to.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct GatewaySettings {

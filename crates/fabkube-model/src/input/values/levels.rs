@@ -15,9 +15,11 @@ pub fn check(values: &YamlNode, problems: &mut Problems) {
     let _: Option<Settings> = yaml::read(values, STRICT, problems);
 }
 
-/// All values, and their tree.
+/// The user's values merged with the defaults. Its methods merge the levels (general, org, node)
+/// into the settings of one node or component.
 #[derive(Debug)]
 pub struct Values {
+    /// The values as structs, in which orgs and nodes do not yet inherit from more general levels.
     pub settings: Settings,
     tree: YamlNode,
     nodes: Memo<Level, NodeSettings>,
@@ -35,8 +37,8 @@ struct Level {
 }
 
 impl Values {
-    /// Reads the settings from a tree that contains the defaults and the user's values, which
-    /// [`check`] has checked.
+    /// Reads the settings from a tree that contains the defaults and the user's values. `None` if
+    /// they cannot be read; [`check`] reports why.
     pub fn read(mut tree: YamlNode) -> Option<Self> {
         quote_variables(&mut tree, &[]);
         let settings = yaml::read_again(&tree.clone().without_nulls(), STRICT)?;
@@ -49,7 +51,8 @@ impl Values {
         })
     }
 
-    /// Renames the orgs in maps that have orgs as keys, unless the new name is already a key.
+    /// Replaces the keys of `orgs` and `namespaces.of` for which `name` returns a new name, unless
+    /// the new name is already a key.
     pub fn rename_orgs(&mut self, name: &dyn Fn(&str) -> Option<String>) {
         let settings = &mut self.settings;
         let of_settings: Vec<String> = settings
@@ -87,7 +90,8 @@ impl Values {
     }
 
     /// Whether a node itself has a setting that reaches core.yaml or the file of its CouchDB. This
-    /// does not depend on other nodes, so an edit of one never moves the others to another ConfigMap.
+    /// does not depend on other nodes, so an edit of one never moves the others to another
+    /// ConfigMap.
     pub fn has_own_config(&self, domain: &str, hostname: &str) -> bool {
         const SETTINGS: [&str; 5] = [
             "config",
@@ -120,26 +124,27 @@ impl Values {
 
     /// The settings of an org's Fabric CA.
     pub fn ca(&self, domain: &str) -> CaSettings {
-        self.of_one(domain, "ca")
+        self.org_component(domain, "ca")
     }
 
     /// The settings of an org's CLI pod.
     pub fn cli(&self, domain: &str) -> CliSettings {
-        self.of_one(domain, "cli")
+        self.org_component(domain, "cli")
     }
 
     /// The settings of an org's chaincodes.
     pub fn chaincode(&self, domain: &str) -> ChaincodeSettings {
-        self.of_one(domain, "chaincode")
+        self.org_component(domain, "chaincode")
     }
 
     /// The settings of a component that each org has once.
-    fn of_one<T: DeserializeOwned + Default>(&self, domain: &str, key: &str) -> T {
+    fn org_component<T: DeserializeOwned + Default>(&self, domain: &str, key: &str) -> T {
         merged([self.tree.get(key), self.of_org(domain, key)])
     }
 
-    /// The settings that `ca`, `cli` or `chaincode` of an org share with nodes.
-    pub fn pod_of(&self, domain: &str, component: &str) -> NodeSettings {
+    /// The pod settings of an org's `component`, such as `ca`, `cli` or `chaincode`, merged with
+    /// `defaults`. Only the fields that the component shares with nodes are meaningful.
+    pub fn org_pod(&self, domain: &str, component: &str) -> NodeSettings {
         merged([
             self.tree.get("defaults"),
             self.tree.get(component),
@@ -148,7 +153,7 @@ impl Values {
         ])
     }
 
-    /// Only the `discoveryPort` of a node.
+    /// The `discoveryPort` setting of a node; `None` if no level sets it.
     pub fn discovery_port(
         &self,
         component: &str,
@@ -159,7 +164,7 @@ impl Values {
         merged(levels.map(|level| level?.get("discoveryPort")))
     }
 
-    /// Only the `expose` settings of a node.
+    /// The `expose` settings of a node. `component` is `peer` or `orderer`.
     pub fn exposure(&self, component: &str, domain: &str, hostname: &str) -> ExposureSettings {
         let levels = self
             .levels(component, domain, hostname)
@@ -170,20 +175,21 @@ impl Values {
 
     /// The settings of an org's gateway.
     pub fn gateway(&self, domain: &str) -> GatewaySettings {
-        self.of_one(domain, "gateway")
+        self.org_component(domain, "gateway")
     }
 
-    /// The settings of `jobs` or `operator` in a namespace with the orgs of these domains. That pod
-    /// acts for all of them, so it gets their `defaults` only if they agree.
-    pub fn pod_for(&self, domains: &[&str], component: &str) -> NodeSettings {
+    /// The pod settings of `jobs` or `operator` in a namespace with the orgs of these domains. That
+    /// pod acts for all of the orgs, so it gets their `defaults` only if these are equal.
+    pub fn agent_pod(&self, domains: &[&str], component: &str) -> NodeSettings {
         match domains {
-            [first, ..] if self.have_equal_defaults(domains) => self.pod_of(first, component),
+            [first, ..] if self.have_equal_defaults(domains) => self.org_pod(first, component),
             _ => self.pod(component),
         }
     }
 
-    /// Where one of these orgs chooses its machines, if [`Self::pod_for`] can run on others, and the
-    /// user has not chosen any for it.
+    /// The place of an org's `nodeSelector` or `affinity` that the pod of `jobs` or `operator` does
+    /// not get, because the `defaults` of the orgs in its namespace differ. `None` if there is no
+    /// such setting, or if the user has chosen machines for that `component`.
     pub fn unmet_placement(&self, domains: &[&str], component: &str) -> Option<Place> {
         let placement = |level: Option<&YamlNode>| {
             let mut set = ["nodeSelector", "affinity"]
@@ -211,13 +217,14 @@ impl Values {
         })
     }
 
-    /// The settings that a component without an org, such as `kafka`, shares with nodes.
+    /// The pod settings of a component without an org, such as `kafka`, merged with `defaults`.
+    /// Only the fields that the component shares with nodes are meaningful.
     pub fn pod(&self, component: &str) -> NodeSettings {
         merged([self.tree.get("defaults"), self.tree.get(component)])
     }
 
-    /// The place of the first setting under a key of an org.
-    pub fn written(&self, domain: &str, key: &str) -> Option<&Place> {
+    /// The place of the first setting under `orgs.<domain>.<key>`; `None` if the user has set none.
+    pub fn org_setting_place(&self, domain: &str, key: &str) -> Option<&Place> {
         written(self.of_org(domain, key)?)
     }
 
@@ -259,8 +266,8 @@ fn written(node: &YamlNode) -> Option<&Place> {
     }
 }
 
-/// Makes the variables of the user's containers text, as those of `extraEnv` are. Only the tree
-/// still has the spelling of `1.10` and `yes`.
+/// Marks the `env` values of the user's extra containers as strings, like the values of `extraEnv`.
+/// This is done in the tree, because only the tree still has the spelling of `1.10` and `yes`.
 fn quote_variables(node: &mut YamlNode, path: &[&str]) {
     match &mut node.content {
         YamlContent::Mapping(entries) => {

@@ -25,7 +25,7 @@ pub use exposure::{ExposureSettings, NodePortSettings, RouteParentSettings};
 pub use gateway::GatewaySettings;
 pub use levels::{Values, check};
 pub use network_policies::NetworkPolicySettings;
-pub use nulls::take_back;
+pub use nulls::reset_null_settings;
 pub use operations::{
     DashboardSettings, MetricsSettings, MonitoringSettings, OperationsSettings,
     OperationsTlsSettings, PrometheusRuleSettings, ServiceMonitorSettings,
@@ -44,13 +44,14 @@ use serde::Deserialize;
 use std::path::Path;
 use std::sync::OnceLock;
 
-/// The embedded file with every default.
+/// The text of fabkube's embedded values.yaml, which has the default of every setting.
 pub const DEFAULTS: &str = include_str!("../../../../../values.yaml");
 
-/// The file name of defaults in problems.
+/// The file name that problems show for a default value.
 pub const DEFAULTS_NAME: &str = "values.yaml (fabkube's defaults)";
 
-/// The defaults as a tree. They never change, so each process parses them once.
+/// The embedded defaults as a tree, parsed once per process. `None` if they are invalid YAML, which
+/// is reported.
 pub fn defaults(problems: &mut Problems) -> Option<YamlNode> {
     static TREE: OnceLock<YamlNode> = OnceLock::new();
     if let Some(tree) = TREE.get() {
@@ -71,11 +72,12 @@ pub fn is_default<T>(setting: &Spanned<T>) -> bool {
     setting.place.name() == DEFAULTS_NAME
 }
 
-/// The whole file.
+/// The content of values.yaml. fabkube's embedded values.yaml explains each setting.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Settings {
     pub network: NetworkSettings,
+    /// The kubeconfig context that commands use. Empty: the current context.
     pub kube_context: String,
     pub common_labels: Ordered<Spanned<String>>,
     pub common_annotations: Ordered<Spanned<String>>,
@@ -89,7 +91,9 @@ pub struct Settings {
     pub node_ports: NodePortSettings,
     pub openshift: OpenshiftSettings,
     pub external_secrets: ExternalSecretsSettings,
+    /// The registry, pull policy and pull secrets for all images.
     pub image: RegistrySettings,
+    /// The settings for all pods, which components, orgs and nodes can override.
     pub defaults: PlacementSettings,
     pub peer: PeerSettings,
     pub orderer: OrdererSettings,
@@ -98,6 +102,7 @@ pub struct Settings {
     pub kafka: KafkaSettings,
     pub zookeeper: ZooKeeperSettings,
     pub chaincode: ChaincodeSettings,
+    /// The settings of the nodes' operations port.
     pub operations: OperationsSettings,
     pub monitoring: MonitoringSettings,
     pub ca: CaSettings,
@@ -109,12 +114,15 @@ pub struct Settings {
     pub operator: OperatorSettings,
     pub backup: BackupSettings,
     pub patches: Vec<Spanned<PatchSettings>>,
+    /// The settings for single orgs, by Domain. Loading replaces an org's other names with its
+    /// Domain.
     pub orgs: Ordered<Spanned<OrgSettings>>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CertificateSettings {
+    /// How long new certificates of nodes and users are valid, such as `90d` or `1y`.
     pub lifetime: Spanned<String>,
 }
 
@@ -134,10 +142,13 @@ pub struct FabricSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct NamespaceSettings {
     pub mode: Spanned<VariantName<NamespaceMode>>,
+    /// The namespace for `mode: single`.
     pub name: Spanned<String>,
-    /// By Name or Domain of the org.
+    /// The namespace of each org for `mode: per-org`, by the org's Name or Domain.
     pub of: Ordered<Spanned<String>>,
+    /// The namespaces in which fabkube may create Services that redirect to other parties' nodes.
     pub partners: Vec<Spanned<String>>,
+    /// Whether the manifests include the Namespace objects.
     pub create: Spanned<bool>,
 }
 
@@ -150,8 +161,10 @@ pub struct OpenshiftSettings {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ExternalSecretsSettings {
+    /// The name of the SecretStore or ClusterSecretStore.
     pub store: Spanned<String>,
     pub kind: Spanned<VariantName<SecretStoreKind>>,
+    /// The prefix of all keys in the store.
     pub prefix: Spanned<String>,
 }
 
@@ -196,11 +209,12 @@ macro_rules! node_section {
 }
 
 node_section! {
-    /// All orderers, or the orderers of an org.
+    /// `orderer` in values.yaml: the settings of all orderers, or of an org's orderers.
     OrdererSettings {}
 }
 
-/// The same with the settings that only peers have.
+/// Declares a section with the settings of all nodes, those that only peers have, and additional
+/// ones.
 macro_rules! peer_section {
     ($(#[$doc:meta])* $name:ident { $($field:ident: $type:ty,)* }) => {
         node_section! {
@@ -217,11 +231,12 @@ macro_rules! peer_section {
 }
 
 peer_section! {
-    /// All peers, or the peers of an org.
+    /// `peer` in values.yaml: the settings of all peers, or of an org's peers.
     PeerSettings {}
 }
 peer_section! {
-    /// One node. `resolve` reports the settings of peers if it is an orderer.
+    /// The settings of one peer or orderer. `resolve` reports settings that only peers have if they
+    /// are set for an orderer.
     NodeSettings {
         couchdb: Option<Spanned<CouchDbSettings>>,
     }
@@ -250,6 +265,7 @@ macro_rules! ensemble_section {
 }
 
 ensemble_section! {
+    /// `kafka` in values.yaml. If `create` is false, someone else runs the brokers.
     KafkaSettings { create: bool, }
 }
 ensemble_section! {
@@ -270,15 +286,20 @@ pub struct ServiceAccountSettings {
     pub annotations: Ordered<Spanned<String>>,
 }
 
+/// `hsm` in values.yaml: the PKCS#11 token that has a node's private key.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct HsmSettings {
+    /// The path of the PKCS#11 library in the container.
     pub library: Spanned<String>,
+    /// The label of the token.
     pub label: Spanned<String>,
+    /// The name of the Secret with the token's user PIN.
     pub pin_secret: Spanned<String>,
 }
 
-/// The fields of Kubernetes. A value is always read as text.
+/// An environment variable of a container, with the fields of Kubernetes. Its value is always read
+/// as text.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct EnvSettings {
@@ -291,8 +312,10 @@ pub struct EnvSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct CouchDbSettings {
     pub image: ImageSettings,
+    /// The name of CouchDB's administrator.
     pub user: Spanned<String>,
     pub log_level: Spanned<VariantName<CouchDbLogLevel>>,
+    /// Additional settings for CouchDB's configuration file, by section.
     pub config: FreeMap,
     pub extra_env: Vec<Spanned<EnvSettings>>,
     pub resources: ResourceSettings,
@@ -304,6 +327,7 @@ pub struct CouchDbSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct ExternalCouchDbSettings {
     pub address: Spanned<String>,
+    /// The name of the user's Secret with CouchDB's `username` and `password`.
     pub existing_secret: Spanned<String>,
 }
 
@@ -316,7 +340,7 @@ pub struct ImageSettings {
     pub digest: Spanned<String>,
 }
 
-/// The fields of Kubernetes, with quantities as text.
+/// The resource requests and limits of a container: quantities as text, by resource name.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct ResourceSettings {
@@ -324,7 +348,7 @@ pub struct ResourceSettings {
     pub limits: Ordered<Spanned<String>>,
 }
 
-/// The fields of Kubernetes.
+/// A toleration of a pod, with the fields of Kubernetes.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct TolerationSettings {
@@ -348,21 +372,26 @@ pub struct ConnectionProfileSettings {
     pub enabled: bool,
 }
 
+/// An entry of `orgs` in values.yaml, which overrides the general settings for one org.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct OrgSettings {
+    /// The prefix for the names of the org's objects. Empty: derived from its Name in
+    /// crypto-config.yaml.
     pub name: Spanned<String>,
+    /// The settings for all pods of the org.
     pub defaults: PlacementSettings,
     pub peer: PeerSettings,
     pub orderer: OrdererSettings,
-    /// Only for peer orgs.
+    /// The settings of the Service for all peers of the org. Only peer orgs may have them.
     pub gateway: Option<Spanned<GatewaySettings>>,
     pub couchdb: CouchDbSettings,
     pub ca: CaSettings,
     pub chaincode: ChaincodeSettings,
     pub cli: CliSettings,
+    /// The settings for single nodes, by hostname.
     pub nodes: Ordered<Spanned<NodeSettings>>,
-    /// By the part of their names before the `@`.
+    /// The org's named users, by the part of their names before the `@`.
     pub users: Ordered<Spanned<UserSettings>>,
 }
 
@@ -370,6 +399,8 @@ pub struct OrgSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct UserSettings {
     pub role: Spanned<VariantName<UserRole>>,
+    /// The attributes in the user's certificate, by name, for access control in chaincodes.
     pub attributes: Ordered<Spanned<String>>,
+    /// The namespace in which an application gets the user's keys as a Secret.
     pub secret_namespace: Spanned<String>,
 }

@@ -8,9 +8,14 @@ use serde::Deserialize;
 #[serde(default, rename_all = "camelCase")]
 pub struct NetworkPolicySettings {
     pub enabled: Spanned<bool>,
+    /// Who may connect to peers, gateways, orderers and Fabric CAs. Empty: everyone.
     pub clients: Vec<Spanned<FreeMap>>,
+    /// Who may connect to the nodes' operations ports.
     pub monitoring: Vec<Spanned<FreeMap>>,
+    /// Who may connect to the orderers' admin port.
     pub admins: Vec<Spanned<FreeMap>>,
+    /// Who may connect to the peers' chaincode port.
     pub chaincodes: Vec<Spanned<FreeMap>>,
+    /// The external consenters that may connect to the orderers.
     pub consenters: Vec<Spanned<FreeMap>>,
 }

@@ -7,7 +7,7 @@ use crate::yaml::{self, Shape, YamlContent, YamlNode};
 /// default or more general value again. Keeps nulls of map entries, which remove the more general
 /// entry, and nulls of unknown keys, which are reported later. An error means a mistake in the
 /// `Settings` struct.
-pub fn take_back(values: &mut YamlNode) -> Result<(), String> {
+pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
     if values.has_null() {
         settings(values, &yaml::shape::<Settings>()?);
     }

@@ -17,6 +17,7 @@ pub struct StatsdSettings {
     pub address: Spanned<String>,
 }
 
+/// `operations` in values.yaml: the port at which nodes serve health checks and metrics.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct OperationsSettings {
@@ -27,6 +28,8 @@ pub struct OperationsSettings {
 #[serde(default, rename_all = "camelCase")]
 pub struct OperationsTlsSettings {
     pub enabled: bool,
+    /// The name of the user's Secret with Prometheus's client certificate and its CA. Empty: nodes
+    /// accept the client certificates of their org's TLS CA.
     pub client_secret: Spanned<String>,
 }
 
@@ -52,6 +55,7 @@ pub struct ServiceMonitorSettings {
 pub struct PrometheusRuleSettings {
     pub enabled: Spanned<bool>,
     pub labels: Ordered<Spanned<String>>,
+    /// How many days before a certificate expires the alert begins.
     pub certificate_days: Spanned<i64>,
 }
 

@@ -7,11 +7,12 @@ use serde::Deserialize;
 #[serde(default, rename_all = "camelCase")]
 pub struct PatchSettings {
     pub target: Option<TargetSettings>,
-    /// A strategic merge or a JSON patch, also as text.
+    /// A strategic merge patch or a JSON patch, written as YAML data or as a string.
     pub patch: Spanned<Free>,
 }
 
-/// An empty field matches every object.
+/// The `target` of a patch, which selects the objects to change. An empty field matches every
+/// object.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct TargetSettings {

@@ -26,7 +26,8 @@ macro_rules! pod_section {
 pub(super) use pod_section;
 
 pod_section! {
-    /// `defaults`, for the pods of all components.
+    /// `defaults` in values.yaml: the scheduling, security contexts, labels and annotations of the
+    /// pods of all components.
     PlacementSettings {
         pod_anti_affinity: Spanned<VariantName<PodAntiAffinity>>,
         topology_spread_constraints: Vec<Spanned<FreeMap>>,

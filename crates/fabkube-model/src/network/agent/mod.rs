@@ -13,8 +13,8 @@ use crate::{advice, command};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A pod mounts each administrator's `msp` and `tls` below this folder and the name of the org's
-/// MSP Secret. Common names are not unique: orderers and peers can have the same domain.
+/// The folder in which an agent mounts the administrators' `msp` and `tls`, each below the name of
+/// the org's MSP Secret. Common names are not unique: orderers and peers can have the same domain.
 pub const KEYS: &str = "/etc/fabkube";
 
 /// Where the CronJob mounts the claim for backups.
@@ -26,34 +26,35 @@ pub const PORT: u16 = 9443;
 /// What values.yaml says about agents.
 #[derive(Clone, Debug)]
 pub struct AgentConfig {
-    /// Of fabkube, if the user has built one.
+    /// The image of fabkube itself; `None` if values.yaml names none.
     pub image: Option<Image>,
+    /// The operator's settings; `None` unless it is enabled.
     pub operator: Option<Operator>,
     /// Whether the manifests have Jobs, and the administrators' keys for them.
     pub has_jobs: bool,
-    /// `operator.allow`.
-    pub allowed: BTreeSet<String>,
+    /// The IDs of the destructive changes that the operator or a Job may make: `operator.allow`.
+    pub allowed_changes: BTreeSet<String>,
     pub backups: BackupConfig,
 }
 
 /// The operators of all namespaces.
 #[derive(Clone, Debug)]
 pub struct Operator {
-    /// For each namespace with orgs.
+    /// The operator's Deployment in each namespace with orgs, by namespace.
     pub workloads: BTreeMap<String, Workload>,
     pub service_monitor: Option<ServiceMonitor>,
 }
 
-/// One pod.
+/// A pod that acts as administrator: the operator, a Job, a flow or a scheduled backup.
 #[derive(Clone, Debug, Serialize)]
 pub struct Agent {
     #[serde(flatten)]
     pub kind: AgentKind,
     #[serde(flatten)]
     pub workload: Workload,
-    /// The name of its ServiceAccount and of its bundle. All runs of flows have the same.
+    /// The name of the agent's ServiceAccount and of its bundle. All runs of flows have the same.
     pub account: String,
-    /// For `fabkube agent`, without the bundle and its checksum.
+    /// The arguments for `fabkube agent`, without the bundle and its checksum.
     pub arguments: Vec<String>,
     /// The orgs whose administrators' keys it mounts.
     #[serde(skip)]
@@ -61,31 +62,32 @@ pub struct Agent {
     pub grants: Vec<Grant>,
 }
 
-/// What starts an agent.
+/// The kind of an agent, which decides the Kubernetes object that starts its pod.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum AgentKind {
-    /// A Deployment.
+    /// The operator, which runs as a Deployment.
     Operator {
         port: u16,
         service_monitor: Option<Box<ServiceMonitor>>,
-        /// Those of its PrometheusRule, if it has one.
+        /// The labels of the operator's PrometheusRule; `None` if it has none.
         rule_labels: Option<Labels>,
     },
-    /// A Job that runs the loop.
+    /// A Job that runs the reconciliation loop in fabkube's own image.
     Job,
     /// A Job that runs scripts in published images.
     Scripts {
         /// The image of the network's peers, if it has any.
         peer_image: Option<Image>,
     },
-    /// Of Argo.
+    /// An Argo Workflow, for one run of `fabkube flow`.
     Workflow,
-    /// A CronJob.
+    /// The CronJob of scheduled backups.
     Backup {
         schedule: String,
-        /// The claim for backups, and where it is mounted.
+        /// The PersistentVolumeClaim that stores the backups; `None` if they go elsewhere.
         claim: Option<String>,
+        /// Where `claim` is mounted.
         path: &'static str,
     },
 }
@@ -93,15 +95,16 @@ pub enum AgentKind {
 /// One run of `fabkube flow`.
 #[derive(Clone, Debug)]
 pub struct Flow {
-    /// The only chaincodes that it deploys, by name. `None`: all.
+    /// The names of the only chaincodes that the flow deploys; `None` for all.
     pub chaincodes: Option<BTreeSet<String>>,
-    /// The suffix of its name, different in each run.
-    pub mark: String,
-    /// In seconds.
-    pub timeout: u64,
+    /// The suffix of the flow's name, different in each run.
+    pub name_suffix: String,
+    /// How long the flow may take, in seconds.
+    pub timeout_seconds: u64,
 }
 
-/// `what` needs the image, and the command `instead` does not.
+/// The problem that `what` needs an image of fabkube, and values.yaml names none. Its help suggests
+/// the command `instead`, which works without one.
 pub fn missing_image(what: &str, instead: &command::SuggestedCommand) -> Problem {
     let help = advice!(
         "in a clone of fabkube, run `docker build -t fabkube:dev .`, load the image (`kind load \
@@ -127,7 +130,7 @@ pub fn needs_admin_for_backups(org: &Org) -> bool {
 }
 
 impl Network {
-    /// The namespaces of orgs, in their order.
+    /// The namespaces that contain at least one org, in the order of `namespaces`.
     pub fn org_namespaces(&self) -> Vec<&str> {
         let all = self.namespaces.iter().map(|namespace| &*namespace.name);
         all.filter(|namespace| self.orgs_in(namespace).next().is_some())
@@ -140,7 +143,7 @@ impl Network {
             .filter(move |org| org.namespace == namespace)
     }
 
-    /// One for each namespace with orgs, if the operator is enabled.
+    /// The operator's agent in each namespace with orgs; empty unless the operator is enabled.
     pub fn operators(&self) -> Vec<Agent> {
         let Some(operator) = &self.agents.operator else {
             return Vec::new();
@@ -167,7 +170,8 @@ impl Network {
         })
     }
 
-    /// One for each namespace with orgs, if the manifests have Jobs. Their names lack the digest.
+    /// The Job's agent in each namespace with orgs; empty if the manifests have no Jobs. Their
+    /// names still lack the digest at the end.
     pub fn jobs(&self) -> Vec<Agent> {
         if !self.agents.has_jobs {
             return Vec::new();
@@ -202,7 +206,7 @@ impl Network {
     pub fn flows(&self, flow: &Flow, image: &Image) -> Vec<Agent> {
         let mut arguments = vec![
             names::FLOW.to_owned(),
-            format!("--timeout={}s", flow.timeout),
+            format!("--timeout={}s", flow.timeout_seconds),
         ];
         let mut what = "chaincodes";
         match &flow.chaincodes {
@@ -216,7 +220,7 @@ impl Network {
                     .map(|name| format!("--chaincode={name}")),
             ),
         }
-        let name = names::job(&self.name, what, &flow.mark);
+        let name = names::job(&self.name, what, &flow.name_suffix);
         self.in_each_namespace(|namespace| Agent {
             kind: AgentKind::Workflow,
             workload: self.job(&name, namespace, names::FLOW, image),
@@ -227,7 +231,8 @@ impl Network {
         })
     }
 
-    /// Adds the administrators and the rights of each namespace to its agent.
+    /// Creates an agent with `agent_in` for each namespace with orgs, and adds its administrators
+    /// and its rights.
     fn in_each_namespace(&self, agent_in: impl Fn(&str) -> Agent) -> Vec<Agent> {
         let mut agents = Vec::new();
         for namespace in self.org_namespaces() {
@@ -239,7 +244,8 @@ impl Network {
         agents
     }
 
-    /// The CronJob, if backups have a schedule.
+    /// The agent of the backup CronJob; `None` if backups have no schedule, or fabkube has no
+    /// image.
     pub fn scheduled_backup(&self) -> Option<Agent> {
         let BackupConfig { store, schedule } = &self.agents.backups;
         let (schedule, image) = schedule.as_ref().zip(self.agents.image.as_ref())?;

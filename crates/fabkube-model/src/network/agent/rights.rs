@@ -5,13 +5,13 @@ use crate::network::backup::BackupLocation;
 use crate::network::{Network, Org, names};
 use serde::Serialize;
 
-/// A Role and its binding.
+/// A Role for an agent, and its RoleBinding.
 #[derive(Clone, Debug, Serialize)]
 pub struct Grant {
     pub name: String,
     pub namespace: String,
     pub rules: Vec<RoleRule>,
-    /// The namespaces in which the agent's account gets it.
+    /// The namespaces whose agents' ServiceAccounts are bound to the Role.
     pub subjects: Vec<String>,
 }
 
@@ -21,7 +21,7 @@ pub struct Grant {
 pub struct RoleRule {
     api_groups: [&'static str; 1],
     resources: Vec<&'static str>,
-    /// `None`: all objects.
+    /// The names of the objects that the rule covers; `None` for all objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     resource_names: Option<Vec<String>>,
     verbs: Vec<&'static str>,
@@ -30,7 +30,7 @@ pub struct RoleRule {
 }
 
 impl RoleRule {
-    /// `resources` and `verbs` are separated by spaces.
+    /// A rule for all objects of some resources. `resources` and `verbs` are separated by spaces.
     fn new(group: &'static str, resources: &'static str, verbs: &'static str) -> Self {
         Self {
             api_groups: [group],
@@ -48,7 +48,8 @@ impl RoleRule {
         }
     }
 
-    /// Like [`Self::only`], for objects of each node in the namespace.
+    /// Limits the rule to these names, like [`Self::only`], and notes that they follow from the
+    /// nodes in the namespace.
     fn only_of_nodes(self, names: impl IntoIterator<Item = String>) -> Self {
         Self {
             is_for_nodes: true,
@@ -56,7 +57,7 @@ impl RoleRule {
         }
     }
 
-    /// The names of its objects if they follow from the list of nodes, and otherwise none.
+    /// The rule's `resourceNames` if they follow from the list of nodes; otherwise empty.
     pub fn names_for_nodes(&self) -> &[String] {
         match &self.resource_names {
             Some(names) if self.is_for_nodes => names,
@@ -90,12 +91,12 @@ fn lease() -> [RoleRule; 2] {
     ]
 }
 
-/// For bundles, records and signatures.
+/// The right to read ConfigMaps, for bundles, records and signatures.
 fn config_maps() -> RoleRule {
     RoleRule::new("", "configmaps", "get list")
 }
 
-/// For an observation, and for the Lease.
+/// The rights to observe the network and to hold the Lease.
 fn observe() -> Vec<RoleRule> {
     let rules = [
         config_maps(),
@@ -106,8 +107,8 @@ fn observe() -> Vec<RoleRule> {
     rules.into_iter().chain(lease()).collect()
 }
 
-/// For the operator, a Job or a flow: its rights in its own namespace, and those of the other
-/// namespaces' agents there.
+/// The Roles in the namespace of the operator, a Job or a flow: one with the agent's own rights,
+/// and one for the agents of the other namespaces, if there are any.
 pub(super) fn of_agent(network: &Network, agent: &Agent) -> Vec<Grant> {
     let name = &agent.account;
     let namespace = &*agent.workload.namespace;
@@ -164,7 +165,7 @@ fn list_nodes() -> Vec<RoleRule> {
     ]
 }
 
-/// The name of one kind of note for each channel.
+/// The name of one kind of ConfigMap, such as the record, for each channel.
 fn notes(network: &Network, name: fn(&str, &str) -> String) -> impl Iterator<Item = String> {
     network
         .channels
@@ -187,7 +188,8 @@ fn of_scripts(network: &Network) -> Vec<RoleRule> {
     rules
 }
 
-/// The Secrets of Fabric CAs are not among these rights.
+/// The rights that the loop needs in its own namespace. They do not cover the Secrets of Fabric
+/// CAs.
 fn of_loop(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let of_nodes = nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
@@ -211,7 +213,7 @@ fn of_loop(network: &Network, namespace: &str) -> Vec<RoleRule> {
     rules
 }
 
-/// For scheduled backups, in each namespace with workloads.
+/// The Roles of scheduled backups, one in each namespace with workloads.
 pub(super) fn of_backup(network: &Network, name: &str) -> Vec<Grant> {
     let mut namespaces = network.org_namespaces();
     let first = namespaces.first().copied().unwrap_or_default();

@@ -25,7 +25,7 @@ const LINES: &[(u32, u32)] = &[
     (3, 1),
 ];
 
-/// The paths of the keys of one file in one version.
+/// The known keys of core.yaml or orderer.yaml in one Fabric version, each as a path.
 pub(crate) struct Keys(Vec<Vec<&'static str>>);
 
 /// The path in a line of a list, if the version has this key.
@@ -37,7 +37,7 @@ fn path(line: &'static str, version: FabricVersion) -> Option<Vec<&'static str>>
     is_included.then_some(path)
 }
 
-/// The meaning of a path in a file.
+/// What a path names in core.yaml or orderer.yaml.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum KeyMatch {
     /// A key, or something within its value.
@@ -64,8 +64,8 @@ impl Keys {
         ))
     }
 
-    /// Looks up a path. As in Fabric, upper and lower case are the same.
-    pub(crate) fn fit(&self, path: &[&str]) -> KeyMatch {
+    /// Whether a path names a key, a section or nothing known. As in Fabric, case is ignored.
+    pub(crate) fn look_up(&self, path: &[&str]) -> KeyMatch {
         let fitting: Vec<&Vec<&str>> = self.0.iter().filter(|key| fits(key, path)).collect();
         if fitting.iter().any(|key| key.len() <= path.len()) {
             KeyMatch::Key
@@ -86,7 +86,7 @@ impl Keys {
         names
     }
 
-    /// The first path that ends with a name.
+    /// The first known path that ends with `name`, joined with dots; `None` if there is none.
     pub(crate) fn named(&self, name: &str) -> Option<String> {
         self.0.iter().find_map(|key| {
             let at = key
@@ -123,7 +123,7 @@ mod tests {
             ("peer.deliveryclient.policy", KeyMatch::Unknown),
         ] {
             assert_eq!(
-                core.fit(&path.split('.').collect::<Vec<_>>()),
+                core.look_up(&path.split('.').collect::<Vec<_>>()),
                 fit,
                 "{path}"
             );
@@ -145,7 +145,7 @@ mod tests {
         ] {
             let keys = Keys::of(Role::Orderer, version.parse().unwrap()).unwrap();
             let words: Vec<&str> = path.split('.').collect();
-            assert_eq!(keys.fit(&words), fit, "{path} in {version}");
+            assert_eq!(keys.look_up(&words), fit, "{path} in {version}");
         }
         assert!(Keys::of(Role::Orderer, FabricVersion::new(2, 6, 0)).is_none());
     }

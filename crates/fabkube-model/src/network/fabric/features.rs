@@ -27,8 +27,8 @@ pub struct Features {
     /// of the TLS certificate (1.4.9 and 2.2.1; `detectSelfID` in
     /// `orderer/consensus/etcdraft/consenter.go`).
     pub raft_knows_keys: bool,
-    /// The same for the signing certificates of BFT consenters (3.1.2;
-    /// `orderer/consensus/smartbft/consenter.go`).
+    /// Orderers identify BFT consenters by their public key; earlier releases compare every byte of
+    /// the signing certificate (3.1.2; `orderer/consensus/smartbft/consenter.go`).
     pub bft_knows_keys: bool,
     /// Peers support the chaincode lifecycle with approvals (`_lifecycle`), and external builders.
     pub lifecycle: bool,

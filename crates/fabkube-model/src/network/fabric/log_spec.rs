@@ -7,7 +7,7 @@ use crate::network::FabricVersion;
 /// The environment variable with the specification.
 pub(crate) const VARIABLE: &str = "FABRIC_LOGGING_SPEC";
 
-/// Fabric knows these in lower and in upper case (flogging's `levels.go`).
+/// The log levels, which Fabric accepts in lower and in upper case (flogging's `levels.go`).
 const LEVELS: [&str; 11] = [
     "payload", "debug", "info", "notice", "warn", "warning", "error", "critical", "dpanic",
     "panic", "fatal",

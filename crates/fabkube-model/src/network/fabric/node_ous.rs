@@ -17,7 +17,7 @@ pub enum NodeOus {
 }
 
 impl NodeOus {
-    /// Whether certificates of such an org carry roles.
+    /// Whether the certificates of an org of this kind carry roles.
     pub fn has_roles(self, kind: OrgKind) -> bool {
         match self {
             NodeOus::Off => false,

@@ -1,8 +1,8 @@
 //! Sizes, numbers and durations as Fabric reads them in configtx.yaml (fabric
 //! `common/viperutil/config_util.go`, Go's `time.ParseDuration`).
 
-/// A number, or a size with a unit (`99 MB`, `512KB`): bytes. Units are powers of 1024, and a
-/// leading 0 means octal, as in Go.
+/// Parses a number, or a size with a unit (`99 MB`, `512KB`), into bytes. Units are powers of 1024,
+/// and a leading 0 means octal, as in Go. Fails for invalid text, and from 4 GB.
 pub(crate) fn size(text: &str) -> Result<u32, String> {
     let reason =
         || format!("invalid value `{text}`: write a whole number; sizes can end with KB, MB or GB");

@@ -90,7 +90,7 @@ impl FromStr for FabricVersion {
     }
 }
 
-/// Unlike `str::parse`, this refuses a leading `+`.
+/// Parses a number. Unlike `str::parse`, this refuses a leading `+`.
 fn parse_digits(text: &str) -> Option<u32> {
     if text.starts_with('+') {
         return None;
@@ -99,8 +99,9 @@ fn parse_digits(text: &str) -> Option<u32> {
 }
 
 impl FabricVersion {
-    /// The version of a node, a record or a backup. Unlike `parse`, this accepts lines that only a
-    /// newer fabkube knows, so that the checks against downgrades see them.
+    /// Parses the version that a node, a record or a backup reports; `None` if it is invalid.
+    /// Unlike `parse`, this accepts release lines that only a newer fabkube knows, so that the
+    /// checks against downgrades see them.
     pub fn observed(text: &str) -> Option<Self> {
         let parts = text.trim_start_matches('v').split('.').map(parse_digits);
         match parts.collect::<Option<Vec<_>>>()?[..] {
@@ -109,7 +110,8 @@ impl FabricVersion {
         }
     }
 
-    /// The newest known patch release of its line, if this version is newer.
+    /// The newest patch release of this version's line that fabkube knows, if this version is newer
+    /// than that; otherwise `None`.
     pub fn known_before(self) -> Option<Self> {
         newest_patch(self.major, self.minor).filter(|newest| *newest < self)
     }
@@ -165,10 +167,11 @@ const CAPABILITIES: &[(Level, &str, (u32, u32))] = &[
     (Level::Application, "V2_5", (2, 5)),
 ];
 
-/// A range of release lines. `until` is the last one; `None` if it has no end.
+/// An inclusive range of Fabric release lines, each as `(major, minor)`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Span {
     pub since: (u32, u32),
+    /// The last release line in the range; `None` if the range has no end.
     pub until: Option<(u32, u32)>,
 }
 
@@ -187,7 +190,8 @@ impl Span {
         }
     }
 
-    /// `2.2..2.5` includes both ends; `2.2..` and `..2.5` are open on one side.
+    /// Parses a range: `2.2..2.5` includes both ends; `2.2..` and `..2.5` are open on one side.
+    /// `None` if it is invalid.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let (since, until) = text.split_once("..")?;
         let since = if since.is_empty() {
@@ -203,7 +207,7 @@ impl Span {
         Some(Self { since, until })
     }
 
-    /// Whether a release is in it.
+    /// Whether a release is in this range.
     pub(crate) fn has(self, version: FabricVersion) -> bool {
         let minor = (version.major, version.minor);
         self.since <= minor && self.until.is_none_or(|until| minor <= until)
@@ -238,6 +242,7 @@ const KEYS: &[(&str, Span)] = &[
 /// The defaults of a release's configtxgen, and what it requires.
 #[derive(Clone, Copy, Debug)]
 pub struct ConfigTxGen {
+    /// The default of `Orderer.Addresses`.
     pub addresses: &'static [&'static str],
     pub kafka_brokers: &'static [&'static str],
     pub snapshot_interval_size: u32,
@@ -334,8 +339,8 @@ fn span(table: &[(&str, Span)], name: &str) -> Option<Span> {
         .map(|(_, span)| *span)
 }
 
-/// The release to recommend for some features: the default if possible, else the newest. `None` if
-/// no release has them all.
+/// The release to recommend that is in all these ranges: the default if possible, else the newest.
+/// `None` if there is none.
 pub(crate) fn with_all(asked: &[Span]) -> Option<FabricVersion> {
     let mut candidates = [DEFAULT].into_iter().chain(NEWEST.iter().rev().copied());
     candidates.find(|version| asked.iter().all(|span| span.has(*version)))
@@ -347,8 +352,8 @@ pub(crate) const WITH_BFT: FabricVersion = FabricVersion::new(3, 1, 5);
 /// The release for files that have a system channel and need nothing newer than Fabric 1.4.
 pub(crate) const WITH_SYSTEM_CHANNEL: FabricVersion = FabricVersion::new(1, 4, 12);
 
-/// The oldest release that can be deployed: before, orderers refuse keys of 1.4.12, and nodes do
-/// not serve `/version`.
+/// The oldest release that can be deployed. Older orderers refuse keys in the orderer.yaml of
+/// 1.4.12, and older nodes do not serve `/version`.
 pub(crate) const OLDEST_DEPLOYED: FabricVersion = FabricVersion::new(1, 4, 5);
 
 /// The oldest release whose images also run on ARM machines (fabric#3847).

@@ -11,10 +11,10 @@ pub mod port {
     /// Where orderers reach each other, if not at their gRPC port.
     pub const ORDERER_CLUSTER: u16 = 7059;
     pub const FABRIC_CA: u16 = 7054;
-    /// For chaincodes that run as services.
+    /// The default port of chaincodes that run as services.
     pub const CHAINCODE: u16 = crate::input::sources::PORT;
     pub const OPERATIONS: u16 = 9443;
-    /// For a Docker that peers share, without TLS.
+    /// The port of a Docker that peers share, without TLS.
     pub const DOCKER: u16 = 2375;
     pub const COUCHDB: u16 = 5984;
     pub const ZOOKEEPER: u16 = 2181;
@@ -30,7 +30,7 @@ pub mod port {
     }
 }
 
-/// A name in a form that can be compared: in lower case, without a dot at the end.
+/// A host name in a form that can be compared: in lower case, without a dot at the end.
 pub fn plain(name: &str) -> String {
     name.trim_end_matches('.').to_ascii_lowercase()
 }
@@ -77,7 +77,7 @@ pub fn namespace_of(host: &str) -> Option<&str> {
 }
 
 /// The hosts by which a program is reached within its own pod.
-pub fn itself() -> [String; 2] {
+pub fn loopback_hosts() -> [String; 2] {
     ["localhost", "127.0.0.1"].map(str::to_owned)
 }
 

@@ -1,9 +1,9 @@
 //! The parts of an image's name, as container runtimes read them
 //! (github.com/distribution/reference).
 
-/// The registry at the beginning of a repository on Docker Hub, and the rest. Such an image cannot
-/// be pulled, because Docker Hub contains no other registries. A private registry may have such
-/// paths, as a mirror of others.
+/// Splits a repository that begins with another registry, although `registry` is Docker Hub, into
+/// that registry and the rest; otherwise `None`. Such an image cannot be pulled, because Docker Hub
+/// contains no other registries. A private registry may have such paths, as a mirror of others.
 pub(crate) fn registry_within<'t>(text: &'t str, registry: &str) -> Option<(&'t str, &'t str)> {
     let is_hub = matches!(
         registry.split('/').next(),

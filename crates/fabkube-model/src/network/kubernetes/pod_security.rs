@@ -40,7 +40,8 @@ const BASELINE_SELINUX_TYPES: &[&str] = &[
     "container_kvm_t",
     "container_engine_t",
 ];
-/// Before Kubernetes 1.30, AppArmor profiles were set by annotations of pods, which still apply.
+/// The prefix of the pod annotations that set AppArmor profiles before Kubernetes 1.30. They still
+/// apply.
 pub(crate) const APPARMOR_ANNOTATION: &str = "container.apparmor.security.beta.kubernetes.io/";
 const MAY_ESCALATE: &str = "no `allowPrivilegeEscalation: false`";
 const KEEPS_CAPABILITIES: &str = "no `capabilities: {drop: [ALL]}`";
@@ -54,15 +55,15 @@ pub(crate) fn plain_volumes() -> String {
     )
 }
 
-/// The parts of a pod that a level does not allow.
+/// The parts of a pod that the Pod Security levels `baseline` and `restricted` do not allow.
 #[derive(Debug, Default)]
-pub(crate) struct Found {
+pub(crate) struct PodSecurityViolations {
     beyond_baseline: Vec<&'static str>,
     beyond_restricted: Vec<&'static str>,
 }
 
-impl Found {
-    /// The strictest level that allows it.
+impl PodSecurityViolations {
+    /// The strictest Pod Security level that allows the pod.
     pub(crate) fn level(&self) -> PodSecurity {
         if !self.beyond_baseline.is_empty() {
             PodSecurity::Privileged
@@ -73,7 +74,7 @@ impl Found {
         }
     }
 
-    /// What the next stricter level does not allow.
+    /// What the pod has that the next stricter level does not allow, as text for a message.
     pub(crate) fn reasons(&self) -> String {
         let reasons = if self.beyond_baseline.is_empty() {
             &self.beyond_restricted
@@ -98,8 +99,8 @@ const BASELINE_SYSCTLS: &[&str] = &[
     "net.ipv4.tcp_syncookies",
 ];
 
-/// Checks a whole pod template.
-pub(crate) fn of_pod(template: &Free) -> Found {
+/// Finds the Pod Security violations in a whole pod template.
+pub(crate) fn of_pod(template: &Free) -> PodSecurityViolations {
     let spec = template.get("spec");
     let context = spec.get("securityContext");
     let maps = |field| {
@@ -120,7 +121,7 @@ pub(crate) fn of_pod(template: &Free) -> Found {
         .chain(context.entries().map(of_overrides))
         .chain(profiles.map(|(_, profile)| of_apparmor(profile.text().unwrap_or_default())));
 
-    let mut found = Found::default();
+    let mut found = PodSecurityViolations::default();
     for part in parts {
         found.beyond_baseline.extend(part.beyond_baseline);
         found.beyond_restricted.extend(part.beyond_restricted);
@@ -139,16 +140,18 @@ pub(crate) fn of_pod(template: &Free) -> Found {
     found
 }
 
-/// Checks a container in a pod that itself meets the strictest level.
-pub(crate) fn of_container(container: &FreeMap) -> Found {
+/// Finds the Pod Security violations of a container, in a pod that itself meets the strictest
+/// level.
+pub(crate) fn of_container(container: &FreeMap) -> PodSecurityViolations {
     let context = container
         .get("securityContext")
         .map_or(NOTHING, |context| &context.value);
     with_context(container, context)
 }
 
-/// Checks fields that replace those of a `securityContext` that meets the strictest level.
-pub(crate) fn of_overrides(fields: &FreeMap) -> Found {
+/// Finds the Pod Security violations in fields that replace those of a `securityContext` that meets
+/// the strictest level.
+pub(crate) fn of_overrides(fields: &FreeMap) -> PodSecurityViolations {
     let context = Free::Map(fields.clone());
     let mut found = with_context(&FreeMap::default(), &context);
     found.beyond_restricted.retain(|reason| match *reason {
@@ -159,7 +162,7 @@ pub(crate) fn of_overrides(fields: &FreeMap) -> Found {
     found
 }
 
-fn with_context(container: &FreeMap, context: &Free) -> Found {
+fn with_context(container: &FreeMap, context: &Free) -> PodSecurityViolations {
     let added: Vec<&str> = context
         .get("capabilities")
         .get("add")
@@ -228,7 +231,7 @@ fn with_context(container: &FreeMap, context: &Free) -> Found {
         beyond_restricted.push("`runAsUser: 0`");
     }
 
-    Found {
+    PodSecurityViolations {
         beyond_baseline,
         beyond_restricted,
     }
@@ -257,11 +260,11 @@ fn calls_another_host(container: &FreeMap) -> bool {
     asking.any(|way| way.get("host").text().is_some_and(|host| !host.is_empty()))
 }
 
-/// Checks an AppArmor profile from an annotation.
-pub(crate) fn of_apparmor(profile: &str) -> Found {
+/// Finds the Pod Security violations of an AppArmor profile from an annotation.
+pub(crate) fn of_apparmor(profile: &str) -> PodSecurityViolations {
     let is_baseline =
         profile.is_empty() || profile == "runtime/default" || profile.starts_with("localhost/");
-    let mut found = Found::default();
+    let mut found = PodSecurityViolations::default();
     if !is_baseline {
         found
             .beyond_baseline
@@ -270,9 +273,9 @@ pub(crate) fn of_apparmor(profile: &str) -> Found {
     found
 }
 
-/// Checks a volume.
-pub(crate) fn of_volume(volume: &FreeMap) -> Found {
-    let mut found = Found::default();
+/// Finds the Pod Security violations of a volume.
+pub(crate) fn of_volume(volume: &FreeMap) -> PodSecurityViolations {
+    let mut found = PodSecurityViolations::default();
     for (source, _) in volume
         .iter()
         .filter(|(key, value)| key.value != "name" && value.value != Free::Null)

@@ -1,5 +1,5 @@
-//! Finds misspelt fields, wrong types and invalid quantities in Kubernetes' own structures, to report them with their
-//! line. The cluster checks everything else.
+//! Finds misspelt fields, wrong types and invalid quantities in Kubernetes' own structures, to
+//! report them with their line. The cluster checks everything else.
 
 use super::quantity::quantity;
 use crate::diag::{Code, Problems, near};
@@ -8,9 +8,9 @@ use crate::yaml::{Free, FreeMap, Spanned};
 
 const STRUCTURES: &str = include_str!("structures.txt");
 const RESOURCES: [&str; 4] = ["cpu", "ephemeral-storage", "memory", "storage"];
-/// In bytes. A smaller size lacks its unit, or has `m` for `Mi`.
+/// The smallest plausible size, in bytes. A smaller one lacks its unit, or has `m` for `Mi`.
 const SMALLEST_SIZE: f64 = 1024.0 * 1024.0;
-/// Such a number lacks its `m`.
+/// The number of CPU cores from which an amount probably lacks its `m`.
 const TOO_MANY_CORES: f64 = 200.0;
 const BRACKETS: [char; 4] = ['[', ']', '{', '}'];
 
@@ -39,7 +39,7 @@ pub(crate) fn check(problems: &mut Problems, structure: &str, entries: &FreeMap)
     }
 }
 
-/// `kind` is a type as structures.txt writes it.
+/// Reports a value that does not have the type `kind`, which is written as in structures.txt.
 fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<Free>) {
     let inner = kind.trim_matches(BRACKETS);
     match (kind, &value.value) {
@@ -50,7 +50,7 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
         | ("scalar", Free::Float(_))
         | ("bool", Free::Bool(_)) => {}
         ("quantity", _) => {
-            let text = value.single().unwrap_or_default();
+            let text = value.scalar_text().unwrap_or_default();
             check_quantity(key, &Spanned::new(text, value.place.clone()), problems);
         }
         ("int", Free::Float(number)) if number.fract() == 0.0 => {}
@@ -62,7 +62,7 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
         ("{quantity}", Free::Map(entries)) => {
             for (name, amount) in entries.iter() {
                 if !matches!(amount.value, Free::Null) {
-                    let text = amount.single().unwrap_or_default();
+                    let text = amount.scalar_text().unwrap_or_default();
                     check_resource(name, &Spanned::new(text, amount.place.clone()), problems);
                 }
             }
@@ -95,8 +95,8 @@ pub(crate) fn check_resource(
     check_quantity(name, amount, problems);
 }
 
-/// Reports an amount that Kubernetes refuses, or with which no pod can run. `key` is its resource or
-/// field, such as `memory`.
+/// Reports an amount that Kubernetes refuses, or with which no pod can run. `key` is its resource
+/// or field, such as `memory`.
 fn check_quantity(key: &str, amount: &Spanned<String>, problems: &mut Problems) {
     let is_size = ["ephemeral-storage", "memory", "sizeLimit", "storage"].contains(&key);
     let message = match quantity(amount) {

@@ -28,7 +28,8 @@ pub(super) fn pod_template(object: &Value) -> Option<&Value> {
     Some(path.iter().fold(object, |value, key| &value[key]))
 }
 
-/// The first part that differs although it must stay, in words: "the label `app`".
+/// The first part of an object that a patch has changed although it must not, in words: "the label
+/// `app`". `None` if all changes are allowed.
 pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> {
     let mut free: Vec<&[&str]> = vec![&["metadata", "labels"], &["metadata", "annotations"]];
     free.extend(template_path(before));
@@ -148,7 +149,7 @@ fn mounts_by_container(pod: &Value) -> BTreeMap<&str, &Value> {
         .collect()
 }
 
-/// As the container runtime reads it: from the root, and without `..`.
+/// A volume mount's path as the container runtime reads it: from the root, and without `..`.
 fn mount_path(mount: &Value) -> PathBuf {
     let mut path = PathBuf::from("/");
     for part in mount["mountPath"].as_str().unwrap_or_default().split('/') {

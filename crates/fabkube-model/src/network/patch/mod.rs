@@ -22,21 +22,22 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 pub struct Patch {
     target: PatchTarget,
     body: Body,
-    /// Whether the images in the manifests may differ from those in the model.
+    /// Whether the patch mentions `image`, so that the images in the manifests may differ from
+    /// those in the model.
     pub may_set_images: bool,
     pub place: Place,
 }
 
 #[derive(Clone, Debug)]
 enum Body {
-    /// Without the fields that only name the object.
+    /// A strategic merge patch, without the fields that only name the object.
     Merge(Value),
-    /// RFC 6902.
+    /// A JSON patch (RFC 6902).
     Json(Vec<PatchOperation>),
 }
 
 impl Patch {
-    /// Fails if it is invalid for any object.
+    /// Parses an entry of `patches`. Fails for mistakes that do not depend on the patched object.
     pub(super) fn new(settings: &Spanned<PatchSettings>) -> Result<Self, Problem> {
         let place = &settings.place;
         let invalid = |reason: &str, help: &str| {
@@ -49,7 +50,7 @@ impl Patch {
                      /metadata/labels/team, value: ledger}`, under `patch`";
         let mut data = match &settings.patch.value {
             Free::Text(text) => {
-                yaml::written(text).map_err(|(_, reason)| invalid(&reason, forms))?
+                yaml::written_document(text).map_err(|(_, reason)| invalid(&reason, forms))?
             }
             written => written.data_with_nulls(),
         };
@@ -95,7 +96,7 @@ impl Patch {
         })
     }
 
-    /// Whether its target selects an object.
+    /// Whether the patch's target selects an object.
     pub fn matches(&self, object: &Value) -> bool {
         self.target.matches(object)
     }
@@ -124,7 +125,7 @@ impl Patch {
         }
         let before = std::mem::replace(object, patched);
         if object["kind"] == "Service"
-            && let Some(spec) = Free::at(&object["spec"], &self.place).entries()
+            && let Some(spec) = Free::from_value(&object["spec"], &self.place).entries()
         {
             structures::check(problems, "ServiceSpec", spec);
         }
@@ -162,7 +163,7 @@ impl Patch {
         if old == new {
             return None;
         }
-        let [old, new] = [old, new].map(|template| Free::at(template, &self.place));
+        let [old, new] = [old, new].map(|template| Free::from_value(template, &self.place));
         structures::check(problems, "PodTemplateSpec", new.entries()?);
 
         let found = pod_security::of_pod(&new);

@@ -1,4 +1,4 @@
-//! What a patch easily leaves behind, and Kubernetes refuses.
+//! Checks a patched object for mistakes that patches easily cause, and that Kubernetes refuses.
 
 use super::limits::{items, pod_template, template_path};
 use crate::network::names;

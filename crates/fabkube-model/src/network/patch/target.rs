@@ -5,10 +5,10 @@ use crate::input::values::TargetSettings;
 use crate::yaml::{Spanned, Value};
 use regex::bytes::{Regex, RegexBuilder};
 
-/// All its parts must match.
+/// The conditions that select the objects of a patch. An object must meet all of them.
 #[derive(Clone, Debug)]
 pub(super) struct PatchTarget {
-    /// For the fields of [`identity`]; `None` matches everything.
+    /// A pattern for each field of [`identity`]; `None` matches everything.
     patterns: [Option<Regex>; 5],
     labels: Vec<Requirement>,
     annotations: Vec<Requirement>,
@@ -18,7 +18,7 @@ pub(super) struct PatchTarget {
 #[derive(Clone, Debug)]
 struct Requirement {
     key: String,
-    /// `None` accepts any value.
+    /// The values that the key may have; `None` accepts any value.
     values: Option<Vec<String>>,
     is_negated: bool,
 }
@@ -61,7 +61,8 @@ impl PatchTarget {
         })
     }
 
-    /// The object that a strategic merge names itself; `None` if it lacks a kind or a name.
+    /// The target for the object that a strategic merge patch names itself; `None` if the patch
+    /// lacks a kind or a name.
     pub(super) fn named_in(patch: &Value) -> Option<Self> {
         let identity @ [_, _, kind, name, _] = identity(patch);
         if kind.is_empty() || name.is_empty() {

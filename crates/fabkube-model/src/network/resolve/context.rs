@@ -19,22 +19,26 @@ use time::Duration;
 /// What every step of `resolve` reads, and where it reports problems.
 pub(crate) struct Context<'a> {
     pub inputs: &'a Inputs,
+    /// The lock file of the last run.
     pub lock: &'a Lock,
-    /// It decides which steps and checks run, but never what a step builds.
+    /// How much of the network the command needs. The stage decides which steps and checks run, but
+    /// never what a step builds.
     pub stage: Stage,
-    /// `network.name` of values.yaml.
+    /// The network's name: `network.name` of values.yaml.
     pub network: String,
     /// The cluster's DNS domain, `cluster.local` in most clusters.
     pub cluster_domain: String,
     pub addressing: Addressing,
     pub tls: Tls,
+    /// How long new certificates are valid: `certificates.lifetime` of values.yaml.
     pub certificate_lifetime: Duration,
-    /// The version that the user set; otherwise one that fits the files.
+    /// The Fabric version that the user set; otherwise one that fits the files.
     pub version: FabricVersion,
     /// The channels that the files define.
     pub wanted: WantedChannels<'a>,
     /// The addresses that other parties declared for their nodes.
     pub others: OtherNodes,
+    /// All problems that have been reported so far.
     pub problems: RefCell<Problems>,
 }
 
@@ -102,7 +106,8 @@ impl<'a> Context<'a> {
         problems.report_at_both(code, places, message, help);
     }
 
-    /// Adds a problem that several things can have: see [`Problems::push_listed`].
+    /// Adds a problem that several things can have, so that one message lists them all. `thing` is
+    /// this one's entry in the list (see [`Problems::push_listed`]).
     pub(crate) fn report_listed(&self, problem: Problem, thing: &str) {
         self.problems.borrow_mut().push_listed(problem, thing);
     }
@@ -142,7 +147,7 @@ impl<'a> Context<'a> {
         errors.map(|problem| problem.code).collect()
     }
 
-    /// Stops where an error was reported.
+    /// Fails with `Stop` if any error has been reported so far.
     pub(crate) fn stop_on_errors(&self) -> Result<(), Stop> {
         self.problems.borrow().stop_on_errors()
     }
@@ -152,8 +157,8 @@ impl<'a> Context<'a> {
         self.inputs.hosts == AddressForm::AsWritten
     }
 
-    /// Runs a step. If only keys are needed, its problems are dropped, and so is its result after an
-    /// error.
+    /// Runs a step whose mistakes must not prevent generating keys. At the stage `Keys`, the step's
+    /// problems are dropped, and after an error its result is replaced by the default.
     pub(crate) fn optional_for_keys<T: Default>(&self, step: impl FnOnce() -> T) -> T {
         if self.stage > Stage::Keys {
             return step();
@@ -169,7 +174,8 @@ impl<'a> Context<'a> {
     }
 }
 
-/// The cluster's DNS domain.
+/// Reads the cluster's DNS domain from values.yaml, without a trailing dot. Adds a problem if it is
+/// invalid.
 pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
     let domain = &values.settings.cluster_domain;
     if domain.is_empty()
@@ -192,7 +198,7 @@ pub(super) fn tls_setting(inputs: &Inputs) -> Option<&Spanned<bool>> {
         .and_then(|network| network.content.tls_enabled.as_ref())
 }
 
-/// TLS is on unless PIVT's `tlsEnabled` switches it off.
+/// Whether the network uses TLS: it does unless PIVT's `tlsEnabled` switches it off.
 fn tls(inputs: &Inputs) -> Tls {
     if tls_setting(inputs).is_some_and(|tls| !tls.value) {
         Tls::Off
@@ -201,8 +207,8 @@ fn tls(inputs: &Inputs) -> Tls {
     }
 }
 
-/// `addressing` of values.yaml; else PIVT's `useActualDomains`; else the lock file, which knows
-/// what existing keys need.
+/// How nodes are addressed: by `addressing` of values.yaml; else by PIVT's `useActualDomains`; else
+/// by the lock file, which knows what existing keys need.
 fn addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressing {
     let given = &inputs.values.settings.addressing;
     let actual_domains = inputs

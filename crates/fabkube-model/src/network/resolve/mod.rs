@@ -35,8 +35,9 @@ use roster::Roster;
 pub use wanted::named_version;
 use workloads::{agents, monitoring, orgs};
 
-/// Resolves the inputs. `previous` is the lock file of the last run, which keeps node ports and
-/// bootstrap nodes stable.
+/// Resolves the user's files into a [`Network`], as far as `stage` needs it. Adds all problems to
+/// `problems`, and fails if there is an error. `previous` is the lock file of the last run, which
+/// keeps node ports and bootstrap nodes stable.
 pub fn resolve(
     inputs: &Inputs,
     previous: &Lock,
@@ -49,7 +50,7 @@ pub fn resolve(
     network
 }
 
-/// Builds each value once, from the values before it.
+/// Builds each part of the network from the parts before it, and then checks the whole.
 fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let plan = NetworkLayout::new(cx);
     let orgs = orgs::build(cx, &plan);
@@ -74,12 +75,12 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
         agents: agents::settings(cx, &orgs),
         topic_replicas: plan
             .ordering
-            .by_kafka
+            .uses_kafka
             .then(|| kafka::topic_replicas(plan.kafka.as_ref())),
         monitoring: monitoring::network(cx, &orgs, plan.kafka.as_ref()),
         allotted_ports: plan.exposures.allotted,
         external_nodes: plan.external.nodes,
-        partner_namespaces: plan.external.namespaces,
+        partner_namespaces: plan.external.partner_namespaces,
         orgs,
         channels: plan.channels,
         chaincodes: plan.chaincodes.list,
@@ -101,7 +102,8 @@ fn patches(cx: &Context<'_>) -> Vec<Patch> {
 }
 
 /// Resolves a single organization of configtx.yaml, by its `Name` or `ID` there, or by its name or
-/// domain in crypto-config.yaml. With `profile`, it is looked up in that profile.
+/// domain in crypto-config.yaml. With `profile`, it is looked up in that profile. Fails if it is
+/// not found, or if `problems` has an error.
 pub fn organization(
     inputs: &Inputs,
     previous: &Lock,

@@ -22,7 +22,7 @@ struct OtherNode {
 }
 
 impl OtherNodes {
-    /// Reads the lock file.
+    /// Collects the addresses of external nodes from the lock file, and skips invalid ones.
     pub(crate) fn new(lock: &Lock) -> Self {
         let mut others = Self::default();
         for (dir, nodes) in &lock.external_nodes {

@@ -13,18 +13,24 @@ use crate::network::{Channel, Kafka, Stage};
 /// The decisions that pods are built from. It is never changed after [`NetworkLayout::new`].
 pub(super) struct NetworkLayout<'a> {
     pub roster: Roster<'a>,
+    /// How orderers start and reach each other.
     pub ordering: Ordering,
     pub exposures: Exposures,
+    /// The nodes of other parties that need a Service or a hosts file entry to be reached.
     pub external: ExternalNodes,
     pub channels: Vec<Channel>,
     pub endpoints: Endpoints,
+    /// The Kafka cluster that fabkube runs; `None` if it runs none, or before the stage
+    /// `Deployment`.
     pub kafka: Option<Kafka>,
+    /// The chaincode runtime of each org's peers.
     pub runtimes: Runtimes,
     pub chaincodes: Chaincodes,
 }
 
 impl<'a> NetworkLayout<'a> {
-    /// Builds each part from the parts before it.
+    /// Resolves orgs, addresses, channels, Kafka and chaincodes, each from the parts before it, and
+    /// reports their problems.
     pub(super) fn new(cx: &Context<'a>) -> Self {
         let roster = Roster::new(cx);
         let ordering = Ordering::new(cx);

@@ -25,7 +25,7 @@ pub(crate) fn in_context<T>(
 }
 
 /// Changes an existing network to use these Kafka brokers.
-pub(crate) fn order_by(cx: &Context<'_>, network: Network, brokers: &[&str]) -> Network {
+pub(crate) fn with_kafka_brokers(cx: &Context<'_>, network: Network, brokers: &[&str]) -> Network {
     let mut network = network;
     for orderer in network
         .channels

@@ -8,7 +8,8 @@ use crate::diag::{Code, Place, Problem, Problems};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
-/// The library that reads a file, and what it reads it into.
+/// The Go YAML library whose behavior fabkube imitates for a file. It decides about merges (`<<`),
+/// duplicate keys, and words such as `yes`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {
     /// yaml.v2 into maps, as Fabric 1.4 to 2.5 read configtx.yaml: of keys and merges, the last one
@@ -123,7 +124,7 @@ impl Entries {
         self.list.push((key, value));
     }
 
-    /// yaml.v2: keys and merges apply in the order written.
+    /// Adds entries as yaml.v2 does: keys and merges apply in the order written.
     fn decode(
         &mut self,
         entries: Vec<(YamlNode, YamlNode)>,
@@ -201,7 +202,8 @@ impl Entries {
         }
     }
 
-    /// v4: a map's own key wins, then the first merged map that has the key.
+    /// Adds entries as yaml v4 does: a map's own key wins, then the first merged map that has the
+    /// key.
     fn collect(
         &mut self,
         entries: Vec<(YamlNode, YamlNode)>,

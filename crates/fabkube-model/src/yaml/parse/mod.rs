@@ -12,8 +12,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
-/// The most values in a file with expanded aliases, against files that grow exponentially (go-yaml
-/// has such a limit, too).
+/// The maximum number of values in a file with expanded aliases. It stops files that grow
+/// exponentially (go-yaml has such a limit, too).
 const MOST_VALUES: usize = 1_000_000;
 /// The most levels of nested values. It also limits the recursion of all functions on trees.
 const MOST_LEVELS: usize = 100;
@@ -72,7 +72,7 @@ impl Built {
     }
 }
 
-/// An incomplete collection.
+/// A list or map whose end has not been parsed yet.
 struct Open {
     built: Built,
     /// The last key, if its value has not been read yet.
@@ -373,13 +373,14 @@ fn columns(span: Span) -> Range<usize> {
     }
 }
 
-/// go-yaml refuses control characters other than tabs and line ends (readerc.go).
+/// Whether go-yaml refuses a character, as it does control characters other than tabs and line ends
+/// (readerc.go).
 fn is_forbidden(c: char) -> bool {
     (c.is_control() && !matches!(c, '\t' | '\n' | '\r' | '\u{85}'))
         || matches!(c, '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
-/// `!!str` for `tag:yaml.org,2002:str`, as go-yaml's `shortTag`.
+/// The short form of a tag, like go-yaml's `shortTag`: `!!str` for `tag:yaml.org,2002:str`.
 fn short(tag: &Tag) -> String {
     let long = format!("{}{}", tag.handle, tag.suffix);
     match long.strip_prefix("tag:yaml.org,2002:") {

@@ -15,6 +15,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug)]
 pub struct Rules {
     pub keys: KeyMatching,
+    /// What happens to a key that the struct does not have.
     pub unknown: Unknown,
     pub typing: Typing,
     /// The library that decides what `yes` and `010` mean.
@@ -28,7 +29,7 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// For fabkube's own files: an unknown key is an error.
+    /// The rules for fabkube's own files: keys are case-sensitive, and an unknown key is an error.
     pub const STRICT: Rules = Rules {
         keys: KeyMatching::Exact,
         unknown: Unknown::Error,
@@ -52,9 +53,9 @@ pub enum KeyMatching {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unknown {
     Ignore,
-    /// FK0105: cryptogen ignores it.
+    /// The key is ignored with a warning (FK0105), for files in which cryptogen ignores it.
     Warn,
-    /// FK0104: configtxgen refuses the file.
+    /// The key is an error (FK0104), as it is for configtxgen.
     Error,
 }
 
@@ -69,12 +70,12 @@ pub enum Typing {
     Weak,
 }
 
-/// Reads a struct from a tree with applied merges ([`YamlNode::merged`]). It collects all problems: a
-/// wrong value is reported (FK0103) and replaced by the default of its type; an unknown key is
-/// reported according to the rules and ignored. Null means an absent key in a struct, and a default
-/// value in a list or map (in configtx.yaml, it is absent there, too). Returns `None` only if no
-/// value could be built, because a field without a default is missing or a type's own `Deserialize`
-/// failed (FK0103). The struct must not have `deny_unknown_fields`.
+/// Reads a struct from a tree with applied merges ([`YamlNode::merged`]), and collects all
+/// problems. A wrong value is reported (FK0103) and replaced by the default of its type; an unknown
+/// key is reported according to the rules and ignored. Null means an absent key in a struct, and a
+/// default value in a list or map (in configtx.yaml, it is absent there, too). Returns `None` only
+/// if no value could be built, because a field without a default is missing or a type's own
+/// `Deserialize` failed (FK0103). The struct must not have `deny_unknown_fields`.
 pub fn read<T: DeserializeOwned>(
     node: &YamlNode,
     rules: Rules,
@@ -101,7 +102,8 @@ pub fn read<T: DeserializeOwned>(
     }
 }
 
-/// Reads a tree, or a part of one, that was read before. It reports no problems again.
+/// Reads a struct like [`read`], but discards all problems. Use it for a tree, or a part of one,
+/// whose problems were already reported.
 pub fn read_again<T: DeserializeOwned>(node: &YamlNode, rules: Rules) -> Option<T> {
     read(node, rules, &mut Problems::new())
 }
@@ -162,17 +164,19 @@ pub(super) struct Failure {
     pub message: String,
     /// The path and place of the innermost value concerned.
     pub found: Option<(String, Place)>,
-    /// It follows from a problem that has already been reported.
+    /// Whether the failure follows from a problem that has already been reported.
     pub reported: bool,
 }
 
 impl Failure {
+    /// Records the path and place of the value that failed, unless an inner value has done so.
     pub(super) fn at(mut self, node: &YamlNode, path: Path<'_>) -> Self {
         self.found
             .get_or_insert_with(|| (path.to_string(), node.place.clone()));
         self
     }
 
+    /// Marks the failure as the consequence of a problem that has already been reported.
     pub(super) fn reported(mut self) -> Self {
         self.reported = true;
         self

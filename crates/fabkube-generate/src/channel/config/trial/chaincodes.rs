@@ -19,7 +19,8 @@ use fabric_proto::configtx::ConfigGroup;
 
 const LIFECYCLE: &str = "/Channel/Application/LifecycleEndorsement";
 
-/// Reports the chaincodes of a channel that accepts no definitions.
+/// Returns a problem for each chaincode that needs a definition, if the channel lacks the
+/// capability `V2_0` for that.
 pub(crate) fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Problem> {
     let mut found = Vec::new();
     for Defined { chaincode, .. } in definitions(network, channel) {
@@ -56,7 +57,8 @@ pub(crate) fn try_capabilities(network: &Network, channel: &Channel) -> Vec<Prob
     found
 }
 
-/// Reports the chaincodes for which the identities do not satisfy the policies in `root`.
+/// Returns a problem for each chaincode that cannot be deployed or endorsed in a channel, because
+/// the `identities` do not satisfy the policies in its configuration `root`.
 pub(crate) fn try_chaincodes(
     network: &Network,
     channel: &Channel,
@@ -73,7 +75,8 @@ pub(crate) fn try_chaincodes(
     }
     let root = with_able_partners(root, channel);
     let evaluator = PolicyEvaluator::new(&root, identities, certificates);
-    // The channel has a warning for that, and an error would stand in the way of a revocation.
+    // If the channel rejects one of the project's identities, it already gets a warning, and an
+    // error here would block a revocation.
     let own = evaluator.signers(
         &[
             IdentityKind::Orderer,
@@ -117,7 +120,8 @@ fn definitions<'a>(network: &'a Network, channel: &Channel) -> Vec<Defined<'a>> 
     defined(&all, Some(&channel.name))
 }
 
-/// Other companies keep their own policy `Endorsement`, so the files may have an outdated one.
+/// A copy of `root` in which the policy `Endorsement` of each other company is always satisfied.
+/// They maintain that policy themselves, so the files may have an outdated one.
 fn with_able_partners(root: &ConfigGroup, channel: &Channel) -> ConfigGroup {
     let mut root = root.clone();
     for member in channel.config.application_orgs() {
@@ -133,7 +137,7 @@ fn with_able_partners(root: &ConfigGroup, channel: &Channel) -> ConfigGroup {
     root
 }
 
-/// One chaincode in one channel.
+/// The trial of one chaincode in one channel.
 struct Trial<'a> {
     evaluator: &'a PolicyEvaluator<'a>,
     network: &'a Network,
@@ -141,7 +145,7 @@ struct Trial<'a> {
     defined: Defined<'a>,
 }
 
-/// Why something fails.
+/// Why a step of a deployment or an endorsement fails, and how to fix it.
 struct Obstacle {
     reason: String,
     help: String,
@@ -150,7 +154,10 @@ struct Obstacle {
 impl Trial<'_> {
     /// Finds the first step of a deployment that fails.
     fn deploy(&self) -> Result<(), Obstacle> {
-        let Defined { chaincode, of } = self.defined;
+        let Defined {
+            chaincode,
+            channel: of,
+        } = self.defined;
         if !is_bft(self.evaluator.root) {
             let orderers = self
                 .evaluator
@@ -176,7 +183,8 @@ impl Trial<'_> {
         Ok(())
     }
 
-    /// Peers approve no collection with a stranger (fabric `core/chaincode/lifecycle/scc.go`).
+    /// Fails if a collection names an MSP that is not in the channel, because peers would not
+    /// approve it (fabric `core/chaincode/lifecycle/scc.go`).
     fn check_members(&self, collection: &Collection) -> Result<(), Obstacle> {
         let mut strangers = collection.policy.msp_ids();
         for member in self.channel.config.application_orgs() {
@@ -197,7 +205,8 @@ impl Trial<'_> {
         })
     }
 
-    /// Each of the project's orgs approves if its peers join, even if they do not run the chaincode.
+    /// Checks that a member can approve the definition. Each of the project's orgs approves if its
+    /// peers join, even if they do not run the chaincode.
     fn approve(&self, member: &MemberOrg) -> Result<(), Obstacle> {
         let org = member
             .org()
@@ -232,7 +241,10 @@ impl Trial<'_> {
     }
 
     fn commit(&self) -> Result<(), Obstacle> {
-        let Defined { chaincode, of } = self.defined;
+        let Defined {
+            chaincode,
+            channel: of,
+        } = self.defined;
         let of_collections = chaincode
             .collections
             .iter()
@@ -275,9 +287,10 @@ impl Trial<'_> {
         })
     }
 
-    /// The peers that run the chaincode must satisfy an endorsement policy.
+    /// Checks that the peers that run the chaincode satisfy an endorsement policy. `what` names the
+    /// transaction in the message.
     fn endorse(&self, what: &str, endorsement: Option<&Endorsement>) -> Result<(), Obstacle> {
-        let peers = self.endorsers(&self.defined.of.orgs);
+        let peers = self.endorsers(&self.defined.channel.orgs);
         let (policy, is_met) = match endorsement {
             Some(Endorsement::Signature(Policy::Signature(rule))) => {
                 (rule.to_string(), signs(&peers, &signature_policy(rule)))
@@ -303,9 +316,12 @@ impl Trial<'_> {
         })
     }
 
-    /// What fails after the chaincode is deployed.
+    /// The problems that appear only after the deployment: with endorsements and with private data.
     fn warnings(&self) -> Vec<Problem> {
-        let Defined { chaincode, of } = self.defined;
+        let Defined {
+            chaincode,
+            channel: of,
+        } = self.defined;
         let mut found = Vec::new();
         if let Err(obstacle) = self.endorse("a transaction", of.endorsement.as_ref()) {
             found.push(self.problem(Code::CannotEndorse, "be endorsed", obstacle));
@@ -325,7 +341,8 @@ impl Trial<'_> {
         found
     }
 
-    /// The endorsing peer does not count itself (fabric `gossip/privdata/distributor.go`).
+    /// The problem of a collection with too few peers for its `requiredPeerCount`. The endorsing
+    /// peer does not count itself (fabric `gossip/privdata/distributor.go`).
     fn distribute(&self, collection: &Collection) -> Option<Problem> {
         let Policy::Signature(rule) = &collection.policy else {
             return None;
@@ -363,7 +380,8 @@ impl Trial<'_> {
         )
     }
 
-    /// An administrator of one of `orgs` must pass the ACL of a resource.
+    /// Checks that an administrator of one of `orgs` passes the ACL of a resource. `default` is the
+    /// policy for a resource without an ACL.
     fn call(&self, orgs: &[OrgId], resource: &str, default: &str) -> Result<(), Obstacle> {
         let policy = acl(self.evaluator.root, resource, default);
         self.any_satisfies(
@@ -377,7 +395,8 @@ impl Trial<'_> {
         })
     }
 
-    /// One of the signers must satisfy a policy without help, if there are any.
+    /// Checks that one of the signers satisfies a policy with only its own signature. Also succeeds
+    /// if there are no signers.
     fn any_satisfies(
         &self,
         signers: &[&ChannelSigner],
@@ -450,7 +469,7 @@ fn msp_ids<'a>(signers: &[&'a ChannelSigner]) -> Vec<&'a str> {
     signers.iter().map(|signer| &*signer.msp_id).collect()
 }
 
-/// Says that some peers do not satisfy the policy for something.
+/// The reason for a message: `what` needs `policy`, which these peers cannot satisfy.
 fn unmet(what: &str, policy: &str, peers: &[&ChannelSigner]) -> String {
     let mut orgs = Vec::new();
     for org in peers.chunk_by(|one, other| one.msp_id == other.msp_id) {

@@ -18,9 +18,11 @@ use std::rc::Rc;
 /// How many identities of each kind [`Assumption::Generous`] gives an organization.
 const MANY: usize = 8;
 
-/// What a project knows about those who use a channel. It contains no secrets.
+/// The project's identities and endorsement policies, with which a channel's configuration is
+/// tried. It contains no secrets.
 #[derive(Clone, PartialEq, Message)]
-pub(crate) struct Known {
+pub(crate) struct TrialInputs {
+    /// The project's nodes and users that act in the channel.
     #[prost(message, repeated, tag = "1")]
     pub identities: Vec<Identity>,
     /// The encoded `ApplicationPolicy` of each chaincode, by its name.
@@ -33,9 +35,10 @@ pub(crate) struct Known {
 pub(crate) struct Identity {
     #[prost(string, tag = "1")]
     pub msp_id: String,
+    /// The number of the [`IdentityKind`].
     #[prost(enumeration = "IdentityKind", tag = "2")]
     pub kind: i32,
-    /// As PEM.
+    /// The identity's signing certificate, as PEM.
     #[prost(bytes = "vec", tag = "3")]
     pub certificate: Vec<u8>,
 }
@@ -53,33 +56,38 @@ pub enum IdentityKind {
 /// What has to be assumed about identities that the project does not have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Assumption {
+    /// Only the project's own identities exist.
     Nothing,
-    /// Each other company has one identity of each kind, with the role for that.
+    /// Each other company has one identity of each kind, with the usual role for that kind.
     Usual,
-    /// They have many, with any role that their MSP can give them. So do the project's
-    /// organizations, for the kinds of which they have none.
+    /// Each other company has many identities of each kind, with any role that its MSP can give
+    /// them. So do the project's organizations, for the kinds of which they have none.
     Generous,
 }
 
-/// An identity in one configuration.
+/// A real or assumed identity, with the roles that one configuration gives it.
 #[derive(Clone)]
 pub(super) struct ChannelSigner {
     pub msp_id: String,
     pub kind: IdentityKind,
-    /// Empty if the channel does not accept it.
+    /// The roles that the channel gives the identity. Empty if the channel does not accept it.
     roles: BTreeSet<PrincipalRole>,
     certificate: Option<Certificate>,
     exists_if: Assumption,
 }
 
-/// A configuration with all who may act in it.
+/// Evaluates the policies of one configuration with all real and assumed identities that may act in
+/// it.
 pub(super) struct PolicyEvaluator<'a> {
+    /// The root group of the configuration: `/Channel`.
     pub root: &'a ConfigGroup,
     /// The MSP IDs of the members of which the project has no identity.
-    pub others: BTreeSet<String>,
+    pub other_msp_ids: BTreeSet<String>,
+    /// The cache of parsed certificates.
     pub certificates: &'a OwnCertificates<'a>,
     signers: Vec<ChannelSigner>,
-    /// By the name of a policy, which can have a part for each organization.
+    /// The rules of the policies that were evaluated, by policy name. They are cached because a
+    /// policy can have a part for each organization.
     rules: Memo<String, Rc<Rule<Rc<DecodedPrincipal>>>>,
 }
 
@@ -111,7 +119,7 @@ impl<'a> PolicyEvaluator<'a> {
 
         let mut evaluator = Self {
             root,
-            others: BTreeSet::new(),
+            other_msp_ids: BTreeSet::new(),
             certificates,
             signers: Vec::new(),
             rules: Memo::new(),
@@ -133,7 +141,7 @@ impl<'a> PolicyEvaluator<'a> {
             .filter(|known| known.msp_id == msp_id)
             .collect();
         if own.is_empty() {
-            self.others.insert(msp_id.to_owned());
+            self.other_msp_ids.insert(msp_id.to_owned());
         }
 
         for &kind in &member.kinds {
@@ -221,7 +229,8 @@ fn with_other_keys(pems: &[Vec<u8>], known: &[Certificate]) -> Vec<Certificate> 
         .collect()
 }
 
-/// `msp` is `None` for Idemix, whose credentials state their roles.
+/// The roles that an assumed identity of this kind has. `msp` is `None` for Idemix, whose
+/// credentials state their roles.
 fn assumed_roles(
     msp: Option<&ChannelMsp<'_>>,
     kind: IdentityKind,
@@ -232,7 +241,7 @@ fn assumed_roles(
         IdentityKind::Client => (Client, &[]),
         IdentityKind::Admin => (Admin, &[Client]),
         IdentityKind::Peer => (Peer, &[]),
-        // Before Fabric 1.4.3, there was no role for them.
+        // Before Fabric 1.4.3, there was no role for orderers.
         IdentityKind::Orderer => (Orderer, &[Client, Peer]),
     };
     let mut roles = BTreeSet::from([usual]);
@@ -250,7 +259,8 @@ pub(super) fn signs(signers: &[&ChannelSigner], policy: &SignaturePolicyEnvelope
     rule.lacks(signers, |signer, who| signer.is(who)).is_none()
 }
 
-/// The principals are shared, because a policy can name a huge one many times.
+/// Decodes a signature policy into a rule. Nothing satisfies an invalid one. The principals are
+/// shared, because a policy can name a huge one many times.
 fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<DecodedPrincipal>> {
     let principals: Vec<_> = policy
         .identities
@@ -263,7 +273,7 @@ fn rule_of(policy: &SignaturePolicyEnvelope) -> Rule<Rc<DecodedPrincipal>> {
 }
 
 impl ChannelSigner {
-    /// A consenter of BFT, whose certificate the configuration has.
+    /// The signer for a BFT consenter, from its signing certificate `pem` in the configuration.
     pub(super) fn consenter(evaluator: &PolicyEvaluator<'_>, msp_id: &str, pem: &[u8]) -> Self {
         let root = evaluator.root;
         let config = orgs_in(root, "Orderer")
@@ -283,12 +293,12 @@ impl ChannelSigner {
         }
     }
 
-    /// Whether the channel accepts it at all.
+    /// Whether the channel accepts this identity in any role.
     pub(super) fn is_valid(&self) -> bool {
         !self.roles.is_empty()
     }
 
-    /// Whether the project lacks it.
+    /// Whether this identity is only assumed to exist, because the project does not have it.
     pub(super) fn is_assumed(&self) -> bool {
         self.exists_if != Assumption::Nothing
     }

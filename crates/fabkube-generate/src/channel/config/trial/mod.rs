@@ -9,7 +9,7 @@ mod requirements;
 mod undo;
 
 pub(crate) use chaincodes::{try_capabilities, try_chaincodes};
-pub(crate) use evaluator::{Identity, IdentityKind, Known};
+pub(crate) use evaluator::{Identity, IdentityKind, TrialInputs};
 pub(crate) use requirements::{
     ENDORSERS, ENDPOINTS, QUICK_ELECTION, SIGNED_SIZE, TIMEOUT, lacks_room,
 };
@@ -25,25 +25,33 @@ use requirements::Weight;
 use std::collections::BTreeMap;
 use undo::Undo;
 
-/// The reasons not to use a configuration.
+/// The reasons not to use a channel configuration, as its trial has found them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Objections {
-    /// The first reason why transactions or the undo are certain to fail.
+    /// The first reason why transactions, or the update that undoes the change, are certain to
+    /// fail. `None` if there is no such reason.
     pub fatal: Option<String>,
-    /// What may be fatal, or fails without being fatal. The keys identify these in every release.
+    /// Messages about what may be fatal, or fails without being fatal, each by a key that stays the
+    /// same in every release.
     pub doubts: BTreeMap<String, String>,
 }
 
-/// Tries the change from `before` to `after`. What has failed before is not held against it.
-pub(crate) fn objections(before: &ConfigGroup, after: &ConfigGroup, known: &Known) -> Objections {
+/// Tries the change from `before` to `after`, and returns what it would break. Failures that
+/// `before` already has do not count.
+pub(crate) fn objections(
+    before: &ConfigGroup,
+    after: &ConfigGroup,
+    known: &TrialInputs,
+) -> Objections {
     try_config(Some(before), after, known, &OwnCertificates::default())
 }
 
-/// Tries a change, or a new channel if there is no `before`.
+/// Tries the change from `before` to `after`, and returns what it would break. If `before` is
+/// `None`, tries `after` as a new channel.
 pub(crate) fn try_config(
     before: Option<&ConfigGroup>,
     after: &ConfigGroup,
-    known: &Known,
+    known: &TrialInputs,
     certificates: &OwnCertificates<'_>,
 ) -> Objections {
     let mut found = Objections::default();
@@ -62,14 +70,14 @@ pub(crate) fn try_config(
         .map(|requirement| (requirement.key, requirement.needs))
         .collect();
     // A user who admits a company expects the channel to rely on its identities.
-    let admits_others = old
-        .as_ref()
-        .is_none_or(|old| !new.others.is_subset(&old.others) && has_same_policies(old.root, after));
+    let admits_others = old.as_ref().is_none_or(|old| {
+        !new.other_msp_ids.is_subset(&old.other_msp_ids) && has_same_policies(old.root, after)
+    });
 
     for requirement in requirements::all(&new, known, &undo) {
         let needed_before = match former.get(&requirement.key) {
             Some(Some(needed)) => *needed,
-            // It was already impossible.
+            // The old configuration already fails this requirement.
             Some(None) => continue,
             None => Assumption::Usual,
         };
@@ -78,7 +86,7 @@ pub(crate) fn try_config(
             Some(needs) if needs <= needed_before => continue,
             Some(Assumption::Usual) if admits_others => continue,
             // Other companies have the identities that their own policies need.
-            Some(_) if before.is_none() && !new.others.is_empty() => continue,
+            Some(_) if before.is_none() && !new.other_msp_ids.is_empty() => continue,
             Some(_) => {
                 format!("{failure}; this would need identities that are not in your project")
             }
@@ -93,7 +101,7 @@ pub(crate) fn try_config(
     found
 }
 
-/// Whether the groups that both have are equal in their policies.
+/// Whether all groups that exist in both configurations have the same policies.
 fn has_same_policies(one: &ConfigGroup, other: &ConfigGroup) -> bool {
     let mut both = one
         .groups
@@ -115,7 +123,7 @@ fn policies(group: &ConfigGroup) -> impl Iterator<Item = (&String, &Option<Polic
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Places {
     pub channel: Place,
-    /// Each with the ways in which a message can name it.
+    /// The place of each org, with the texts by which a message can name it.
     orgs: Vec<([String; 2], Place)>,
 }
 
@@ -131,7 +139,7 @@ impl Places {
         }
     }
 
-    /// For a configuration that does not come from the files.
+    /// A single place for all problems, for a configuration that does not come from the files.
     pub(crate) fn only(place: &Place) -> Self {
         Self {
             channel: place.clone(),
@@ -147,7 +155,7 @@ impl Places {
 }
 
 impl Objections {
-    /// An error if it is fatal.
+    /// The error for the fatal objection; `None` if there is none.
     pub(crate) fn refusal(&self, channel: &str, places: &Places) -> Option<Problem> {
         let message = format!(
             "this configuration would break `{channel}`: {}",

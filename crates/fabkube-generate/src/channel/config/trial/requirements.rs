@@ -1,9 +1,11 @@
 //! What must be possible in a channel, and which policies and values decide that.
 
-use super::evaluator::{Assumption, ChannelSigner, IdentityKind, Known, PolicyEvaluator, signs};
+use super::evaluator::{
+    Assumption, ChannelSigner, IdentityKind, PolicyEvaluator, TrialInputs, signs,
+};
 use super::undo::Undo;
 use crate::channel::config::consensus::{
-    bft_options, consenters, is_bft, of_channel, raft_metadata,
+    bft_options, consensus_type_of, consenters, is_bft, raft_metadata,
 };
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_in, sections};
 use crate::channel::config::policy::{find, read_policy};
@@ -22,40 +24,51 @@ pub(super) const APPLICATION_READERS: &str = "/Channel/Application/Readers";
 pub(super) const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
 pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 
-/// Begins the keys of doubts about the endorsement of future chaincodes.
+/// The prefix of the keys of doubts about the endorsement of future chaincodes.
 pub(crate) const ENDORSERS: &str = "endorsers";
 
-/// The keys of the doubts that are not about policies.
+/// The key of the doubt that peers may find no orderer at the channel's endpoints.
 pub(crate) const ENDPOINTS: &str = "endpoints";
+/// The key of the doubt that Raft's elections take too long.
 pub(crate) const QUICK_ELECTION: &str = "quick election";
+/// The key of the doubt that clients give up before the orderers cut a block.
 pub(crate) const TIMEOUT: &str = "timeout";
+/// The key of the doubt that `AbsoluteMaxBytes` is too small for a signed update.
 pub(crate) const SIGNED_SIZE: &str = "signed size";
 
-/// A signature with its certificate has about this many bytes.
+/// The approximate size of a signature with its certificate, in bytes.
 const SIGNATURE_SIZE: usize = 1000;
 
-/// Fabric's clients wait this long for a commit by default, in nanoseconds.
+/// How long Fabric's clients wait for a commit by default, in nanoseconds.
 const LONGEST_WAIT: i64 = 30_000_000_000;
 
+/// How serious it is if a requirement is not met.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Weight {
-    /// Without it, transactions or the undo fail.
+    /// Without the requirement, transactions or the undo of the change fail.
     Vital,
+    /// Without the requirement, the channel still works, so its failure is only a doubt.
     Useful,
 }
 
-/// One thing that should be possible, in one configuration.
+/// Something that should be possible in a channel, with its result in one configuration.
 pub(super) struct Requirement {
+    /// The key that identifies the requirement in every configuration, and becomes the key of its
+    /// doubt.
     pub key: String,
-    /// What happens without it, and why.
+    /// The message if the requirement is not met: what fails, and why.
     pub failure: String,
     pub weight: Weight,
-    /// The least that must be assumed for it to be possible; `None` if nothing helps.
+    /// The weakest assumption under which the requirement is met; `None` if no assumption helps.
     pub needs: Option<Assumption>,
 }
 
 /// The requirements of a configuration, with the worst failure first.
-pub(super) fn all(evaluator: &PolicyEvaluator<'_>, known: &Known, undo: &Undo) -> Vec<Requirement> {
+pub(super) fn all(
+    evaluator: &PolicyEvaluator<'_>,
+    known: &TrialInputs,
+    undo: &Undo,
+) -> Vec<Requirement> {
     let groups = &evaluator.root.groups;
     let mut requirements = Requirements {
         evaluator,
@@ -110,7 +123,8 @@ impl Requirements<'_> {
         });
     }
 
-    /// In every organization, each identity of a kind must satisfy a policy without help.
+    /// Requires that in every organization, each identity of a kind satisfies a policy with only
+    /// its own signature.
     fn add_for_each(&mut self, kind: IdentityKind, weight: Weight, policy: &str, task: &str) {
         let evaluator = self.evaluator;
         let who = match kind {
@@ -131,7 +145,7 @@ impl Requirements<'_> {
                 signers.retain(|signer| signer.msp_id == msp_id);
                 signers
             };
-            let is_other = evaluator.others.contains(&msp_id);
+            let is_other = evaluator.other_msp_ids.contains(&msp_id);
             // This project does not depend on the administrators of other companies.
             if signers_if(Assumption::Nothing).is_empty()
                 && (!is_other || kind == IdentityKind::Admin)
@@ -158,7 +172,7 @@ impl Requirements<'_> {
         }
     }
 
-    /// Orderers must be able to sign blocks, to order updates and to catch up.
+    /// Requires that orderers are able to sign blocks, to order updates and to catch up.
     fn add_ordering(&mut self) {
         let root = self.evaluator.root;
         if is_bft(root) {
@@ -198,7 +212,7 @@ impl Requirements<'_> {
         );
     }
 
-    /// Nodes must trust the TLS certificates of consenters, and know the address of one.
+    /// Requires that nodes trust the TLS certificates of consenters, and know the address of one.
     fn add_reachability(&mut self) {
         let root = self.evaluator.root;
         let consenters = consenters(root);
@@ -240,7 +254,7 @@ impl Requirements<'_> {
         }
     }
 
-    /// Elections and blocks must not take too long.
+    /// Requires that elections and blocks do not take too long.
     fn add_timeouts(&mut self, orderer: &ConfigGroup) {
         let root = self.evaluator.root;
         // Raft reads these at the next start, and an undo then needs a leader.
@@ -267,7 +281,7 @@ impl Requirements<'_> {
         self.add(Weight::Useful, TIMEOUT, failure, |_| is_short);
     }
 
-    /// Administrators must be able to sign and send the undo.
+    /// Requires that administrators are able to sign and send the undo.
     fn add_undo(&mut self, undo: &Undo) {
         for (path, name) in &undo.guards {
             self.add_for_admins(Weight::Vital, &absolute(path, name));
@@ -287,7 +301,7 @@ impl Requirements<'_> {
         });
     }
 
-    /// Orderers must accept a message as large as the undo.
+    /// Requires that orderers accept a message as large as the undo.
     fn add_undo_size(&mut self, undo: &Undo) {
         let orderer = self.evaluator.root.at(&["Orderer"]);
         let Some(batch) = orderer.and_then(|group| group.value::<BatchSize>("BatchSize")) else {
@@ -312,7 +326,8 @@ impl Requirements<'_> {
         }
     }
 
-    /// Administrators should also be able to change the groups that the undo does not touch.
+    /// Requires, without making it vital, that administrators can also change the groups that the
+    /// undo does not touch.
     fn add_later_updates(&mut self, undo: &Undo) {
         let root = self.evaluator.root;
         for path in sections(root).into_iter().filter(|path| path.len() == 1) {
@@ -328,7 +343,7 @@ impl Requirements<'_> {
         }
     }
 
-    /// All administrators together must satisfy a policy.
+    /// Requires that all administrators together satisfy a policy.
     fn add_for_admins(&mut self, weight: Weight, policy: &str) {
         let evaluator = self.evaluator;
         let key = format!("administrators {policy}");
@@ -343,7 +358,7 @@ impl Requirements<'_> {
         });
     }
 
-    /// Users must be able to send transactions and to read their results.
+    /// Requires that users are able to send transactions and to read their results.
     fn add_transactions(&mut self) {
         let root = self.evaluator.root;
         let propose = acl(root, "peer/Propose", APPLICATION_WRITERS);
@@ -353,7 +368,7 @@ impl Requirements<'_> {
         let wait = "wait for a transaction";
         self.add_for_any_user(Weight::Useful, "results", wait, &[&propose, &status]);
 
-        // fabkube observes channels with these.
+        // fabkube observes channels through these resources.
         for resource in ["qscc/GetChainInfo", "cscc/GetChannelConfig", "event/Block"] {
             let policy = acl(root, resource, APPLICATION_READERS);
             self.add_for_each(
@@ -365,7 +380,7 @@ impl Requirements<'_> {
         }
     }
 
-    /// At least one user of a member must satisfy all these policies.
+    /// Requires that at least one user of a member satisfies all these policies.
     fn add_for_any_user(&mut self, weight: Weight, key: &str, task: &str, policies: &[&str]) {
         let evaluator = self.evaluator;
         let members: Vec<_> = orgs_in(evaluator.root, "Application")
@@ -383,8 +398,9 @@ impl Requirements<'_> {
         });
     }
 
-    /// Peers must be able to endorse each chaincode, and should be able to endorse future ones.
-    fn add_endorsements(&mut self, known: &Known) {
+    /// Requires that peers can endorse each chaincode, which is vital, and future ones, which is
+    /// useful.
+    fn add_endorsements(&mut self, known: &TrialInputs) {
         let evaluator = self.evaluator;
         let peers = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
         let mut unused = vec![
@@ -424,8 +440,9 @@ impl Requirements<'_> {
     }
 }
 
-/// A doubt if some undo might be too large, without knowing the change. An undo contains the
-/// configuration, the update and its signatures, and none is larger than the configuration.
+/// The key and the message of a doubt if `AbsoluteMaxBytes` might be too small to undo some future
+/// change; otherwise `None`. An undo contains the configuration, the update and its signatures, and
+/// none is larger than the configuration.
 pub(crate) fn lacks_room(root: &ConfigGroup) -> Option<(String, String)> {
     let batch: BatchSize = root.at(&["Orderer"])?.value("BatchSize")?;
     let reason = "`AbsoluteMaxBytes` may be too small for later updates";
@@ -446,7 +463,7 @@ pub(super) fn absolute(path: &[impl AsRef<str>], name: &str) -> String {
 /// `orderer/common/msgprocessor/sigfilter.go`). In maintenance mode, the usual policy is included
 /// because the channel will return to normal.
 fn sender_policies(root: &ConfigGroup) -> &'static [&'static str] {
-    if of_channel(root).is_some_and(|consensus| consensus.state != 0) {
+    if consensus_type_of(root).is_some_and(|consensus| consensus.state != 0) {
         &[WRITERS, "/Channel/Orderer/Writers"]
     } else {
         &[WRITERS]
@@ -459,7 +476,8 @@ fn acls(root: &ConfigGroup) -> Acls {
         .unwrap_or_default()
 }
 
-/// The policy for a resource of peers (fabric `core/aclmgmt`).
+/// The full path of the policy that guards a resource of peers, or `default` if the channel has no
+/// ACL for it (fabric `core/aclmgmt`).
 pub(super) fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
     match acls(root).acls.get(resource) {
         Some(acl) => absolute(&["Application"], &acl.policy_ref),
@@ -467,7 +485,7 @@ pub(super) fn acl(root: &ConfigGroup, resource: &str, default: &str) -> String {
     }
 }
 
-/// Describes likely mistakes, by the key of each.
+/// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.
 fn oddities(root: &ConfigGroup) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     for (resource, acl) in acls(root).acls {

@@ -5,11 +5,13 @@ use fabric_proto::configtx::ConfigGroup;
 use prost::Message;
 use std::collections::BTreeSet;
 
-/// The update that undoes a change. A new channel has none, so all of it must be changeable.
+/// The policies and the size of the update that would undo a change. A new channel has no such
+/// update, so all of it must be changeable.
 pub(super) struct Undo {
-    /// The policies that it must satisfy, each with the path to which its name is relative.
+    /// The policies that the undo must satisfy: each as the path of a group below `/Channel`, and a
+    /// name that is absolute or relative to that group.
     pub guards: BTreeSet<(Vec<String>, String)>,
-    /// The bytes of the update and of the configuration that it restores.
+    /// The size in bytes of the update plus the configuration that it restores.
     pub size: usize,
 }
 
@@ -25,7 +27,8 @@ impl Undo {
         undo
     }
 
-    /// fabric `common/configtx/update.go`, verifyDeltaSet.
+    /// Adds the `mod_policy` of each element that the undo changes in and below the group at `path`
+    /// (fabric `common/configtx/update.go`, verifyDeltaSet).
     fn add_guards(&mut self, path: &[String], before: Option<&ConfigGroup>, after: &ConfigGroup) {
         let mut add = |name: &String| self.guards.insert((path.to_vec(), name.clone()));
         // Nothing ever changes the members of `/Channel` itself.

@@ -84,7 +84,7 @@ impl Reference {
             .strip_suffix(".anchors.tx")
             .and_then(|rest| rest.split('.').next_back())
         {
-            let of = AnchorsOf {
+            let of = AnchorPeersRequest {
                 network: &network,
                 org,
                 hosts: AddressForm::AsWritten,

@@ -92,7 +92,7 @@ pub(crate) fn message_type(name: &str) -> Option<&'static Schema> {
     types().find(|schema| schema.name == name)
 }
 
-/// All messages that users can name.
+/// The schemas of all message types that users can name with `--type`.
 pub(crate) fn types() -> impl Iterator<Item = &'static Schema> {
     let packages = [
         common::SCHEMAS,

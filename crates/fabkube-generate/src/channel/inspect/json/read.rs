@@ -17,7 +17,7 @@ use time::format_description::well_known::Rfc3339;
 /// The seconds that a timestamp can have, from year 1 to 9999 (`google.protobuf.Timestamp`).
 const SECONDS: std::ops::RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
 
-/// A decoded message.
+/// A protobuf message as configtxlator's JSON, with remarks on what could not be decoded.
 #[derive(Clone, Debug)]
 pub(crate) struct Decoded {
     pub value: Value,
@@ -28,11 +28,12 @@ pub(crate) struct Decoded {
 /// A part of the message that is missing from the JSON, or not decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Remark {
-    /// For example `data.data[0].payload`.
+    /// The path of the part in the JSON, such as `data.data[0].payload`.
     pub path: String,
     pub kind: RemarkKind,
 }
 
+/// Why a part of a message is missing from the JSON, or not decoded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RemarkKind {
     /// A field that the message does not have. It is omitted.
@@ -41,6 +42,7 @@ pub(crate) enum RemarkKind {
     Refused(&'static str),
 }
 
+/// Decodes one protobuf message into JSON, as one major version of configtxlator does.
 pub(super) struct Reader {
     major: Major,
     /// The position in a configuration tree: the keys of the groups below `/Channel`.
@@ -83,7 +85,8 @@ impl Reader {
         }
     }
 
-    /// Reads below a part of the path. After an error, the path still shows where it happened.
+    /// Runs `read` with `part` appended to the path. After an error, the path still shows where it
+    /// happened.
     fn below<T>(
         &mut self,
         part: String,
@@ -160,7 +163,7 @@ impl Reader {
         }
     }
 
-    /// A field that is not repeated, or its default.
+    /// Decodes a field that is not repeated. A missing one gets its default.
     #[expect(clippy::cast_possible_truncation, reason = "Go truncates, too")]
     fn one(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
         let number = wire.varint(field.number).unwrap_or_default();
@@ -238,7 +241,7 @@ impl Reader {
         )
     }
 
-    /// A group within a group.
+    /// Decodes the subgroup `key` of the current configuration group.
     fn group(&mut self, bytes: &[u8], key: &str) -> Result<Value, String> {
         let outer = self.group.take();
         if let Some(outer) = &outer {
@@ -255,8 +258,8 @@ impl Reader {
         Ok(group)
     }
 
-    /// An element of a list or a map, even if it is empty. `around` is the message that contains
-    /// it.
+    /// Decodes an element of a list or a map, even if it is empty. `around` is the message that
+    /// contains it.
     fn element(
         &mut self,
         bytes: &[u8],
@@ -280,7 +283,7 @@ impl Reader {
         }
     }
 
-    /// A map with text keys. If a key occurs twice, the last entry counts.
+    /// Decodes a map with text keys. If a key occurs twice, the last entry counts.
     fn map(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
         let mut entries = BTreeMap::new();
         for bytes in wire.all_bytes(field.number) {
@@ -290,7 +293,7 @@ impl Reader {
         }
         let mut members = Map::new();
         for (key, entry) in entries {
-            // An entry without a value.
+            // For an entry without a value, the output depends on its type and on the version.
             let value = match (entry.merged(2), field.kind, self.major) {
                 (Some(value), _, _) => value,
                 (None, FieldKind::Bytes, Major::V1 | Major::V2) => {
@@ -310,8 +313,8 @@ impl Reader {
     }
 }
 
-/// The field that is set, of several that exclude each other: the last one. As in Go, it loses what
-/// it had before one of the others.
+/// The number of the field that is set in a `oneof`, which is the last one on the wire. As in Go,
+/// this discards what the field had before one of the others occurred.
 fn choose(wire: &mut WireFields<'_>, known: &[&FieldSchema]) -> Option<u32> {
     let is_choice = |number: u32, raw: Raw<'_>| {
         known
@@ -333,7 +336,7 @@ fn base64(bytes: &[u8]) -> Value {
     json!(STANDARD.encode(bytes))
 }
 
-/// For example `2026-11-20T12:12:46Z`, with 0, 3, 6 or 9 decimal places.
+/// Formats a protobuf timestamp like `2026-11-20T12:12:46Z`, with 0, 3, 6 or 9 decimal places.
 fn timestamp(bytes: &[u8]) -> Result<Value, String> {
     let wire = WireFields::parse(bytes)?;
     let seconds = wire.varint(1).unwrap_or_default().cast_signed();

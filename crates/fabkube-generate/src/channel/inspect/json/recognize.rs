@@ -18,8 +18,8 @@ const CANDIDATES: &[(SchemaOf, &[&str])] = &[
     (Config::schema, &["channel_group"]),
 ];
 
-/// The type that fits best: one that can be decoded, has its required fields set, and has the
-/// fewest unknown fields. `None` if no type fits.
+/// Detects the message type of a channel file. Returns the type that fits best: one that can be
+/// decoded, has its required fields set, and has the fewest unknown fields. `None` if no type fits.
 pub(crate) fn recognize(bytes: &[u8]) -> Option<&'static Schema> {
     CANDIDATES
         .iter()

@@ -5,7 +5,8 @@ use serde::Serialize;
 use serde_json::Value;
 use serde_json::ser::{PrettyFormatter, Serializer};
 
-/// Formats a value, with a line feed at the end. Keys keep their order.
+/// Formats JSON byte for byte like configtxlator, with a line feed at the end. Keys keep their
+/// order.
 pub(crate) fn text(value: &Value) -> String {
     let mut bytes = Vec::new();
     // A value can always be written to memory.

@@ -4,7 +4,7 @@ use super::page::Page;
 use super::{signers, text, tree, update};
 use serde_json::Value;
 
-/// An envelope, in a block or by itself.
+/// Adds the summary of an envelope to the page. `what` begins its heading, such as `envelope 0`.
 pub(super) fn envelope(envelope: &Value, what: &str, page: &mut Page) {
     let payload = &envelope["payload"];
     let header = &payload["header"]["channel_header"];
@@ -32,6 +32,7 @@ pub(super) fn envelope(envelope: &Value, what: &str, page: &mut Page) {
     }
 }
 
+/// The first line for an envelope, such as
 /// `envelope 0: configuration for channel mychannel, created 2026-11-20T12:12:45Z`.
 fn heading(what: &str, kind: &str, header: &Value) -> String {
     let made = match text(&header["timestamp"]) {
@@ -44,7 +45,8 @@ fn heading(what: &str, kind: &str, header: &Value) -> String {
     )
 }
 
-/// A configuration and the update that created it.
+/// Adds the summary of a `ConfigEnvelope` to the page: who signed the update that created it, and
+/// its whole tree. `what` begins its heading.
 pub(super) fn configuration(envelope: &Value, what: &str, page: &mut Page) {
     let config = &envelope["config"];
     let sequence = text(&config["sequence"]);

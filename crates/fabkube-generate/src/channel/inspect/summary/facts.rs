@@ -9,13 +9,14 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 
-/// What a value contains, by name. Items of a list are names with an empty text. A value with a
-/// single content has an empty name.
+/// The parts of a configuration value as texts for people, by the name of each part. Items of a
+/// list are names with an empty text. A value with a single content has an empty name.
 pub(crate) type Facts = BTreeMap<String, String>;
 
-/// Begins the name of the fact for each certificate that an MSP has revoked.
+/// The prefix of the name of the fact for each certificate that an MSP has revoked.
 pub(crate) const REVOKED: &str = "revoked ";
-/// The same for a revocation list whose signature is wrong or of an unknown type.
+/// The prefix of the name of the fact for a revocation list whose signature is wrong or of an
+/// unknown type.
 const UNVERIFIED: &str = "crls ";
 
 /// Whether a fact of an MSP is, or can be, a revocation.
@@ -23,7 +24,8 @@ pub(crate) fn is_revocation(name: &str) -> bool {
     name.starts_with(REVOKED) || name.starts_with(UNVERIFIED)
 }
 
-/// The facts of a value, by its key and its JSON.
+/// Describes a configuration value, given its key, such as `BatchSize`, and its JSON. A value with
+/// an unknown key is shown by its digest.
 pub(crate) fn facts(key: &str, value: &Value) -> Facts {
     match key {
         "HashingAlgorithm" | "Consortium" => one(scalar(&value["name"])),
@@ -49,7 +51,8 @@ pub(crate) fn facts(key: &str, value: &Value) -> Facts {
     }
 }
 
-/// Contains Raft's consenters. Those of BFT are a separate value.
+/// The facts of `ConsensusType`: its type, state and options, and Raft's consenters. Those of BFT
+/// are a separate value.
 fn consensus(value: &Value) -> Facts {
     let metadata = &value["metadata"];
     let consenters = list(&metadata["consenters"])
@@ -127,7 +130,7 @@ fn recorded_certificate(value: &Value) -> String {
     }
 }
 
-/// Puts a field with certificates into words.
+/// A function that describes a JSON field with certificates.
 type Describe = fn(&Value) -> String;
 
 fn msp(value: &Value, describe: Describe) -> Facts {
@@ -192,7 +195,7 @@ fn revocations(config: &Value) -> Facts {
     facts
 }
 
-/// The hashes in every MSP that Fabric's tools create. They are not printed.
+/// The hash algorithms in every MSP that Fabric's tools create. They are not printed.
 const USUAL_HASHES: &str = "SHA256, SHA2";
 
 /// The units that define roles, and the CAs that must issue their certificates.
@@ -249,7 +252,8 @@ fn tls(consenter: &Value) -> String {
     }
 }
 
-/// Each certificate of a field, because TLS trusts all: its name, its expiry date and its marks.
+/// Describes each certificate in a field by its name, expiry date, fingerprint and checksum. None
+/// is left out, because TLS trusts them all.
 fn certificate(value: &Value) -> String {
     let pem = bytes(value);
     if pem.is_empty() {
@@ -261,7 +265,7 @@ fn certificate(value: &Value) -> String {
         texts.push(format!(
             "{} (expires {expiry}, {})",
             name_of(&read),
-            marks(&read)
+            fingerprint_and_checksum(&read)
         ));
     }
     if texts.is_empty() {
@@ -270,7 +274,7 @@ fn certificate(value: &Value) -> String {
     texts.join(", followed by ")
 }
 
-/// The common name, in quotes if it could pose as a fingerprint.
+/// A certificate's common name, in quotes if it could pose as a fingerprint.
 pub(super) fn name_of(certificate: &Certificate) -> String {
     let name = &certificate.common_name;
     if name.contains(':') {
@@ -280,13 +284,15 @@ pub(super) fn name_of(certificate: &Certificate) -> String {
     }
 }
 
-/// The first 128 bits of the fingerprint that `export` and `import` print, and the checksum.
-pub(super) fn marks(certificate: &Certificate) -> String {
+/// Identifies a certificate for people: the first 128 bits of the key fingerprint that `export` and
+/// `import` print, and the certificate's checksum.
+pub(super) fn fingerprint_and_checksum(certificate: &Certificate) -> String {
     let start = &certificate.key_fingerprint[.."sha256:".len() + 32];
     format!("{start}…, checksum {}", certificate.checksum())
 }
 
-/// The first 128 bits of the SHA-256. With fewer, an attacker could forge a matching certificate.
+/// A short digest: `sha256:`, the first 128 bits of the SHA-256 in hex, and `…`. With fewer, an
+/// attacker could forge a matching certificate.
 pub(crate) fn digest(bytes: &[u8]) -> String {
     format!("sha256:{}…", &hex::encode(Sha256::digest(bytes))[..32])
 }

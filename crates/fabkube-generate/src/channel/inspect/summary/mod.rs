@@ -61,7 +61,7 @@ fn block(block: &Value, page: &mut Page) {
     }
 }
 
-/// A text in the JSON. 64-bit numbers are texts too.
+/// The content of a JSON string; empty for other types. 64-bit numbers are strings too.
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }

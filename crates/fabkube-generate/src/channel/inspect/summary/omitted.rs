@@ -6,10 +6,11 @@ use super::{Facts, digest};
 use crate::crypto::only_certificates;
 use serde_json::Value;
 
-/// Each field needs a description of the whole value, so larger values only get a digest.
+/// The most fields of a value that are tested one by one. Each test describes the whole value, so
+/// larger values only get a digest.
 const MOST_FIELDS: usize = 300;
 
-/// Longer texts are shown by their digest.
+/// The length in bytes up to which a field is shown. Longer ones are shown by their digest.
 const LONGEST_TEXT: usize = 80;
 
 /// The fields of a value that are set, but that `describe` does not show: `field /a/0/b` and its

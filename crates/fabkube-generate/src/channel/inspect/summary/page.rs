@@ -5,6 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
+/// The text of a summary, built line by line.
 #[derive(Debug, Default)]
 pub(super) struct Page(String);
 
@@ -29,7 +30,8 @@ pub(super) fn bytes(value: &Value) -> Vec<u8> {
         .unwrap_or_default()
 }
 
-/// An identity: its MSP ID and the subject of its certificate.
+/// Describes the JSON of an identity: its MSP ID, and the subject and expiry date of its
+/// certificate.
 pub(super) fn identity(value: &Value) -> String {
     let msp = value["mspid"].as_str().unwrap_or_default();
     match Certificate::parse(&bytes(&value["id_bytes"])) {

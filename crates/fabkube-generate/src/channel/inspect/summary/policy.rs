@@ -1,14 +1,15 @@
 //! Policies as written in configtx.yaml. Units and identities, such as those of BFT's consenters,
 //! have no notation there, so their names are printed.
 
-use super::facts::{marks, name_of};
+use super::facts::{fingerprint_and_checksum, name_of};
 use super::page::bytes;
 use super::{list, omitted, text};
 use crate::crypto::Certificate;
 use fabkube_model::network::{ImplicitRule, Policy, Principal, PrincipalRole, gate};
 use serde_json::Value;
 
-/// `MAJORITY Admins`, `OR('Org1MSP.admin')`, `OutOf(3, 'OrdererMSP orderer0.example.com', …)`.
+/// Formats the JSON of a policy as configtx.yaml writes it, such as `MAJORITY Admins`,
+/// `OR('Org1MSP.admin')`, `OutOf(3, 'OrdererMSP orderer0.example.com', …)`.
 pub(crate) fn policy(policy: &Value) -> String {
     let value = &policy["value"];
     match policy["type"].as_i64() {
@@ -29,7 +30,7 @@ pub(crate) fn policy(policy: &Value) -> String {
     }
 }
 
-/// Like [`policy`], with the fields that its notation omits.
+/// Formats the JSON of a policy like [`policy`], followed by the fields that this notation omits.
 pub(crate) fn whole_policy(value: &Value) -> String {
     let mut parts = vec![policy(value)];
     for (name, text) in omitted(value, policy) {
@@ -44,7 +45,8 @@ fn implicit_rule(name: &str) -> Option<ImplicitRule> {
         .find(|rule| rule.to_string() == name)
 }
 
-/// The JSON limits how deep rules are nested.
+/// Formats a signature rule. The recursion is bounded, because the decoder limits how deep JSON is
+/// nested.
 fn rule(value: &Value, identities: &[Value]) -> String {
     let inner = &value["n_out_of"];
     if inner.is_object() {
@@ -89,7 +91,7 @@ fn principal(identity: &Value) -> String {
             "{} {} ({})",
             text(&principal["mspid"]),
             name_of(&certificate),
-            marks(&certificate)
+            fingerprint_and_checksum(&certificate)
         ),
         Err(_) => "unknown principal".to_owned(),
     }

@@ -4,7 +4,7 @@ use super::list;
 use super::page::{Page, identity};
 use serde_json::Value;
 
-/// The creator of a message, from its signature header.
+/// Adds a line with the sender of a message, if its signature header names one.
 pub(super) fn creator(header: &Value, depth: usize, page: &mut Page) {
     let creator = &header["creator"];
     if !creator.is_null() {
@@ -12,7 +12,7 @@ pub(super) fn creator(header: &Value, depth: usize, page: &mut Page) {
     }
 }
 
-/// The signatures of a config update.
+/// Adds a line for each signer of a config update, or says that it has no signatures.
 pub(super) fn of_update(envelope: &Value, depth: usize, page: &mut Page) {
     let signatures = list(&envelope["signatures"]);
     if signatures.is_empty() {

@@ -7,7 +7,8 @@ use serde_json::Value;
 /// The usual `mod_policy`. Only others are printed.
 pub(crate) const ADMINS: &str = "Admins";
 
-/// A group with its values and policies, followed by its subgroups, each sorted by key.
+/// Adds a configuration group to the page, with its values and policies, followed by its subgroups,
+/// each sorted by key.
 pub(super) fn group(path: &str, group: &Value, page: &mut Page) {
     page.line(0, "");
     page.line(0, &format!("{path}{}", version_and_mod_policy(group)));
@@ -35,7 +36,8 @@ fn element(key: &str, value: &Value, page: &mut Page) {
     }
 }
 
-/// The content of a value, below the line with its name.
+/// Adds the content of a configuration value to the page, including the fields that its facts omit.
+/// The caller writes the line with its name.
 pub(super) fn value(key: &str, value: &Value, page: &mut Page) {
     let facts = facts(key, &value["value"]);
     if is_plain(&facts) {
@@ -73,7 +75,7 @@ fn named(facts: &Facts, page: &mut Page) {
     }
 }
 
-/// The `mod_policy` of an element, unless it is the usual one.
+/// A note that names the `mod_policy` of an element; `None` for the usual one, `Admins`.
 pub(super) fn mod_policy(element: &Value) -> Option<String> {
     match text(&element["mod_policy"]) {
         "" => Some("no mod_policy".to_owned()),

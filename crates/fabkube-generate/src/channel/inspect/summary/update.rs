@@ -6,17 +6,18 @@ use super::{digest, facts, is_revocation, members, policy, signers, text, tree};
 use fabkube_model::words::count;
 use serde_json::{Value, json};
 
-/// How the change of an added element begins.
+/// The first word in the description of an added element.
 const NEW: &str = "new";
 
-/// An update with its signatures.
+/// Adds the summary of a `ConfigUpdateEnvelope` to the page: the heading `what`, the signers, and
+/// what the update reads and writes.
 pub(super) fn envelope(envelope: &Value, what: &str, page: &mut Page) {
     page.line(0, what);
     signers::of_update(envelope, 1, page);
     sets(&envelope["config_update"], page);
 }
 
-/// An update without signatures.
+/// Adds the summary of a bare `ConfigUpdate` to the page: what it reads and writes.
 pub(super) fn update(update: &Value, page: &mut Page) {
     let channel = text(&update["channel_id"]);
     page.line(0, &format!("unsigned config update, for channel {channel}"));
@@ -42,7 +43,7 @@ fn sets(update: &Value, page: &mut Page) {
     }
 }
 
-/// Every element of the read set with its version.
+/// Lists every element of the read set with its version.
 fn read(path: &str, group: &Value, page: &mut Page) {
     read_element(path, group, page);
     for (key, value) in members(&group["values"]) {
@@ -137,7 +138,8 @@ fn group(path: &str, read: &Value, written: &Value, page: &mut Page) {
     }
 }
 
-/// The members of a changed group. The update names all members that stay; others are removed.
+/// Lists the members that a changed group has after the update. The update names all members that
+/// stay; others are removed.
 fn held(written: &Value, page: &mut Page) {
     let mut all = Vec::new();
     for (kind, suffix) in [("groups", ""), ("values", ""), ("policies", " (policy)")] {

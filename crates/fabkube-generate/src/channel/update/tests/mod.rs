@@ -5,7 +5,7 @@ mod kinds;
 mod reviews;
 
 use super::changes::{ChangeKind, ChangedElement};
-use crate::channel::config::trial::{Known, Places};
+use crate::channel::config::trial::{Places, TrialInputs};
 use crate::channel::config::{block, delta};
 use crate::channel::testing::{
     application, block_of, codes, edit_consenters, group, orderer, public, reference_block,
@@ -356,7 +356,7 @@ fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
     let target = super::current::TargetConfig {
         group,
         places: Places::default(),
-        known: Known::default(),
+        known: TrialInputs::default(),
     };
     let mut problems = Problems::new();
     assert!(

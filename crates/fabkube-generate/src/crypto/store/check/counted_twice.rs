@@ -12,7 +12,8 @@ use fabkube_model::store::Store;
 use fabkube_model::words::and_more;
 use fabkube_model::{advice, command};
 
-/// Reports one warning for each org with such keys.
+/// Warns, once for each org, of keys that can sign twice for one policy: with an old and with a
+/// renewed certificate.
 pub(crate) fn warn_of_keys_counted_twice(
     network: &Network,
     store: &Store,

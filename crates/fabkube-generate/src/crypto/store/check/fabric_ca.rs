@@ -45,7 +45,8 @@ impl Check<'_> {
         (self.keys == PrivateKeys::Required).then_some(problem)
     }
 
-    /// Fabric CA cannot import RSA keys (fabric-ca `util/csp.go`, ImportBCCSPKeyFromPEM).
+    /// The problem of a CA whose key is not ECDSA. Fabric CA cannot import RSA keys (fabric-ca
+    /// `util/csp.go`, ImportBCCSPKeyFromPEM).
     fn kind_to_issue_with(&self, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         if matches!(certificate.key_kind, KeyKind::Ecdsa(_)) {
@@ -62,8 +63,8 @@ impl Check<'_> {
         ))
     }
 
-    /// Fabric CA rejects a second CA with the same subject and issuer (fabric-ca `lib/server.go`,
-    /// addCA).
+    /// The problem of a CA and a TLS CA with the same subject and issuer, which Fabric CA rejects
+    /// (fabric-ca `lib/server.go`, addCA).
     fn one_subject(&self, [ca, tlsca]: [&StoredPair; 2]) -> Option<Problem> {
         let one = ca.certificate()?;
         let other = tlsca.certificate()?;

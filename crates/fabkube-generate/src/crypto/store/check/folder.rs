@@ -6,7 +6,7 @@ use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::signature::{Signature, Signed};
 use crate::crypto::x509::certificate::{Certificate, KeyKind};
 use crate::crypto::x509::profile::Usage;
-use crate::crypto::x509::revocation_list::List;
+use crate::crypto::x509::revocation_list::RevocationList;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::Code;
 use fabkube_model::network::{FabricVersion, PrincipalRole};
@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 pub(super) struct MspFinding {
     pub code: Code,
     pub message: String,
-    /// Relative to the folder.
+    /// The path of the file with the problem, relative to the MSP folder.
     pub file: PathBuf,
     pub help: Advice,
 }
@@ -29,7 +29,8 @@ pub(super) struct MspFinding {
 pub(super) struct Folder<'a> {
     pub msp: &'a MspFolder,
     pub config: &'a OuConfig,
-    /// Whether files that are still to be generated name administrators.
+    /// Whether this run will add `admincerts` or `config.yaml`, so that an MSP without
+    /// administrators is not a problem.
     pub admins_to_come: bool,
     pub fabric_version: FabricVersion,
 }
@@ -43,6 +44,7 @@ fn read(files: &[PemFile]) -> Vec<(&str, &Certificate)> {
 }
 
 impl Folder<'_> {
+    /// All problems with the folder's CAs, OUs, administrators and revocation lists.
     pub(super) fn findings(&self) -> Vec<MspFinding> {
         let mut findings = Vec::new();
         for usage in Usage::BOTH {
@@ -66,7 +68,7 @@ impl Folder<'_> {
         let mut issuers = Usage::BOTH
             .into_iter()
             .flat_map(|usage| self.msp.issuers(usage));
-        let (code, what) = match List::parse(&file.bytes) {
+        let (code, what) = match RevocationList::parse(&file.bytes) {
             Ok(list) if issuers.any(|issuer| list.is_from(issuer) != Signed::No) => return None,
             Ok(_) => (
                 Code::IgnoredMspFile,
@@ -170,8 +172,8 @@ impl Folder<'_> {
             && (*kind != KeyKind::Ed25519 || usage == Usage::Tls || self.fabric_version.major >= 3)
     }
 
-    /// Since 2.0, Fabric rewrites high-S signatures, and therefore requires ECDSA-signed roots to
-    /// be self-signed (`sanitizeCert`).
+    /// Whether Fabric accepts a certificate as a root CA. Since 2.0, it rewrites high-S signatures,
+    /// and therefore requires ECDSA-signed roots to be self-signed (`sanitizeCert`).
     fn takes_root(&self, root: &Certificate) -> bool {
         self.fabric_version.major < 2
             || !root.signature().is_some_and(Signature::is_ecdsa)
@@ -217,7 +219,8 @@ impl Folder<'_> {
         findings
     }
 
-    /// Fabric verifies administrators when it sets up the MSP.
+    /// The problems of an MSP without administrators, or with one that Fabric rejects when it sets
+    /// up the MSP.
     fn administrators(&self) -> Vec<MspFinding> {
         let roles = self.config.roles();
         let by_unit = roles.iter().any(|(role, _)| *role == PrincipalRole::Admin);

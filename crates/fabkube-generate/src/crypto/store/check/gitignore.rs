@@ -53,8 +53,9 @@ pub(crate) fn warn_of_keys_among(
     );
 }
 
-/// A checkout deletes the ignored files that are in its way, so the content does not matter. A
-/// folder can replace a key too, and a file can replace a folder of keys.
+/// Whether a file has a path at which git would overwrite keys. A checkout deletes the ignored
+/// files that are in its way, so the content does not matter. A folder can replace a key too, and a
+/// file can replace a folder of keys.
 fn takes_place_of_key(store: &Store, file: &Path) -> bool {
     // macOS and Windows ignore case.
     let folded = fs::slashed(file).to_uppercase().to_lowercase();
@@ -73,7 +74,8 @@ fn takes_place_of_key(store: &Store, file: &Path) -> bool {
         .any(fs::is_key_file)
 }
 
-/// A review opens no keys. Git cannot commit a file that is unreadable.
+/// Whether a file contains a private key. False if the store does not open keys, as in a review, or
+/// if the file is unreadable, because git cannot commit it then.
 fn holds_key(store: &Store, file: &Path) -> bool {
     let bytes = store.key_dir().and_then(|keys| keys.read(file).ok()?);
     bytes.is_some_and(|bytes| {

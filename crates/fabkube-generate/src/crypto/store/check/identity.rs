@@ -24,6 +24,7 @@ impl Check<'_> {
         with_severity_for(member, Problem::new(code, message).at(&self.place(pair)))
     }
 
+    /// The problem of an identity with a type of key that this Fabric version cannot sign with.
     pub(super) fn key_kind(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let why = match &certificate.key_kind {
@@ -47,6 +48,7 @@ impl Check<'_> {
         )))
     }
 
+    /// The problem of a certificate whose extended key usages lack one that its holder needs.
     pub(super) fn extended_usage(
         &self,
         member: Member<'_>,
@@ -86,8 +88,8 @@ impl Check<'_> {
         let certificate = pair.certificate()?;
         match self.authorities.chain(certificate) {
             Ok(chain) => self.role(member, pair, chain.get(1)?),
-            // Reported by `issued`.
-            Err(Fault::Stranger) => None,
+            // `Check::unknown_issuer` reports this.
+            Err(Fault::UnknownIssuer) => None,
             Err(fault) => {
                 let message = format!("the identity of {}", fault.message(certificate));
                 let help = match fault {
@@ -192,8 +194,9 @@ impl Check<'_> {
         )
     }
 
-    /// Checks that a member's own folders contain the CAs that issued its certificates.
-    pub(super) fn known(
+    /// The problem of a member whose `msp` folder or `tls/ca.crt` lacks the CA that issued its
+    /// certificate. `to_come` are the files that this run adds.
+    pub(super) fn issuer_outside_own_folder(
         &self,
         member: Member<'_>,
         found: &StoredMember,

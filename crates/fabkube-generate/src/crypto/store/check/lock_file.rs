@@ -13,8 +13,9 @@ use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// Reports recorded keys that are missing. Returns the indexes of orgs without their CA, for which
-/// nothing else is worth reporting.
+/// Reports keys that differ from those in the lock file or in stored blocks, or that two holders
+/// share. Returns the indexes of the orgs whose CA is missing or partly replaced, for which nothing
+/// else is worth reporting.
 pub(crate) fn check(
     request: &KeyRequest<'_>,
     found: &[StoredOrg],
@@ -32,7 +33,7 @@ pub(crate) fn check(
         .iter()
         .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
     if !is_reported {
-        check_pinned(request, found, problems)?;
+        check_consenters_in_blocks(request, found, problems)?;
     }
     for in_block in request.orgs_in_blocks {
         let index = in_block.org.index();
@@ -79,7 +80,7 @@ fn check_shared(request: &KeyRequest<'_>, found: &[StoredOrg], problems: &mut Pr
     }
 }
 
-/// Returns false if a CA that the block contains is missing.
+/// Reports a missing CA of an org that a stored block contains, and returns false in that case.
 fn check_org_in_block(
     request: &KeyRequest<'_>,
     in_block: &OrgInBlock,
@@ -109,7 +110,8 @@ fn check_org_in_block(
     false
 }
 
-/// Returns false if the org's CA is missing.
+/// Compares an org's keys with the lock file. Returns false if one of its CAs is missing or only
+/// partly replaced.
 fn check_org(
     request: &KeyRequest<'_>,
     org: &Org,
@@ -262,7 +264,8 @@ fn changed_admin(store: &Store, org: &Org, found: &StoredOrg, known: &OrgLock) -
     )
 }
 
-fn check_pinned(
+/// Reports consenter keys that a stored block names, but that no orderer in the store has or had.
+fn check_consenters_in_blocks(
     request: &KeyRequest<'_>,
     found: &[StoredOrg],
     problems: &mut Problems,
@@ -290,7 +293,7 @@ fn check_pinned(
     if gone.is_empty() || is_reported {
         return Ok(());
     }
-    let strays = strays(request.store)?;
+    let strays = all_orderer_keys(request.store)?;
     gone.retain(|consenter| !strays.contains(&consenter.fingerprint));
     for consenter in gone {
         let message = format!(
@@ -307,8 +310,9 @@ fn check_pinned(
     Ok(())
 }
 
-/// The keys of all orderers in the store, even of those that are not nodes of the network.
-fn strays(store: &Store) -> Result<BTreeSet<String>, Stop> {
+/// The key fingerprints of all orderers in the store, even of those that are not nodes of the
+/// network.
+fn all_orderer_keys(store: &Store) -> Result<BTreeSet<String>, Stop> {
     let mut keys = BTreeSet::new();
     for org in store.list(Path::new(layout::ORDERER_ORGS))? {
         let orderers = Path::new(layout::ORDERER_ORGS)

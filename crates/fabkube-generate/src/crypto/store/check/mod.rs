@@ -40,7 +40,7 @@ use time::{Duration, OffsetDateTime};
 /// A certificate that expires within this time is reported.
 const SOON: Duration = Duration::days(30);
 
-/// Checks one org.
+/// The checks of one org's stored certificates, keys and MSP folders.
 pub(crate) struct Check<'a> {
     store: &'a Store,
     keys: PrivateKeys,
@@ -50,12 +50,13 @@ pub(crate) struct Check<'a> {
     missing: &'a Missing,
     fabric_version: FabricVersion,
     now: OffsetDateTime,
-    /// The org's own MSP with the CAs that this run adds to it, and all its CAs.
+    /// The org's own MSP, with the certificates that this run adds to it.
     planned: MspFolder,
+    /// The signing CAs of `planned`.
     authorities: Authorities,
     /// `config.yaml` of the org's own MSP, which channels contain.
     config: OuConfig,
-    /// The problems found while reading it.
+    /// The problems found while reading `config.yaml`.
     config_problems: Problems,
     /// The problems of the org's own MSP, of which members have copies.
     findings: Vec<MspFinding>,
@@ -101,6 +102,7 @@ impl<'a> Check<'a> {
         }
     }
 
+    /// Reports all problems of the org and its members.
     pub(crate) fn run(&self, problems: &mut Problems) {
         self.node_ous(problems);
         problems.extend(self.config_problems.iter().cloned());
@@ -289,7 +291,7 @@ impl<'a> Check<'a> {
             } else {
                 Code::NotValidToday
             };
-            let mut stranger = self.issued(pair, usage);
+            let mut stranger = self.unknown_issuer(pair, usage);
             // Flows sign as the administrator.
             if !member.is_admin() {
                 stranger = stranger.map(|problem| with_severity_for(member, problem));
@@ -304,7 +306,7 @@ impl<'a> Check<'a> {
             });
             problems.extend(self.extended_usage(member, pair, usage));
             if known {
-                problems.extend(self.known(member, found, usage, to_come));
+                problems.extend(self.issuer_outside_own_folder(member, found, usage, to_come));
             }
             if usage == Usage::Identity {
                 problems.extend(self.key_kind(member, pair));
@@ -314,7 +316,7 @@ impl<'a> Check<'a> {
             }
         }
         if self.checks_hosts {
-            problems.extend(self.names_of(member, &found.tls));
+            problems.extend(self.missing_sans(member, &found.tls));
             if let Member::Node(node) = member {
                 problems.extend(self.name_for_prometheus(node, &found.tls));
             }

@@ -11,12 +11,14 @@ use fabkube_model::network::{Node, Role};
 use fabkube_model::{advice, command};
 
 impl Check<'_> {
+    /// The problem of a node whose TLS certificate lacks the name by which Prometheus connects.
     pub(super) fn name_for_prometheus(&self, node: &Node, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let monitor = self.org.monitoring.service_monitor.as_ref()?;
         let name = monitor.tls.as_ref()?.server_name.as_str();
-        // `names_of` reports it if others connect by the same name.
-        if certificate.names(name) || missing_names(Member::Node(node), certificate).contains(&name)
+        // `missing_sans` reports the name if others connect by it too.
+        if certificate.is_valid_for_host(name)
+            || missing_names(Member::Node(node), certificate).contains(&name)
         {
             return None;
         }
@@ -35,7 +37,8 @@ impl Check<'_> {
         )
     }
 
-    pub(super) fn names_of(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
+    /// The problem of a TLS certificate that lacks names by which its holder is dialled.
+    pub(super) fn missing_sans(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let mut missing = missing_names(member, certificate);
         // Nodes that are dialled by the hosts in the user's files need no Service names: clients
@@ -52,7 +55,10 @@ impl Check<'_> {
         );
         let (code, help) = match member {
             Member::Node(node) => {
-                let nodes_can_dial = node.dialled.iter().all(|name| certificate.names(name));
+                let nodes_can_dial = node
+                    .dialled
+                    .iter()
+                    .all(|name| certificate.is_valid_for_host(name));
                 // Clients outside the cluster have no other name.
                 let outside = node
                     .exposure
@@ -64,7 +70,7 @@ impl Check<'_> {
                 };
                 let help = if node.role == Role::Peer && nodes_can_dial {
                     advice!("{}; or let clients connect to `{}`", reissue, node.host)
-                } else if outside.is_none_or(|host| certificate.names(host)) {
+                } else if outside.is_none_or(|host| certificate.is_valid_for_host(host)) {
                     advice!(
                         "{}; or set `addressing: domain` in values.yaml to use the hosts that the \
                          certificate contains",
@@ -99,7 +105,7 @@ impl Check<'_> {
 pub(crate) fn missing_names<'m>(member: Member<'m>, certificate: &Certificate) -> Vec<&'m str> {
     let mut missing: Vec<&str> = member
         .dialled()
-        .filter(|name| !certificate.names(name))
+        .filter(|name| !certificate.is_valid_for_host(name))
         .collect();
     missing.dedup();
     missing

@@ -11,7 +11,8 @@ use fabkube_model::{advice, command, fs};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Adds a note with these folders, if there are any.
+/// Adds a note with the folders of orgs, nodes and users that the user's files do not name, if
+/// there are any.
 pub(crate) fn note_orphans(
     network: &Network,
     store: &Store,
@@ -64,7 +65,7 @@ pub(crate) fn folders(network: &Network, store: &Store) -> Result<Vec<PathBuf>, 
                 if !network
                     .channels
                     .iter()
-                    .any(|channel| channel.has_elsewhere(&dir))
+                    .any(|channel| channel.has_external_org(&dir))
                 {
                     strays.push(dir);
                 }

@@ -7,12 +7,13 @@ use crate::crypto::store::request::PrivateKeys;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Severity, start_again_or};
-use fabkube_model::words::minute;
+use fabkube_model::words::format_minute;
 use fabkube_model::{advice, command};
 use std::path::Path;
 
 impl Check<'_> {
-    pub(super) fn issued(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {
+    /// The problem of a certificate that none of the org's CAs has issued.
+    pub(super) fn unknown_issuer(&self, pair: &StoredPair, usage: Usage) -> Option<Problem> {
         let certificate = pair.certificate()?;
         // A missing or damaged CA certificate is reported instead.
         self.found.authority(usage).certificate()?;
@@ -37,6 +38,8 @@ impl Check<'_> {
         )
     }
 
+    /// The problem of a certificate that has expired, is not valid yet, or expires within 30 days.
+    /// `code` applies to the first two cases.
     pub(super) fn validity(&self, pair: &StoredPair, code: Code, help: &Advice) -> Option<Problem> {
         let certificate = pair.certificate()?;
         let begin = certificate.not_before;
@@ -45,7 +48,11 @@ impl Check<'_> {
             (code, format!("expired on {}", end.date()), help.clone())
         } else if self.now < begin {
             let help = advice!("correct this machine's clock; if it is right, wait until then");
-            (code, format!("is not valid before {}", minute(begin)), help)
+            (
+                code,
+                format!("is not valid before {}", format_minute(begin)),
+                help,
+            )
         } else if end - self.now < SOON {
             (
                 Code::ExpiresSoon,
@@ -80,11 +87,13 @@ impl Check<'_> {
         )
     }
 
+    /// The problem of a member's certificate whose private key does not match, or is required but
+    /// missing or encrypted.
     pub(super) fn key(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
         let Pair::Certificate(certificate) = &pair.pair else {
             return None;
         };
-        if !pair.others.is_empty() {
+        if !pair.unmatched_keys.is_empty() {
             let severity = if member.is_server() {
                 Severity::Error
             } else {
@@ -131,10 +140,11 @@ impl Check<'_> {
         )
     }
 
+    /// The problem of a certificate that has private keys next to it, none of which matches.
     pub(super) fn other_key(&self, pair: &StoredPair, severity: Severity) -> Option<Problem> {
         let name = &pair.certificate()?.common_name;
-        let first = pair.others.first()?;
-        let message = match pair.others.len() {
+        let first = pair.unmatched_keys.first()?;
+        let message = match pair.unmatched_keys.len() {
             1 => format!("the private key next to the certificate of `{name}` does not match it"),
             several => format!(
                 "none of the {several} private keys next to the certificate of `{name}` matches it"
@@ -161,7 +171,8 @@ pub(super) fn reissue_help(member: Member<'_>) -> Advice {
     )
 }
 
-/// A clone lacks all keys for the same reason, so one message lists their certificates.
+/// Merges the problems of missing private keys into one per code, which lists the certificates. A
+/// clone lacks all keys for the same reason.
 pub(crate) fn merge_missing_keys(problems: &mut Problems) {
     for (code, what) in [
         (Code::MissingPrivateKey, "certificates"),

@@ -52,8 +52,8 @@ impl Check<'_> {
         Some(vec![problem.help(new_key(name))])
     }
 
-    /// Fabric refuses an MSP that lists a revoked administrator (`fabric/msp/mspimplsetup.go`,
-    /// `postSetupV142`).
+    /// The problem of the first revoked certificate in the `admincerts` of the org or a server.
+    /// Fabric refuses such an MSP (`fabric/msp/mspimplsetup.go`, `postSetupV142`).
     pub(super) fn revoked_administrators(&self) -> Option<Problem> {
         if self.found.msp.crls.is_empty() {
             return None;
@@ -100,7 +100,8 @@ impl Check<'_> {
         None
     }
 
-    /// A certificate keeps its role and its attributes until it is revoked.
+    /// The problem of a named user whose certificate has another role or other attributes than
+    /// values.yaml. A certificate keeps both until it is revoked.
     pub(super) fn named_user(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
         let (named, certificate) = member.named().zip(pair.certificate())?;
         // A Fabric CA adds attributes of its own.

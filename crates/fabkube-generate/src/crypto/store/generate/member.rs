@@ -52,7 +52,8 @@ impl OrgGenerator<'_> {
         }))
     }
 
-    /// The completed member with its index.
+    /// The index and the files of a member after generation. `new` is the result of
+    /// [`Self::write_member`]; without it, the folder is read again.
     pub(super) fn stored_member(
         &self,
         mut made: NewPairs<'_>,
@@ -86,6 +87,7 @@ impl OrgGenerator<'_> {
         Ok((index, found))
     }
 
+    /// Resolves the contents of missing public files, so that they can be written.
     pub(super) fn public_files<'f>(
         &'f self,
         files: &'f [PublicFile],

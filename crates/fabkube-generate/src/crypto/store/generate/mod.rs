@@ -24,11 +24,13 @@ use time::OffsetDateTime;
 
 /// The complete material, and the folders in which something was generated.
 pub(crate) struct Completed {
+    /// The files of each org after generation, in the order of the network's orgs.
     pub found: Vec<StoredOrg>,
+    /// The folders that got new keys, relative to the store.
     pub made: Vec<String>,
 }
 
-/// Generates everything that is missing.
+/// Generates the missing keys, certificates and MSP files of all orgs, and adds them to the store.
 pub(crate) fn generate(
     request: &KeyRequest<'_>,
     found: Vec<StoredOrg>,
@@ -105,7 +107,7 @@ struct Authorities {
 
 struct IssuingCa {
     certificate: Certificate,
-    /// `None` if its key is not here or not needed.
+    /// The opened CA; `None` if its key is not here or not needed.
     issuer: Option<Issuer>,
 }
 
@@ -174,7 +176,7 @@ impl NewPairs<'_> {
 }
 
 impl OrgGenerator<'_> {
-    /// Returns the members that lacked something, with their indexes.
+    /// Generates what the org lacks. Returns the members that lacked something, with their indexes.
     fn run(&self) -> Result<Vec<(usize, StoredMember)>, Stop> {
         let authorities = Authorities {
             signing: self.authority(Usage::Identity)?,
@@ -283,7 +285,7 @@ impl OrgGenerator<'_> {
         Ok(certificate)
     }
 
-    /// Writes files that are all in this folder.
+    /// Adds files to the store, all of which must be below `dir`.
     fn add(&self, dir: &Path, files: &[File<'_>]) -> Result<Added, Stop> {
         if files.is_empty() {
             return Ok(Added::Files);

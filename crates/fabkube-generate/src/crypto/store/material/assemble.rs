@@ -16,6 +16,8 @@ use fabkube_model::diag::Stop;
 use fabkube_model::network::Org;
 use rayon::prelude::*;
 
+/// Builds the [`Material`] of a network from complete files that have been checked. `made` are the
+/// folders with new keys. Generates the key for scheduled backups if it is needed and missing.
 pub(crate) fn assemble(
     request: &KeyRequest<'_>,
     mut found: Vec<StoredOrg>,
@@ -31,7 +33,7 @@ pub(crate) fn assemble(
         public: PublicMaterial { orgs },
         keys,
         backup: backup.transpose()?.flatten(),
-        made,
+        generated_paths: made,
     })
 }
 
@@ -65,7 +67,7 @@ fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgCerts, OrgKeys), Stop> {
     let (ca, ca_key) = certificate_and_key(found.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(found.tlsca.pair, "tlsca")?;
     let (mut fabric_ca, tls) = fabric_ca.unzip();
-    let former = found.former.iter().filter(|ca| ca.usage == Usage::Tls);
+    let former = found.retired_cas.iter().filter(|ca| ca.usage == Usage::Tls);
     let successors = former.filter_map(|former| former.successor.as_ref());
     let chain: String = successors.map(Certificate::block).collect();
     let node_tls = nodes.iter_mut().map(|node| &mut node.tls);
@@ -84,7 +86,7 @@ fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgCerts, OrgKeys), Stop> {
         nodes,
         users,
         authorities,
-        former: found.former,
+        retired_cas: found.retired_cas,
         fabric_ca,
         chaincodes,
     };

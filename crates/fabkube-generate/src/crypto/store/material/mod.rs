@@ -23,40 +23,46 @@ use std::collections::BTreeMap;
 #[derive(Debug)]
 pub struct Material {
     pub(crate) public: PublicMaterial,
+    /// The private keys of each org, in the order of [`Network::orgs`].
     pub(crate) keys: Vec<OrgKeys>,
+    /// The keys for scheduled backups; `None` without a schedule, or if the project has no key yet.
     pub(crate) backup: Option<BackupSecret>,
-    pub(crate) made: Vec<String>,
+    /// The paths in the store at which this run has generated keys.
+    pub(crate) generated_paths: Vec<String>,
 }
 
-/// The public material. It contains no private key.
+/// The certificates and MSP folders of a network, without any private key.
 #[derive(Debug)]
 pub struct PublicMaterial {
-    /// In the order of [`Network::orgs`].
+    /// The certificates of each org, in the order of [`Network::orgs`].
     pub orgs: Vec<OrgCerts>,
 }
 
 /// The public material of an org.
 #[derive(Debug)]
 pub struct OrgCerts {
-    /// Its verifying MSP.
+    /// The org's own MSP folder, which channels contain.
     pub msp: MspFolder,
-    /// Those in its MSP.
+    /// The certificates that the lists in the org's MSP revoke.
     pub revocations: Revocations,
-    /// The common names of the nodes that have a revoked certificate in its folder.
+    /// The common names of the nodes that have a revoked certificate, current or old, in the org's
+    /// folder.
     pub revoked_nodes: Vec<String>,
     pub ca: Certificate,
     pub tlsca: Certificate,
-    /// In the order of `Org::nodes`.
+    /// The certificates of each node, in the order of `Org::nodes`.
     pub nodes: Vec<MemberCerts>,
-    /// In the order of `Org::users`.
+    /// The certificates of each user, in the order of `Org::users`.
     pub users: Vec<MemberCerts>,
-    /// In the order of [`Usage::BOTH`]: all certificates that count as the org's CA.
+    /// All signing CAs, and all TLS CAs: the one that issues, the others in its folder, and those
+    /// in the org's MSP.
     pub authorities: [Vec<Certificate>; 2],
     /// The CAs that were replaced, the newest first.
-    pub former: Vec<RetiredCa>,
+    pub retired_cas: Vec<RetiredCa>,
     /// The TLS certificate of the org's Fabric CA, if it has one.
     pub fabric_ca: Option<TlsCerts>,
-    /// Those of `Org::chaincodes` with TLS, in the same order.
+    /// The TLS certificates of the chaincode servers that use TLS, in the order of
+    /// `Org::chaincodes`.
     pub chaincodes: Vec<TlsCerts>,
 }
 
@@ -64,23 +70,24 @@ pub struct OrgCerts {
 #[derive(Debug)]
 pub struct MemberCerts {
     pub msp: MspFolder,
-    /// Its signing certificate.
+    /// The signing certificate of the node or user.
     pub certificate: Certificate,
     pub tls: TlsCerts,
 }
 
-/// A TLS pair without its key.
+/// A TLS certificate with its chain and its CA, but without its private key.
 #[derive(Debug)]
 pub struct TlsCerts {
     pub certificate: Certificate,
-    /// For a node or a Fabric CA: each [`RetiredCa::successor`] of TLS, as PEM.
+    /// The certificates in which replaced TLS CAs certify their successors, as PEM. Empty if no TLS
+    /// CA was replaced, and for users and chaincode servers.
     pub chain: String,
-    /// The file `tls/ca.crt`.
+    /// The content of `tls/ca.crt`, the TLS CA's certificate; empty if the file is missing.
     pub ca: Vec<u8>,
 }
 
 impl TlsCerts {
-    /// The certificates that it sends to the other side, as PEM.
+    /// The certificates that the holder sends in a TLS handshake, as PEM: its own, then `chain`.
     pub fn served_chain(&self) -> Vec<u8> {
         pem::join([self.certificate.pem.as_slice(), self.chain.as_bytes()])
     }
@@ -89,7 +96,7 @@ impl TlsCerts {
 /// The private keys of a node or a user, as PEM.
 #[derive(Debug)]
 pub struct MemberKeys {
-    /// `None` if it is in an HSM.
+    /// The signing key; `None` if it is in an HSM.
     pub identity: Option<Secret>,
     pub tls: Secret,
 }
@@ -102,13 +109,15 @@ pub struct FabricCaKeys {
     pub tls: Secret,
 }
 
+/// The private keys of an org. Nodes and users are in the order of `Org::nodes` and `Org::users`.
 #[derive(Debug)]
 pub(crate) struct OrgKeys {
     pub nodes: Vec<MemberKeys>,
     pub users: Vec<MemberKeys>,
-    /// Only a Fabric CA gets the keys of the org's CAs.
+    /// The keys of the org's Fabric CA; `None` if it has none. Nothing else gets the keys of the
+    /// CAs.
     pub fabric_ca: Option<FabricCaKeys>,
-    /// In the order of [`OrgCerts::chaincodes`].
+    /// The TLS keys of the chaincode servers, in the order of [`OrgCerts::chaincodes`].
     pub chaincodes: Vec<Secret>,
 }
 
@@ -121,8 +130,8 @@ impl PublicMaterial {
         &self.org(id.org()).nodes[id.index()]
     }
 
-    /// Bytes that each clone of the project has, and that redacted manifests do not show: the
-    /// public key of its first CA.
+    /// A salt for digests: the public key of the first org's CA, or empty without orgs. Each clone
+    /// of the project has it, and redacted manifests do not show it.
     pub fn salt(&self) -> &[u8] {
         self.orgs.first().map_or(&[], |org| &org.ca.public_key)
     }
@@ -146,7 +155,8 @@ impl<'a> OwnCertificates<'a> {
         )
     }
 
-    /// The certificate in a PEM file; `None` if it cannot be read.
+    /// The network's own certificate with this PEM, or else the result of parsing it; `None` if it
+    /// cannot be read.
     pub fn get_or_parse(&self, pem: &[u8]) -> Option<Certificate> {
         let own = self.0.get(pem).copied().cloned();
         own.or_else(|| Certificate::parse(pem).ok())
@@ -187,9 +197,9 @@ impl OrgCerts {
         all
     }
 
-    /// What the admin port of its orderers trusts, as PEM: the TLS certificates of its
-    /// administrators. TLS ignores revocations, so with the org's TLS CA, any leaked key could
-    /// remove channels.
+    /// The certificates that the admin port of the org's orderers trusts, as PEM: the TLS
+    /// certificates of its administrators. TLS ignores revocations, so if the port trusted the
+    /// org's TLS CA, any leaked key could remove channels.
     pub fn administrators_for_tls(&self, org: &Org) -> Vec<u8> {
         let users = org.users.iter().zip(&self.users);
         let admins = users.filter(|(user, identity)| {
@@ -204,23 +214,27 @@ impl OrgCerts {
         blocks.collect::<String>().into_bytes()
     }
 
-    /// The fingerprints of the CAs that it has replaced.
-    pub fn former_keys(&self) -> Vec<String> {
-        self.former.iter().map(RetiredCa::key).cloned().collect()
+    /// The key fingerprints of the CAs that the org has replaced, the newest first.
+    pub fn retired_ca_fingerprints(&self) -> Vec<String> {
+        self.retired_cas
+            .iter()
+            .map(RetiredCa::key)
+            .cloned()
+            .collect()
     }
 
-    /// The public material of its `Admin`.
+    /// The certificates of the org's `Admin`; `None` if it has no such user.
     pub fn admin(&self, org: &Org) -> Option<&MemberCerts> {
         self.users
             .get(org.users.iter().position(|user| user.admin)?)
     }
 
-    /// The org's CA and the CAs above it.
+    /// The org's signing CA and the CAs above it, one PEM block each.
     pub fn ca_chain(&self) -> Vec<String> {
         chain(&self.ca, &self.authorities[0])
     }
 
-    /// The root and intermediate CAs that verify its TLS certificates, as PEM.
+    /// The root and intermediate TLS CAs in the org's MSP, as PEM.
     pub fn tls_roots(&self) -> Vec<u8> {
         let files = self
             .msp
@@ -230,7 +244,7 @@ impl OrgCerts {
         pem::join(files.map(|file| file.bytes.as_slice()))
     }
 
-    /// Like [`Self::ca_chain`], for its TLS CA.
+    /// The org's TLS CA and the CAs above it, one PEM block each.
     pub fn tlsca_chain(&self) -> Vec<String> {
         chain(&self.tlsca, &self.authorities[1])
     }
@@ -266,7 +280,7 @@ impl Material {
         &self.keys[id.org().index()].nodes[id.index()]
     }
 
-    /// `user` is an index in `Org::users`.
+    /// The private keys of the user at this index in `Org::users`.
     pub fn user_keys(&self, org: OrgId, user: usize) -> &MemberKeys {
         &self.keys[org.index()].users[user]
     }
@@ -281,32 +295,32 @@ impl Material {
         self.keys[org.index()].fabric_ca.as_ref()
     }
 
-    /// The keys for scheduled backups, if there are any.
+    /// The keys for scheduled backups; `None` without a schedule, or if the project has no key yet.
     pub fn backup_secret(&self) -> Option<&BackupSecret> {
         self.backup.as_ref()
     }
 
-    /// The folders in which this run generated something:
-    /// `peerOrganizations/org1.example.com/peers/peer0.org1.example.com`.
-    pub fn made(&self) -> &[String] {
-        &self.made
+    /// The paths in the store at which this run has generated keys: `backup.key`, or folders such
+    /// as `peerOrganizations/org1.example.com/peers/peer0.org1.example.com`.
+    pub fn generated_paths(&self) -> &[String] {
+        &self.generated_paths
     }
 
     /// Whether this run has generated a CA for one of the network's orgs.
     pub fn has_new_ca(&self, network: &Network) -> bool {
         network.orgs.iter().any(|org| {
             let dirs = Usage::BOTH.map(|usage| lock::key(&layout::authority_dir(org, usage)));
-            dirs.iter().any(|dir| self.made.contains(dir))
+            dirs.iter().any(|dir| self.generated_paths.contains(dir))
         })
     }
 
     /// Records fingerprints of CAs, administrators and consenters in the lock file. An orderer that
     /// is no longer a consenter stays there as long as it is a node of the network, because
     /// blocks may still name it.
-    pub fn remember(&self, network: &Network, lock: &mut Lock) {
+    pub fn record_in_lock(&self, network: &Network, lock: &mut Lock) {
         for (org, public) in network.orgs.iter().zip(&self.public.orgs) {
             // The lock file already has the new keys.
-            if public.former.iter().any(|former| former.is_in_use) {
+            if public.retired_cas.iter().any(|former| former.is_in_use) {
                 continue;
             }
             let known = lock.orgs.entry(lock::key(&org.dir())).or_default();
@@ -336,7 +350,7 @@ impl Material {
     }
 }
 
-/// A CA and those of the CAs above it that are here, one PEM block each.
+/// The CA `own`, followed by the CAs above it among `authorities`, one PEM block each.
 pub(crate) fn chain(own: &Certificate, authorities: &[Certificate]) -> Vec<String> {
     let chain = upwards(Some(own), authorities.iter().collect(), |ca| ca);
     chain.into_iter().map(Certificate::block).collect()

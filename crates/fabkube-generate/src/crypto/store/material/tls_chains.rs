@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub(crate) type TlsChains = BTreeMap<OrgId, String>;
 
 impl PublicMaterial {
-    /// The chains of all orgs that need one.
+    /// The TLS CA chain of each org whose chaincode servers use TLS.
     pub fn tls_chains(&self, network: &Network) -> TlsChains {
         network
             .orgs_with_tls_packages()
@@ -22,7 +22,8 @@ impl PublicMaterial {
     }
 }
 
-/// Reads the chains from a store. New orgs have no CA yet, and are left out.
+/// Reads from a store the TLS CA chain of each org whose chaincode servers use TLS. New orgs have
+/// no CA yet, and are left out.
 pub(crate) fn stored_tls_chains(network: &Network, store: &Store) -> Result<TlsChains, Stop> {
     let mut chains = TlsChains::new();
     for org in network.orgs_with_tls_packages() {

@@ -15,23 +15,25 @@ use fabkube_model::{advice, command};
 use msp_files::MspFiles;
 use std::path::{Path, PathBuf};
 
-/// What an org lacks.
+/// The CAs, certificates and MSP files that an org lacks in the store.
 #[derive(Debug, Default)]
 pub(crate) struct Missing {
+    /// The usages for which the org has no CA yet.
     pub authorities: Vec<Usage>,
     /// Members that lack something.
     pub members: Vec<MissingOfMember>,
-    /// Files of the org's own MSP.
+    /// The files that the org's own MSP folder lacks.
     pub files: Vec<PublicFile>,
 }
 
-/// What a member lacks.
+/// The certificates and public files that a member lacks in the store.
 #[derive(Debug)]
 pub(crate) struct MissingOfMember {
-    /// Its index in [`Member::all`].
+    /// The member's index in [`Member::all`].
     pub index: usize,
-    /// Pairs without a certificate.
+    /// The usages for which the member needs a new key and a certificate.
     pub pairs: Vec<Usage>,
+    /// The public files that the member's folders `msp` and `tls` lack.
     pub files: Vec<PublicFile>,
 }
 
@@ -46,9 +48,9 @@ pub(crate) struct PublicFile {
 #[derive(Clone, Debug)]
 pub(crate) enum FileSource {
     Bytes(Vec<u8>),
-    /// The certificate of an authority.
+    /// The certificate of the org's CA for this usage, which may not exist yet.
     Authority(Usage),
-    /// The signing certificate of the member at this index.
+    /// The signing certificate of the member at this index in [`Member::all`].
     Member(usize),
 }
 

@@ -27,14 +27,15 @@ pub(crate) struct MspFiles {
     authorities: [[Files; 2]; 2],
     admincerts: Files,
     config: Option<FileSource>,
-    /// The TLS CA, and the CAs above it.
+    /// The content of members' `tls/ca.crt`: the TLS CA, and the CAs above it.
     tls_ca: FileSource,
     /// The files that the org's own MSP lacks.
     pub missing: Vec<PublicFile>,
 }
 
 impl MspFiles {
-    /// Folders that another tool has filled do not change.
+    /// Determines the files of an org's own MSP, and which of them are missing. Folders that
+    /// another tool has filled do not change.
     pub(crate) fn of(org: &Org, found: &StoredOrg) -> Self {
         let msp = &found.msp;
         let mut shape = Self {
@@ -45,7 +46,7 @@ impl MspFiles {
             tls_ca: FileSource::Authority(Usage::Tls),
             missing: Vec::new(),
         };
-        let [signing, tls] = Usage::BOTH.map(|authority| Line::of(org, found, authority));
+        let [signing, tls] = Usage::BOTH.map(|authority| CaChain::of(org, found, authority));
         if tls.certificates.len() > 1 {
             let blocks = tls.certificates.iter().map(|(_, ca)| ca.block());
             shape.tls_ca = FileSource::Bytes(blocks.collect::<String>().into_bytes());
@@ -153,8 +154,8 @@ impl MspFiles {
     }
 }
 
-/// A CA and those of the CAs above it that are here.
-struct Line {
+/// A CA, and the CAs above it that the store has.
+struct CaChain {
     /// The CA's file name in cryptogen's layout.
     name: String,
     authority: Usage,
@@ -164,10 +165,13 @@ struct Line {
     certificates: Vec<(String, Certificate)>,
 }
 
-impl Line {
+impl CaChain {
     fn of(org: &Org, found: &StoredOrg, authority: Usage) -> Self {
         let name = layout::certificate_name(&authority.ca_name(org));
-        let StoredCa { pair, above } = found.stored_ca(authority);
+        let StoredCa {
+            pair,
+            folder_certificates: above,
+        } = found.stored_ca(authority);
         let others = found
             .msp
             .authorities(authority)
@@ -231,7 +235,8 @@ impl Line {
     }
 }
 
-/// `config.yaml` of an existing MSP, with NodeOUs.
+/// The text of an org's existing `config.yaml`, with a new `NodeOUs` section in place of any old
+/// one.
 pub(crate) fn with_node_ous(org: &Org, found: &StoredOrg) -> String {
     let old = String::from_utf8_lossy(found.msp.config.as_deref().unwrap_or_default());
     let mut is_other = true;
@@ -244,12 +249,12 @@ pub(crate) fn with_node_ous(org: &Org, found: &StoredOrg) -> String {
             others.extend([line, "\n"]);
         }
     }
-    others + &node_ous_config(org, found, &Line::of(org, found, Usage::Identity))
+    others + &node_ous_config(org, found, &CaChain::of(org, found, Usage::Identity))
 }
 
 /// `config.yaml` as cryptogen 2.5 writes it, with the path of the CA that issues identities. If the
 /// MSP does not contain it, or other CAs issue identities too, any CA of the MSP may give roles.
-fn node_ous_config(org: &Org, found: &StoredOrg, issuer: &Line) -> String {
+fn node_ous_config(org: &Org, found: &StoredOrg, issuer: &CaChain) -> String {
     let mut known = found.msp.issuers(Usage::Identity);
     let is_only_issuer = known.all(|known| {
         issuer

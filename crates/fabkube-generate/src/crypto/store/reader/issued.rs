@@ -16,6 +16,8 @@ use std::path::{Path, PathBuf};
 pub(crate) struct Issued(Vec<(PathBuf, Certificate)>);
 
 impl Issued {
+    /// Reads every certificate in the `signcerts` and `admincerts` folders below an org's folder,
+    /// including old ones. Invalid certificates are skipped.
     pub(crate) fn read(store: &Store, org: &Org) -> Result<Self, Stop> {
         let dir = store.dir();
         let mut all = Vec::new();
@@ -30,7 +32,7 @@ impl Issued {
         Ok(Self(all))
     }
 
-    /// Only those that the org's MSP has revoked.
+    /// Reads the signing certificates in an org's folder that its MSP has revoked.
     pub(crate) fn revoked(store: &Store, org: &Org, msp: &MspFolder) -> Result<Self, Stop> {
         if msp.crls.is_empty() {
             return Ok(Self::default());
@@ -42,8 +44,9 @@ impl Issued {
         Ok(all)
     }
 
-    /// Only valid ones whose key has another valid certificate. Other tools do not mark their
-    /// renewals, so these count only while the folder has both certificates.
+    /// Reads the valid signing certificates in an org's folder whose key has another valid
+    /// certificate. Other tools do not mark their renewals, so theirs count only while the folder
+    /// has both certificates.
     pub(crate) fn renewed(store: &Store, org: &Org, msp: &MspFolder) -> Result<Self, Stop> {
         let revocations = Revocations::of(msp);
         let is_valid =
@@ -74,15 +77,15 @@ impl Issued {
         Ok(Self(renewed.cloned().collect()))
     }
 
-    /// Whether one is for the key with this fingerprint.
+    /// Whether one of the certificates is for the key with this fingerprint.
     pub(crate) fn has_key(&self, key: &str) -> bool {
         self.0
             .iter()
             .any(|(_, certificate)| certificate.key_fingerprint == key)
     }
 
-    /// Those in the folder of a node or a user, and its copies in `admincerts`. The files need not
-    /// name it any more.
+    /// The certificates with this common name, or in the folder of the node or user with this name.
+    /// The user's files need not name the holder any more.
     pub(crate) fn of_holder(&self, name: &str) -> Vec<Certificate> {
         let own = self.0.iter().filter(|(path, certificate)| {
             let is_in_own_folder = path.iter().nth(1).is_some_and(|holder| holder == name);

@@ -27,11 +27,11 @@ pub(crate) struct StoredOrg {
     pub ca: StoredCa,
     pub tlsca: StoredCa,
     pub msp: MspFolder,
-    /// The revoked certificates in its folder.
+    /// The revoked signing certificates in the org's folder, including old ones.
     pub revoked: Issued,
     /// The CAs that were replaced, the newest first.
-    pub former: Vec<RetiredCa>,
-    /// In the order of [`Member::all`].
+    pub retired_cas: Vec<RetiredCa>,
+    /// The files of each member, in the order of [`Member::all`].
     pub members: Vec<StoredMember>,
 }
 
@@ -39,8 +39,9 @@ pub(crate) struct StoredOrg {
 #[derive(Debug)]
 pub(crate) struct StoredCa {
     pub pair: StoredPair,
-    /// The other certificates in its folder, such as the root of a company CA.
-    pub above: Vec<PemFile>,
+    /// The certificates in the CA's folder, one per entry: its own, and others such as the root of
+    /// a company's CA.
+    pub folder_certificates: Vec<PemFile>,
 }
 
 /// A member's part of the store.
@@ -49,7 +50,7 @@ pub(crate) struct StoredMember {
     pub msp: MspFolder,
     pub identity: StoredPair,
     pub tls: StoredPair,
-    /// `tls/ca.crt`.
+    /// The content of `tls/ca.crt`; `None` if the file does not exist.
     pub tls_ca: Option<Vec<u8>>,
 }
 
@@ -82,7 +83,10 @@ impl StoredOrg {
     /// All signing CAs or all TLS CAs of the org: the one that issues, the others in its folder,
     /// and those in the org's MSP.
     pub(crate) fn authorities(&self, authority: Usage) -> Vec<Certificate> {
-        let StoredCa { pair, above } = self.stored_ca(authority);
+        let StoredCa {
+            pair,
+            folder_certificates: above,
+        } = self.stored_ca(authority);
         let above = above.iter().filter_map(|file| file.certificate().ok());
         pair.certificate()
             .into_iter()
@@ -100,7 +104,7 @@ impl StoredOrg {
         std::iter::zip(Member::all(org), &self.members)
     }
 
-    /// Whether one of its [`Self::authorities`] has the key with this fingerprint.
+    /// Whether one of the org's CAs for `usage` has the key with this fingerprint.
     pub(crate) fn has_authority(&self, usage: Usage, key: &str) -> bool {
         let authorities = self.authorities(usage);
         authorities.iter().any(|ca| ca.key_fingerprint == key)
@@ -117,7 +121,8 @@ impl StoredOrg {
         std::iter::once((layout::org_msp(org), &self.msp)).chain(of_members)
     }
 
-    /// What a command needs of this org's private keys.
+    /// Resolves `PrivateKeys::AllOrNone` for this org: `Required` if it has any private key, or
+    /// else `Optional`. Other values stay the same.
     pub(crate) fn needs(&self, keys: PrivateKeys) -> PrivateKeys {
         let of_members = self
             .members
@@ -163,7 +168,8 @@ impl StoredMember {
     }
 }
 
-/// Reads what the store has of a network.
+/// Reads the files of each org from the store, in the order of the network's orgs, and reports
+/// damaged ones.
 pub(crate) fn read(
     network: &Network,
     store: &Store,
@@ -203,7 +209,7 @@ pub(crate) fn read_org(org: &Org, store: &Store) -> Result<Read<StoredOrg>, Stop
     Ok(Read { found, problems })
 }
 
-/// An org without its members.
+/// Reads an org's CAs and its own MSP folder. `members` stays empty.
 pub(crate) fn read_authorities(org: &Org, store: &Store) -> Result<Read<StoredOrg>, Stop> {
     let mut reader = Reader::new(store);
     let msp = reader.msp(&layout::org_msp(org), &MspFolder::default())?;
@@ -212,7 +218,7 @@ pub(crate) fn read_authorities(org: &Org, store: &Store) -> Result<Read<StoredOr
         tlsca: reader.authority(org, Usage::Tls, &msp)?,
         revoked: Issued::revoked(store, org, &msp)?,
         msp,
-        former: Vec::new(),
+        retired_cas: Vec::new(),
         members: Vec::new(),
     };
     for mut former in retired::kept_authorities(store, org)? {
@@ -228,7 +234,7 @@ pub(crate) fn read_authorities(org: &Org, store: &Store) -> Result<Read<StoredOr
         former
             .successor
             .take_if(|successor| found.has_authority(other, &successor.key_fingerprint));
-        found.former.push(former);
+        found.retired_cas.push(former);
     }
     Ok(reader.finish(found))
 }
@@ -292,7 +298,7 @@ impl<'a> Reader<'a> {
         self.problems.push(folder::unreadable(reason).at(&place));
     }
 
-    /// A file that others may see, if it exists.
+    /// Reads a public file, and reports a private key in it; `None` if the file does not exist.
     fn public(&mut self, path: &Path) -> Result<Option<Vec<u8>>, Stop> {
         let bytes = self.store.read(path)?;
         if let Some(bytes) = &bytes {
@@ -301,8 +307,8 @@ impl<'a> Reader<'a> {
         Ok(bytes)
     }
 
-    /// The certificate may be only in the org's MSP, because the key of a Fabric CA stays on its
-    /// server.
+    /// Reads a CA from its folder. Its certificate may be only in the org's MSP, because the key of
+    /// a Fabric CA stays on its server.
     fn authority(
         &mut self,
         org: &Org,
@@ -349,7 +355,10 @@ impl<'a> Reader<'a> {
             key: dir.join(layout::KEY),
         }
         .pair(self);
-        Ok(StoredCa { pair, above })
+        Ok(StoredCa {
+            pair,
+            folder_certificates: above,
+        })
     }
 
     fn member(

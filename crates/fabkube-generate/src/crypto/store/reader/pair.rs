@@ -9,25 +9,29 @@ use fabkube_model::command::quoted_path;
 use fabkube_model::fs::SecretBytes;
 use std::path::{Path, PathBuf};
 
-/// A certificate and its private key.
+/// What the store has of a certificate and its private key.
 #[derive(Debug)]
 pub(crate) struct StoredPair {
     /// The path of the certificate, even if it does not exist.
     pub path: PathBuf,
     pub pair: Pair,
-    /// The keys in the key's folder, if none belongs to the certificate, or if that is missing.
-    pub others: Vec<PathBuf>,
-    /// An encrypted key in the key's folder, if its own key is not there.
+    /// The paths of the keys in the key's folder, if none matches the certificate, or the
+    /// certificate is missing. Otherwise empty.
+    pub unmatched_keys: Vec<PathBuf>,
+    /// The path of an encrypted key in the key's folder, if the certificate's own key was not
+    /// found.
     pub encrypted: Option<PathBuf>,
 }
 
 /// Which parts of a pair exist.
 #[derive(Debug)]
 pub(crate) enum Pair {
+    /// The certificate does not exist, although a key may.
     Missing,
+    /// The certificate exists, but no matching private key was found.
     Certificate(Certificate),
     WithKey(Certificate, PrivateKey),
-    /// A file cannot be read; the problem has been reported.
+    /// The certificate cannot be read; the problem has been reported.
     Broken,
 }
 
@@ -39,7 +43,7 @@ impl StoredPair {
         }
     }
 
-    /// Its private key, if that is here.
+    /// The certificate's private key; `None` if it was not found.
     pub(crate) fn key(&self) -> Option<&PrivateKey> {
         match &self.pair {
             Pair::WithKey(_, key) => Some(key),
@@ -47,7 +51,7 @@ impl StoredPair {
         }
     }
 
-    /// The fingerprint of its public key.
+    /// The fingerprint of the certificate's public key; `None` without a readable certificate.
     pub(crate) fn fingerprint(&self) -> Option<String> {
         Some(self.certificate()?.key_fingerprint.clone())
     }
@@ -57,7 +61,7 @@ impl StoredPair {
         Self {
             path,
             pair,
-            others: Vec::new(),
+            unmatched_keys: Vec::new(),
             encrypted: None,
         }
     }
@@ -75,9 +79,9 @@ impl StoredPair {
 /// A file in a folder of private keys.
 pub(super) struct KeyFile {
     pub path: PathBuf,
-    /// `None` if it cannot be read as a key.
+    /// The private key in the file; `None` if it has none, or only an encrypted one.
     key: Option<PrivateKey>,
-    /// It needs a password, so it is unknown which certificate it matches.
+    /// Whether the key needs a password, so that it is unknown which certificate it matches.
     is_encrypted: bool,
 }
 
@@ -91,7 +95,7 @@ impl KeyFile {
         }
     }
 
-    /// Whether it certainly matches this certificate.
+    /// Whether the file has a private key that certainly matches this certificate.
     pub(super) fn fits(&self, file: &CertificateFile) -> bool {
         match (&self.key, file) {
             (Some(key), (_, Ok(certificate))) => key.fits(certificate) == Fit::Yes,
@@ -103,17 +107,19 @@ impl KeyFile {
 /// The path of a certificate, and the certificate or the reason why it cannot be read.
 pub(super) type CertificateFile = (PathBuf, Result<Certificate, String>);
 
+/// The first certificate in a file, or the reason why it cannot be read.
 pub(super) fn read_file(file: &PemFile) -> Result<Certificate, String> {
     file.certificate().cloned().map_err(str::to_owned)
 }
 
-/// The files of a pair.
+/// The files in which to look for a certificate and its private key.
 pub(super) struct Parts {
     pub certificate: Option<CertificateFile>,
-    /// All files that may be its key.
+    /// All files that may contain the certificate's key.
     pub keys: Vec<KeyFile>,
-    /// The paths that a generated certificate and key would have.
+    /// The path that a generated certificate would have.
     pub expected: PathBuf,
+    /// The path that a generated private key would have.
     pub key: PathBuf,
 }
 
@@ -131,7 +137,7 @@ impl Parts {
                     file.key.is_some() || file.is_encrypted || file.path == self.key
                 });
                 StoredPair {
-                    others: keys.map(|file| file.path).collect(),
+                    unmatched_keys: keys.map(|file| file.path).collect(),
                     ..StoredPair::new(self.expected, Pair::Missing)
                 }
             }
@@ -160,7 +166,7 @@ fn with_key(path: PathBuf, certificate: Certificate, files: Vec<KeyFile>) -> Sto
         None => StoredPair {
             path,
             pair: Pair::Certificate(certificate),
-            others,
+            unmatched_keys: others,
             encrypted,
         },
     }

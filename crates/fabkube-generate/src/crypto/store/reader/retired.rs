@@ -10,38 +10,39 @@ use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::key::{Fit, PrivateKey};
 use crate::crypto::x509::profile::{Member, Usage};
-use crate::crypto::x509::revocation_list::List;
+use crate::crypto::x509::revocation_list::RevocationList;
 use fabkube_model::diag::Stop;
 use fabkube_model::network::{Consensus, Network, Org, Role};
 use fabkube_model::store::Store;
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
 
-/// A root CA of an org in a folder `renewed-…`.
+/// A former root CA of an org, which is kept in a folder `renewed-…`.
 #[derive(Clone, Debug)]
 pub struct RetiredCa {
     pub usage: Usage,
     pub certificate: Certificate,
-    /// Its certificate for the key of the CA that has replaced it, if its own key was at hand. This
-    /// shows that the new CA needs no new trust. Servers also send it along with their TLS
-    /// certificate, for clients that know only the old CA. A peer that starts from the genesis
-    /// block is always one of them.
+    /// The certificate that this CA has issued for the key of its replacement; `None` if this CA's
+    /// key was not at hand. It shows that the new CA needs no new trust. Servers also send it with
+    /// their TLS certificate, for clients that know only the old CA, such as a peer that starts
+    /// from the genesis block.
     pub successor: Option<Certificate>,
-    /// Whether nodes still run with its certificates. See `stages.rs`.
+    /// Whether nodes still run with certificates from this CA, as in the first stage of its
+    /// replacement (see `store::ca_rotation`).
     pub is_in_use: bool,
-    /// The folder `renewed-…`.
+    /// The path of the folder `renewed-…` that keeps this CA, relative to the store.
     pub(crate) dir: PathBuf,
-    /// The administrators and revocation lists that the org had.
+    /// The `admincerts` and `crls` that the org had under this CA. Empty for a TLS CA.
     pub(crate) msp: MspFolder,
 }
 
 impl RetiredCa {
-    /// The fingerprint of its key.
+    /// The fingerprint of this CA's public key.
     pub fn key(&self) -> &String {
         &self.certificate.key_fingerprint
     }
 
-    /// The certificates that it has revoked.
+    /// The certificates that this CA has revoked.
     pub fn revocations(&self) -> Revocations {
         Revocations::of(&MspFolder {
             cacerts: vec![PemFile::new(String::new(), self.certificate.pem.clone())],
@@ -50,15 +51,18 @@ impl RetiredCa {
         })
     }
 
-    pub(crate) fn is(&self, other: &Self) -> bool {
+    /// Whether both CAs have the same key.
+    pub(crate) fn has_same_key(&self, other: &Self) -> bool {
         self.key() == other.key()
     }
 
+    /// Whether a file is a revocation list of this CA, as far as fabkube can verify.
     pub(crate) fn has_signed(&self, list: &PemFile) -> bool {
-        List::parse(&list.bytes).is_ok_and(|list| list.is_from(&self.certificate) != Signed::No)
+        RevocationList::parse(&list.bytes)
+            .is_ok_and(|list| list.is_from(&self.certificate) != Signed::No)
     }
 
-    /// `None` if its key is not here.
+    /// Opens this CA for issuing; `None` if its private key is not here or cannot sign.
     pub(crate) fn open(&self, store: &Store) -> Result<Option<Issuer>, Stop> {
         let dir = self.dir.join(layout::authority_folder(self.usage));
         let key = key_in(store, &dir, &self.certificate)?;
@@ -111,7 +115,7 @@ pub(crate) fn kept_authorities(store: &Store, org: &Org) -> Result<Vec<RetiredCa
                     },
                     dir: dir.clone(),
                 };
-                if !all.iter().any(|newer| newer.is(&former)) {
+                if !all.iter().any(|newer| newer.has_same_key(&former)) {
                     all.push(former);
                 }
             }
@@ -121,34 +125,35 @@ pub(crate) fn kept_authorities(store: &Store, org: &Org) -> Result<Vec<RetiredCa
 }
 
 /// The last pair that a former CA issued to a member.
-pub(crate) struct Kept {
-    /// The folder `renewed-…`.
+pub(crate) struct KeptPair {
+    /// The path of the member's folder `renewed-…` that keeps the pair.
     pub dir: PathBuf,
     pub pair: StoredPair,
-    /// Only with its own certificate and its administrators.
+    /// What was kept of the member's MSP folder: only `signcerts` and `admincerts`.
     pub msp: MspFolder,
 }
 
-/// `None` if the member is newer than the CA.
+/// The last pair that a former CA issued to a member; `None` if the member is newer than the CA.
 pub(crate) fn kept_by(
     store: &Store,
     org: &Org,
     member: Member<'_>,
     former: &RetiredCa,
-) -> Result<Option<Kept>, Stop> {
+) -> Result<Option<KeptPair>, Stop> {
     for dir in kept_dirs(store, &layout::member_dir(org, member))? {
         if let Some(pair) = pair(store, org, member, former.usage, &dir)?
             && let Some(certificate) = pair.certificate()
             && certificate.is_issued_by(&former.certificate)
         {
             let msp = MspFolder::read_unchecked(store, &dir.join("msp"))?;
-            return Ok(Some(Kept { dir, pair, msp }));
+            return Ok(Some(KeptPair { dir, pair, msp }));
         }
     }
     Ok(None)
 }
 
-/// `kept` has the layout of the member's own folder. After a renewal, it has no key.
+/// Reads a member's old certificate and key from `kept`, one of its folders `renewed-…`. `None` if
+/// that has no certificate for this usage. After a renewal, it has no key.
 pub(crate) fn pair(
     store: &Store,
     org: &Org,
@@ -189,7 +194,7 @@ pub struct RetiredKeys {
     /// The common name of the orderer.
     pub holder: String,
     tls: Pair,
-    /// Only BFT knows consenters by this one too.
+    /// The signing pair; `None` if it was not kept, or if no channel uses BFT, which needs it.
     identity: Option<Pair>,
 }
 
@@ -199,12 +204,12 @@ impl RetiredKeys {
         &self.tls.0.key_fingerprint
     }
 
-    /// Whether they include the signing key.
+    /// Whether the consenter's old signing key is included, besides its TLS key.
     pub fn has_identity(&self) -> bool {
         self.identity.is_some()
     }
 
-    /// Their content, by the names of the files in an orderer's Secrets.
+    /// The name and the content of each certificate and key, as files of an orderer's Secrets.
     pub fn files(&self) -> impl Iterator<Item = (&'static str, &[u8])> {
         let identity = self
             .identity

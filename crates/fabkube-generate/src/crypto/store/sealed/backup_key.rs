@@ -36,21 +36,22 @@ const HEADER: &str =
 
 const PROOF: &str = "# proof: ";
 
-/// Encrypts and authenticates backups. It cannot be printed.
+/// The project's key that encrypts and authenticates backups. It cannot be printed.
 #[derive(Clone)]
 pub struct BackupKey {
     recipient: Recipient,
     hmac: hmac::Key,
-    /// Empty in the CronJob, which cannot read backups.
+    /// The private key that decrypts backups. Empty in the CronJob, which cannot read backups.
     identity: Arc<Identities>,
 }
 
-/// What the CronJob gets of a [`BackupKey`].
+/// The parts of a [`BackupKey`] that the backup CronJob gets: enough to write backups, but not to
+/// read them.
 #[derive(Debug)]
 pub struct BackupSecret {
-    /// `age1…`.
+    /// The public key that encrypts backups: `age1…`.
     pub recipient: String,
-    /// In hex.
+    /// The HMAC key that authenticates backups, in hex.
     pub hmac_key: Secret,
 }
 
@@ -60,7 +61,8 @@ impl BackupKey {
         Self::of(x25519::Identity::generate())
     }
 
-    /// From the values of a [`BackupSecret`]; `None` if they are invalid.
+    /// A key that can write backups but not decrypt them, from the values of a `BackupSecret`.
+    /// `None` if they are invalid.
     pub fn for_writing(recipient: &[u8], hmac_key: &[u8]) -> Option<Self> {
         if hmac_key.is_empty() {
             return None;
@@ -80,7 +82,7 @@ impl BackupKey {
         }
     }
 
-    /// `age1…`.
+    /// The public key that encrypts backups: `age1…`.
     pub fn recipient(&self) -> String {
         self.recipient.to_string()
     }
@@ -90,7 +92,8 @@ impl BackupKey {
         encryption::encrypt(std::slice::from_ref(&self.recipient), plain, output)
     }
 
-    /// The content of an encrypted file. Anybody can have encrypted it.
+    /// A reader for the decrypted content of a file. Fails if the file is damaged or for another
+    /// key. Success does not show who wrote it: anybody can encrypt.
     pub fn decrypt<'f>(&self, file: &'f [u8]) -> Result<impl Read + use<'f>, Unopened> {
         self.identity.reader(file)
     }
@@ -100,7 +103,7 @@ impl BackupKey {
         hex::encode(hmac::sign(&self.hmac, message))
     }
 
-    /// Checks a result of [`Self::tag`], in constant time.
+    /// Whether `tag` is the result of [`Self::tag`] for this message. Compares in constant time.
     pub fn has_tagged(&self, message: &[u8], tag: &str) -> bool {
         hex::decode(tag).is_ok_and(|tag| hmac::verify(&self.hmac, message, &tag).is_ok())
     }
@@ -120,19 +123,21 @@ fn parse_identity(file: &[u8]) -> Option<x25519::Identity> {
     lines.next()?.parse().ok()
 }
 
-/// The public key of the identity in a file.
+/// The public key (`age1…`) of the age identity in a file; `None` if the file has none.
 pub(crate) fn recipient_of(file: &[u8]) -> Option<String> {
     Some(parse_identity(file)?.to_public().to_string())
 }
 
-/// `backup.pub`, which age can read as a file of recipients.
-pub(crate) struct PublicFile {
+/// The content of `backup.pub`: the public key for backups, and the administrators' proofs. age can
+/// read it as a file of recipients.
+pub(crate) struct BackupPublicFile {
+    /// The public key for backups: `age1…`.
     pub recipient: String,
-    /// Each with the [`digest`] of the key that has derived it.
+    /// The [`digest`] of the administrator's key that has derived a proof, by proof.
     proofs: BTreeMap<String, String>,
 }
 
-impl PublicFile {
+impl BackupPublicFile {
     fn new(recipient: String) -> Self {
         Self {
             recipient,
@@ -140,7 +145,8 @@ impl PublicFile {
         }
     }
 
-    /// `None` if it is missing, or has no public key.
+    /// Reads `backup.pub`; `None` if it is missing, or has no public key. Fails if it has two
+    /// different keys, as after a merge conflict.
     pub(crate) fn read(store: &Store) -> Result<Option<Self>, Stop> {
         let bytes = store.read(layout::BACKUP_PUBLIC.as_ref())?;
         let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
@@ -178,7 +184,8 @@ impl PublicFile {
         Ok(proofs.collect())
     }
 
-    /// Warns, without private keys, if a merge has left an org's administrator without a proof.
+    /// The problem of an org whose `Admin` has no proof in `backup.pub`, as can happen after a
+    /// merge. Needs no private key.
     pub(crate) fn lacks_proof(
         &self,
         store: &Store,
@@ -230,7 +237,8 @@ impl PublicFile {
         Ok(has_any)
     }
 
-    /// Fails unless it is proven.
+    /// Fails unless the store has an administrator's private key, and all such keys confirm this
+    /// public key.
     pub(crate) fn check(&self, network: &Network, store: &Store) -> Result<(), Stop> {
         if !self.is_proven(network, store)? {
             return Err(untrusted(store));
@@ -238,7 +246,8 @@ impl PublicFile {
         Ok(())
     }
 
-    /// Writes it, with proofs of the administrators whose keys are here.
+    /// Writes `backup.pub`, with added proofs of the administrators whose keys are here. Fails if
+    /// it would have no proof.
     fn prove(mut self, network: &Network, store: &Store) -> Result<(), Stop> {
         for org in &network.orgs {
             let proofs = self.proofs_of(org, store)?;
@@ -261,7 +270,7 @@ impl PublicFile {
             .map(|(proof, key)| format!("{PROOF}{proof} {key}\n"));
         let text = format!("{HEADER}{}{}\n", proofs.collect::<String>(), self.recipient);
         store.replace(layout::BACKUP_PUBLIC.as_ref(), text.as_bytes())?;
-        Ok(store.keep()?)
+        Ok(store.sync_to_disk()?)
     }
 }
 
@@ -290,7 +299,7 @@ fn untrusted(store: &Store) -> Stop {
 /// The project's identity; `None` if it has never had one. Fails if it is missing or not proven.
 fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
-    match (file, PublicFile::read(store)?) {
+    match (file, BackupPublicFile::read(store)?) {
         (Some(file), None)
             if crate::crypto::store::sealed::has_backup_key(store, file.expose())? =>
         {
@@ -318,17 +327,19 @@ fn read(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, St
     }
 }
 
-/// The project's key; `None` if it has never had one. Fails if it is missing or not proven.
+/// The project's key for backups; `None` if it has never had one. Fails if the key is missing, or
+/// the administrators' keys do not confirm it.
 pub(crate) fn backup_key(network: &Network, store: &Store) -> Result<Option<BackupKey>, Stop> {
     Ok(read(network, store)?.map(BackupKey::of))
 }
 
-/// The public key in `backup.pub`, without checking its proofs.
+/// The public key in `backup.pub`, without checking its proofs; `None` if the project has none.
 pub fn backup_recipient(store: &Store) -> Result<Option<String>, Stop> {
-    Ok(PublicFile::read(store)?.map(|public| public.recipient))
+    Ok(BackupPublicFile::read(store)?.map(|public| public.recipient))
 }
 
-/// Generates the key of a project that has none.
+/// Generates and stores the key for backups of a project that has none. Fails without the private
+/// key of an administrator.
 pub(crate) fn generate_backup_key(network: &Network, store: &Store) -> Result<BackupKey, Stop> {
     generate(network, store).map(BackupKey::of)
 }
@@ -348,9 +359,9 @@ fn generate(network: &Network, store: &Store) -> Result<x25519::Identity, Stop> 
 
     // The public file comes first. If the run is killed before it writes the key, the next run
     // explains how to get a new one.
-    PublicFile::new(recipient).prove(network, store)?;
+    BackupPublicFile::new(recipient).prove(network, store)?;
     spare_keys::put(store, layout::BACKUP_KEY.as_ref(), file.expose())?;
-    store.keep()?;
+    store.sync_to_disk()?;
     Ok(identity)
 }
 
@@ -369,7 +380,7 @@ pub(crate) fn secret(
     if keys == PrivateKeys::Unopened
         || keys != PrivateKeys::Required && !store.has(layout::BACKUP_KEY.as_ref())?
     {
-        let public = PublicFile::read(store)?;
+        let public = BackupPublicFile::read(store)?;
         if public.is_none() && keys == PrivateKeys::Unopened && !request.is_frozen {
             // No administrator could confirm a new key, and a review saves nothing.
             let unsaved = x25519::Identity::generate().to_public();
@@ -404,7 +415,7 @@ pub(crate) fn secret(
 
 /// Whether the store has an administrator's key that can prove a new key for backups.
 fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
-    let blank = PublicFile::new(String::new());
+    let blank = BackupPublicFile::new(String::new());
     let mut has_any = false;
     for org in &network.orgs {
         has_any |= !blank.proofs_of(org, store)?.is_empty();
@@ -412,14 +423,14 @@ fn has_admin_key(network: &Network, store: &Store) -> Result<bool, Stop> {
     Ok(has_any)
 }
 
-/// Runs something that may give administrators new keys. These confirm the key for backups if the
-/// old ones did.
+/// Runs `change`, which may give administrators new keys. If the old keys confirmed the key for
+/// backups, adds proofs of the new ones to `backup.pub`.
 pub(crate) fn keeping_backup_trust<T>(
     network: &Network,
     store: &Store,
     change: impl FnOnce() -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let proven = match PublicFile::read(store)? {
+    let proven = match BackupPublicFile::read(store)? {
         Some(public) if public.is_proven(network, store)? => Some(public),
         _ => None,
     };
@@ -430,7 +441,8 @@ pub(crate) fn keeping_backup_trust<T>(
     Ok(changed)
 }
 
-/// Lets the administrators confirm `backup.key`, if it belongs to this public key.
+/// Writes the administrators' proofs for `key` to `backup.pub`. Fails if `backup.key` belongs to
+/// another public key, or, without that file, if `backup.pub` does not name `key`.
 pub(crate) fn trust_backup_key(
     network: &Network,
     store: &Store,
@@ -438,7 +450,7 @@ pub(crate) fn trust_backup_key(
 ) -> Result<(), Stop> {
     let file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     let recipient = key.to_string();
-    let public = PublicFile::read(store)?.filter(|public| public.recipient == recipient);
+    let public = BackupPublicFile::read(store)?.filter(|public| public.recipient == recipient);
     // Without the file, `unseal` can restore it afterwards.
     let is_match = match file {
         Some(file) => recipient_of(file.expose()).as_ref() == Some(&recipient),
@@ -457,6 +469,6 @@ pub(crate) fn trust_backup_key(
         ));
     }
     public
-        .unwrap_or(PublicFile::new(recipient))
+        .unwrap_or(BackupPublicFile::new(recipient))
         .prove(network, store)
 }

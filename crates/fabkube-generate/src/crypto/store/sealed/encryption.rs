@@ -19,7 +19,8 @@ pub enum Recipient {
 impl FromStr for Recipient {
     type Err = &'static str;
 
-    /// The error does not repeat the text, which may be a private key.
+    /// Parses a public key of age or SSH. The error does not repeat the text, which may be a
+    /// private key.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let text = text.trim();
         text.parse()
@@ -67,14 +68,15 @@ pub(crate) fn encrypt<W: Write>(to: &[Recipient], plain: &[u8], output: W) -> io
     writer.finish()
 }
 
-/// The same as text, which survives git's conversion of line endings.
+/// Encrypts `plain` for the recipients as ASCII text, which survives git's conversion of line
+/// endings.
 pub(crate) fn encrypt_as_text(to: &[Recipient], plain: &[u8]) -> Result<Vec<u8>, Stop> {
     ArmoredWriter::wrap_output(Vec::new(), Format::AsciiArmor)
         .and_then(|writer| encrypt(to, plain, writer)?.finish())
         .map_err(|error| Stop::Internal(format!("cannot encrypt: {error}")))
 }
 
-/// Whether a file is one of age, as far as that shows without an identity.
+/// Whether a file is a valid age file, as far as that can be checked without decrypting it.
 pub(crate) fn is_well_formed(file: &[u8]) -> bool {
     Decryptor::new_buffered(ArmoredReader::new(file)).is_ok()
         && io::copy(&mut ArmoredReader::new(file), &mut io::sink()).is_ok()
@@ -83,6 +85,7 @@ pub(crate) fn is_well_formed(file: &[u8]) -> bool {
 /// Why a file cannot be decrypted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unopened {
+    /// The file is encrypted only for other recipients.
     ForOthers,
     Damaged,
 }
@@ -137,7 +140,8 @@ impl Identities {
         Ok(())
     }
 
-    /// The content of an encrypted file, as it is read. Reading fails where the file was changed.
+    /// A reader for the decrypted content of a file. Fails if no key matches or the header is
+    /// damaged. Reading fails later if the content was changed.
     pub(crate) fn reader<'f>(&self, file: &'f [u8]) -> Result<impl Read + use<'f>, Unopened> {
         let keys = self.0.iter().map(|key| &**key as &dyn age::Identity);
         Decryptor::new_buffered(ArmoredReader::new(file))
@@ -148,7 +152,7 @@ impl Identities {
             })
     }
 
-    /// The whole content of an encrypted file.
+    /// Decrypts a whole file. Fails if it is damaged, or encrypted for other recipients.
     pub(crate) fn decrypt(&self, file: &[u8]) -> Result<SecretBytes, Unopened> {
         // The content is shorter than the file, so it never moves in memory.
         let mut plain = Vec::with_capacity(file.len());

@@ -17,7 +17,7 @@ use super::layout;
 use crate::crypto::msp::folder::files_with_keys;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::{Fit, PrivateKey};
-use backup_key::PublicFile;
+use backup_key::BackupPublicFile;
 use encryption::Recipient;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, SecretBytes};
@@ -30,24 +30,26 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Who can open sealed keys.
+/// The recipients who can open sealed keys.
 #[derive(Clone, Copy, Debug)]
 pub struct Audience<'a> {
-    /// For all keys.
+    /// The recipients who can open all keys.
     pub owners: &'a [Recipient],
-    /// For all keys except those of CAs.
+    /// The recipients who can open all keys except those of CAs.
     pub deployers: &'a [Recipient],
 }
 
-/// Numbers of keys after [`seal`].
+/// The result of sealing a store's private keys, as numbers of keys.
 #[derive(Debug, Default)]
 pub struct Sealed {
-    /// Sealed for the first time.
+    /// The number of keys that were sealed for the first time.
     pub added: usize,
-    /// Sealed again, for other recipients.
+    /// The number of keys that were sealed again, because the recipients have changed or the sealed
+    /// file was unusable.
     pub changed: usize,
+    /// The number of keys that were already sealed for these recipients.
     pub unchanged: usize,
-    /// Sealed earlier, and not here. They keep their recipients.
+    /// The number of sealed keys whose private key is not in the store. They keep their recipients.
     pub absent: usize,
 }
 
@@ -59,18 +61,18 @@ struct StoredKey {
     file: SecretBytes,
 }
 
-/// The name of a sealed file.
+/// The parts of the name of a sealed file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Name {
+struct SealedName {
     /// The path of the unencrypted key.
     path: PathBuf,
-    /// See [`StoredKey::id`].
+    /// The [`digest`] of the public key.
     id: String,
     /// The [`digest`] of the recipients, and the [`environment_suffix`].
     audience: String,
 }
 
-impl Name {
+impl SealedName {
     fn parse(file: &Path) -> Option<Self> {
         let text = fs::slashed(file.strip_prefix(layout::SEALED).ok()?);
         let (path, digests) = text.strip_suffix(".age")?.rsplit_once('.')?;
@@ -87,7 +89,8 @@ impl Name {
         Path::new(layout::SEALED).join(format!("{}.{id}-{audience}.age", fs::slashed(path)))
     }
 
-    /// A key that was set aside comes back under another file name.
+    /// Whether this file seals that key. Only the folders of their paths are compared, because a
+    /// key that was set aside comes back under another file name.
     fn is_of(&self, key: &StoredKey) -> bool {
         self.id == key.id && self.path.parent() == key.path.parent()
     }
@@ -107,7 +110,7 @@ impl Name {
     /// Whether the key still belongs at its path, or has been replaced there.
     fn is_current(&self, store: &Store) -> Result<bool, Stop> {
         if self.path == Path::new(layout::BACKUP_KEY) {
-            let public = PublicFile::read(store)?;
+            let public = BackupPublicFile::read(store)?;
             return Ok(public.is_some_and(|public| digest(&public.recipient) == self.id));
         }
         let certificates = certificates_near(store, &self.path)?;
@@ -116,7 +119,7 @@ impl Name {
     }
 }
 
-/// Enough of a hash to tell keys, or lists of recipients, apart.
+/// A short hash of a text, 12 hex digits: enough to tell keys, or lists of recipients, apart.
 pub(crate) fn digest(text: &str) -> String {
     hex::encode(&Sha256::digest(text)[..6])
 }
@@ -136,9 +139,12 @@ fn environment_suffix(store: &Store) -> String {
 }
 
 /// The sealed files in the store, sorted.
-fn names(store: &Store) -> Result<Vec<Name>, Stop> {
+fn names(store: &Store) -> Result<Vec<SealedName>, Stop> {
     let files = store.dir().walk(layout::SEALED.as_ref())?;
-    Ok(files.iter().filter_map(|file| Name::parse(file)).collect())
+    Ok(files
+        .iter()
+        .filter_map(|file| SealedName::parse(file))
+        .collect())
 }
 
 /// Whether this key for backups has a sealed copy.
@@ -165,7 +171,8 @@ pub(crate) fn certificates_near(store: &Store, key: &Path) -> Result<Vec<Certifi
     Ok(Vec::new())
 }
 
-/// The [`StoredKey::id`] of a file at this path; `None` unless it is the key of a certificate there.
+/// The [`StoredKey::id`] of a file at this path; `None` unless it is the key of a certificate
+/// there.
 fn identify(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Stop> {
     if path == Path::new(layout::BACKUP_KEY) {
         return Ok(backup_key::recipient_of(file).map(|recipient| digest(&recipient)));
@@ -229,7 +236,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop
         } else {
             &everybody
         };
-        let name = Name {
+        let name = SealedName {
             path: key.path.clone(),
             id: key.id.clone(),
             audience: format!("{audience}{}", environment_suffix(store)),
@@ -248,7 +255,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop
         }
         wanted.insert(name);
     }
-    store.keep()?;
+    store.sync_to_disk()?;
 
     for name in before.iter().filter(|name| !wanted.contains(name)) {
         let mut copies = keys.iter().filter(|key| key.id == name.id).peekable();
@@ -259,13 +266,13 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop
             sealed.absent += 1;
         }
     }
-    store.keep()?;
+    store.sync_to_disk()?;
 
     layout::ignore_keys(store)?;
     Ok(sealed)
 }
 
-/// A clone needs the sealed keys.
+/// Warns of sealed files that git ignores, because a clone needs them.
 fn warn_of_ignored(store: &Store, problems: &mut Problems) {
     let mut ignored = store.dir().ignored().unwrap_or_else(|error| {
         problems.push(error.into());
@@ -283,7 +290,8 @@ fn warn_of_ignored(store: &Store, problems: &mut Problems) {
     }
 }
 
-/// [`keys`] skips the keys that the user may not read, so they would seem to need no sealing.
+/// Warns of unsealed keys that the user may not read. [`keys`] skips them, so they would seem to
+/// need no sealing.
 fn warn_of_unreadable(
     store: &Store,
     sealed: &BTreeSet<&PathBuf>,

@@ -1,7 +1,7 @@
 //! Finds out, without any private key, whether a clone could unseal what it needs to deploy.
 
-use super::backup_key::PublicFile;
-use super::{Name, digest, names, not_sealed, warn_of_ignored};
+use super::backup_key::BackupPublicFile;
+use super::{SealedName, digest, names, not_sealed, warn_of_ignored};
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{self, StoredOrg};
 use crate::crypto::x509::profile::Usage;
@@ -45,7 +45,7 @@ pub(crate) fn warn_of_undeployable(
             lacking.insert(name.path.clone());
         }
     }
-    let public = PublicFile::read(store)?;
+    let public = BackupPublicFile::read(store)?;
     let mut needed = BTreeMap::new();
     if let Some(public) = &public {
         needed.insert(layout::BACKUP_KEY.into(), public.recipient.clone());
@@ -66,8 +66,11 @@ pub(crate) fn warn_of_undeployable(
     Ok(())
 }
 
-/// Those that `unseal` opens.
-pub(super) fn current<'n>(store: &Store, names: &'n [Name]) -> Result<Vec<&'n Name>, Stop> {
+/// The sealed files whose keys still belong at their paths. `unseal` opens only these.
+pub(super) fn current<'n>(
+    store: &Store,
+    names: &'n [SealedName],
+) -> Result<Vec<&'n SealedName>, Stop> {
     let mut current = Vec::new();
     for name in names {
         if name.is_current(store)? {
@@ -98,7 +101,7 @@ fn deployed_keys(org: &Org, found: &StoredOrg) -> BTreeMap<PathBuf, String> {
     keys
 }
 
-fn withheld_from_fabric_ca(org: &Org, current: &[&Name]) -> Option<Problem> {
+fn withheld_from_fabric_ca(org: &Org, current: &[&SealedName]) -> Option<Problem> {
     org.fabric_ca.as_ref()?;
     let audience = |dir: &Path| {
         let name = current.iter().find(|name| name.path.starts_with(dir))?;
@@ -124,10 +127,11 @@ fn withheld_from_fabric_ca(org: &Org, current: &[&Name]) -> Option<Problem> {
     )
 }
 
-/// One `seal` has one audience for the keys of CAs, and one for all others. It is unknown which of
-/// several is the right one, so this names the files of the rarer ones.
-pub(super) fn other_recipients(store: &Store, current: &[&Name]) -> Option<Problem> {
-    let (deployed, of_cas): (Vec<&Name>, Vec<&Name>) = current
+/// The problem of keys that are sealed for other recipients than the rest. One `seal` has one
+/// audience for the keys of CAs, and one for all others. It is unknown which of several is the
+/// right one, so the problem names the files of the rarer ones.
+pub(super) fn other_recipients(store: &Store, current: &[&SealedName]) -> Option<Problem> {
+    let (deployed, of_cas): (Vec<&SealedName>, Vec<&SealedName>) = current
         .iter()
         .partition(|name| layout::is_deployed(&name.path));
     let mut odd = Vec::new();

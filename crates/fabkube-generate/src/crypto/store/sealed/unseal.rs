@@ -1,8 +1,8 @@
 //! Restores missing keys from their sealed copies.
 
-use super::backup_key::PublicFile;
+use super::backup_key::BackupPublicFile;
 use super::encryption::{Identities, Unopened};
-use super::{Name, StoredKey, first_line, identify, keys, names};
+use super::{SealedName, StoredKey, first_line, identify, keys, names};
 use crate::crypto::store::{layout, spare_keys};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::SecretBytes;
@@ -12,14 +12,15 @@ use fabkube_model::{advice, command, guard};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Numbers of sealed keys after [`unseal`].
+/// The result of unsealing a store's private keys, as numbers of keys.
 #[derive(Debug, Default)]
 pub struct Unsealed {
+    /// The number of missing keys that were restored.
     pub restored: usize,
-    /// They were here before.
+    /// The number of keys that could be opened, but were already in the store.
     pub present: usize,
-    /// They are sealed for other recipients.
-    pub closed: usize,
+    /// The number of keys that are sealed only for other recipients.
+    pub for_others: usize,
 }
 
 /// Restores the keys that are missing, and that these identities can open. Checks all against
@@ -68,7 +69,7 @@ pub(crate) fn unseal(
     Ok(Unsealed {
         restored: missing.len(),
         present: present.len(),
-        closed: closed.len(),
+        for_others: closed.len(),
     })
 }
 
@@ -80,19 +81,19 @@ fn restore(network: &Network, store: &Store, missing: &[&StoredKey]) -> Result<(
         .partition(|key| key.path == Path::new(layout::BACKUP_KEY));
     let add = |key: &StoredKey| spare_keys::put(store, &key.path, key.file.expose());
     others.into_iter().try_for_each(add)?;
-    store.keep()?;
+    store.sync_to_disk()?;
     // The key for backups comes last, because the administrators' keys must confirm it.
-    for (key, public) in for_backups.into_iter().zip(PublicFile::read(store)?) {
+    for (key, public) in for_backups.into_iter().zip(BackupPublicFile::read(store)?) {
         public.check(network, store)?;
         add(key)?;
-        store.keep()?;
+        store.sync_to_disk()?;
     }
     Ok(())
 }
 
 fn open(
     store: &Store,
-    name: &Name,
+    name: &SealedName,
     identities: &Identities,
 ) -> Result<Result<StoredKey, Unopened>, Stop> {
     let plain = match identities.decrypt(&store.read(&name.file())?.unwrap_or_default()) {
@@ -109,7 +110,7 @@ fn open(
         .ok_or(Unopened::Damaged))
 }
 
-fn damaged(store: &Store, name: &Name) -> Problem {
+fn damaged(store: &Store, name: &SealedName) -> Problem {
     if name.is_from_elsewhere(store) {
         let help = advice!(
             "if you have moved the folder, repeat {} where the keys are, or move it back to \

@@ -80,7 +80,8 @@ fn is_standard(extension: &X509Extension<'_>) -> bool {
         || extension.oid == OID_PKIX_AUTHORITY_INFO_ACCESS
 }
 
-/// Go ignores the content of an otherName. That of Kerberos has tags of its own.
+/// Whether a list of GeneralNames is canonical. The content of an otherName is not checked: Go
+/// ignores it, and that of Kerberos has tags of its own.
 fn are_canonical_names(list: &[u8]) -> bool {
     let is_canonical_name = |name: &[u8]| match name {
         [0xa0, ..] => is_canonical_element(name, NAME_TAGS),
@@ -141,7 +142,8 @@ pub(crate) fn key_id(extension: &X509Extension<'_>) -> Option<Vec<u8>> {
     (!id.is_empty()).then(|| id.to_vec())
 }
 
-/// If a point has a name, Go requires a full one. Both have the tag `[0]`.
+/// Whether a CRL distribution point has no name, or a full one, as Go requires. Both the name and
+/// its full form have the tag `[0]`.
 fn is_valid_distribution_point(point: &[u8]) -> bool {
     match der::content(point) {
         Some(name @ [0xa0, ..]) => der::tags(name) == [0xa0],
@@ -158,7 +160,7 @@ fn is_valid_name(name: &GeneralName<'_>) -> bool {
     }
 }
 
-/// Accepts the usual ones among those that Go's `url.Parse` accepts.
+/// Whether a URI has one of the usual forms among those that Go's `url.Parse` accepts.
 fn is_valid_uri(uri: &str) -> bool {
     let Some((scheme, rest)) = uri.split_once(':') else {
         return false;

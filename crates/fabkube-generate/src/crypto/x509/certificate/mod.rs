@@ -37,7 +37,8 @@ impl Eq for Certificate {}
 
 /// The content of a [`Certificate`].
 pub struct CertificateFields {
-    /// The whole file.
+    /// The text that the certificate was parsed from: usually its whole file, with any further
+    /// certificates.
     pub pem: Vec<u8>,
     pub der: Vec<u8>,
     /// `sha256:` and the hex SHA-256 of the DER SubjectPublicKeyInfo.
@@ -47,26 +48,29 @@ pub struct CertificateFields {
     pub not_after: OffsetDateTime,
     pub dns_names: Vec<String>,
     pub ip_addresses: Vec<IpAddr>,
-    /// Names as DER.
+    /// The subject's distinguished name, as DER.
     pub subject: Vec<u8>,
+    /// The issuer's distinguished name, as DER.
     pub issuer: Vec<u8>,
     pub is_ca: bool,
     pub subject_key_id: Option<Vec<u8>>,
     pub authority_key_id: Option<Vec<u8>>,
     /// The subject as text: `C=US, ST=California, CN=peer0.org1.example.com`.
     pub subject_text: String,
-    /// The issuer, in the same form.
+    /// The issuer as text: `C=US, ST=California, CN=ca.org1.example.com`.
     pub(crate) issuer_text: String,
     /// The OUs of the subject, in order.
     pub units: Vec<String>,
     pub key_kind: KeyKind,
-    /// For attribute-based access control.
+    /// The values of Fabric's attributes for access control, by attribute name.
     pub attributes: BTreeMap<String, String>,
-    /// `None` means that it may be used for anything.
+    /// The extended key usages; `None` without that extension, which allows any use.
     pub(crate) extended_usage: Option<ExtendedUsage>,
-    /// Whether its key usage, if it has one, allows it to sign certificates.
+    /// Whether the key may sign certificates: true with `keyCertSign`, or without a key usage
+    /// extension.
     pub(crate) signs_certificates: bool,
-    /// Whether fabkube has issued it for a signing key whose older certificate stays valid.
+    /// Whether fabkube issued this certificate for a signing key whose older certificate stays
+    /// valid.
     pub(crate) is_renewal: bool,
     /// The serial number's bytes, without leading zeros.
     pub(crate) serial: Vec<u8>,
@@ -75,11 +79,11 @@ pub struct CertificateFields {
     pub(crate) issuance: Issuance,
 }
 
-/// Whether a certificate exists yet.
+/// The state of a certificate: signed by its CA, or only planned.
 pub(crate) enum Issuance {
     Signed(Signature),
-    /// The CA with this key will sign it, in a run that opens private keys. Its PEM has an empty
-    /// signature, so a copy that is parsed again has no issuer.
+    /// The CA whose key has the fingerprint `ca_key` will sign the certificate, in a run that opens
+    /// private keys. Its PEM has an empty signature, so a copy that is parsed again has no issuer.
     Planned {
         ca_key: String,
     },
@@ -94,18 +98,19 @@ pub(crate) struct Attributes {
 }
 
 impl Attributes {
+    /// The object identifier of the extension in which a Fabric CA keeps attributes.
     pub(crate) const OID: [u64; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 1];
 }
 
 /// The type of a certificate's key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeyKind {
-    /// `P-224`, `P-256`, `P-384` or `P-521`.
+    /// An ECDSA key on this curve: `P-224`, `P-256`, `P-384` or `P-521`.
     Ecdsa(String),
-    /// How many bits.
+    /// An RSA key with this number of bits.
     Rsa(usize),
     Ed25519,
-    /// Its object identifier.
+    /// A key of another type, with the object identifier of its algorithm.
     Other(String),
 }
 
@@ -175,7 +180,7 @@ impl Certificate {
         })))
     }
 
-    /// `None` if it is only planned.
+    /// The CA's signature on this certificate; `None` if the certificate is only planned.
     pub(crate) fn signature(&self) -> Option<&Signature> {
         match &self.issuance {
             Issuance::Signed(signature) => Some(signature),
@@ -194,13 +199,14 @@ impl Certificate {
         parse::fields(&first.der, bytes)
     }
 
-    /// Tells apart certificates with the same fingerprint, so that a diff shows every change. It
-    /// has 128 bits, because an attacker could forge a match with fewer.
+    /// A hash of the whole certificate in hex, which tells apart certificates for the same key, so
+    /// that a diff shows every change. It has 128 bits, because an attacker could forge a match
+    /// with fewer.
     pub(crate) fn checksum(&self) -> String {
         hex::encode(&Sha256::digest(&self.der)[..16])
     }
 
-    /// Only its PEM block, without the rest of the file.
+    /// The certificate as one PEM block, without the rest of its file.
     pub(crate) fn block(&self) -> String {
         pem::write("CERTIFICATE", &self.der)
     }
@@ -215,13 +221,14 @@ impl Certificate {
         all.collect::<Option<Vec<_>>>().unwrap_or_default()
     }
 
-    /// The OU of its role, if it has one.
+    /// The first OU that names a role: `client`, `peer`, `admin` or `orderer`. `None` if no OU
+    /// does.
     pub(crate) fn role(&self) -> Option<&str> {
         let mut units = self.units.iter().map(String::as_str);
         units.find(|unit| ["client", "peer", "admin", "orderer"].contains(unit))
     }
 
-    /// Its names for TLS, as text: DNS names first.
+    /// The subject alternative names as text: DNS names first, then IP addresses.
     pub fn sans(&self) -> Vec<String> {
         let addresses = self.ip_addresses.iter().map(ToString::to_string);
         self.dns_names.iter().cloned().chain(addresses).collect()
@@ -229,7 +236,7 @@ impl Certificate {
 
     /// Whether a TLS client that dials this host accepts the certificate, by Go's rules
     /// (`crypto/x509.VerifyHostname`).
-    pub fn names(&self, host: &str) -> bool {
+    pub fn is_valid_for_host(&self, host: &str) -> bool {
         let literal = host
             .strip_prefix('[')
             .and_then(|h| h.strip_suffix(']'))
@@ -242,7 +249,7 @@ impl Certificate {
             .any(|pattern| dns_name_matches(pattern, host))
     }
 
-    /// Whether one of these authorities issued it: by name, key identifier and signature.
+    /// Whether one of these CAs has issued this certificate, or is planned to.
     pub(crate) fn is_issued_by_one_of<'a>(
         &self,
         authorities: impl IntoIterator<Item = &'a Certificate>,
@@ -262,7 +269,8 @@ impl Certificate {
         same_id && authority.subject == self.issuer
     }
 
-    /// Whether this CA has issued it, or is planned to.
+    /// Whether `authority` has issued this certificate, or is planned to. If fabkube cannot verify
+    /// the algorithm, the issuer's name and key identifier decide.
     pub(crate) fn is_issued_by(&self, authority: &Certificate) -> bool {
         if let Issuance::Planned { ca_key } = &self.issuance {
             return authority.subject == self.issuer && authority.key_fingerprint == *ca_key;
@@ -277,28 +285,29 @@ impl Certificate {
             }
     }
 
-    /// Whether Fabric takes both for the same certificate.
+    /// Whether Fabric takes both for the same certificate: they are equal, or differ only in the S
+    /// of an ECDSA signature.
     pub fn is_same_as(&self, other: &Certificate) -> bool {
         let signatures = self.signature().zip(other.signature());
         self.der == other.der || signatures.is_some_and(|(one, other)| one.differs_only_in_s(other))
     }
 
-    /// Whether its key has signed one of Fabric's messages, which are hashed with SHA-256 for every
-    /// curve.
+    /// Whether `signature` is this certificate's valid signature of a message, by Fabric's rules:
+    /// ECDSA needs SHA-256 on every curve, and a low S.
     pub fn has_signed(&self, message: &[u8], signature: &[u8]) -> bool {
         !has_high_s(&self.key_kind, signature)
             && Signature::of_message(message, &self.key_kind, signature).made_by(self)
                 == Signed::Yes
     }
 
-    /// Whether the key of that certificate signed it; names are not compared.
+    /// Whether the key of `signer` has signed this certificate; names are not compared.
     pub(crate) fn signed_by(&self, signer: &Certificate) -> Signed {
         self.signature()
             .map_or(Signed::No, |signature| signature.made_by(signer))
     }
 }
 
-/// `*` matches exactly one label, the first.
+/// Whether a DNS name in a certificate matches a host. `*` matches exactly one label, the first.
 fn dns_name_matches(pattern: &str, host: &str) -> bool {
     let pattern = pattern.to_ascii_lowercase();
     let host = host.to_ascii_lowercase();

@@ -15,7 +15,8 @@ use x509_parser::x509::SubjectPublicKeyInfo;
 const VERSION: u8 = 0xa0;
 const EXTENSIONS: u8 = 0xa3;
 
-/// The content of a certificate, whose text is `pem`.
+/// Parses the DER of a certificate, or returns the reason why it is refused. `pem` is only stored
+/// in the result.
 pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, String> {
     const DAMAGED: &str = "its X.509 structure is damaged";
 

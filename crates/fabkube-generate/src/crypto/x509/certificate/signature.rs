@@ -15,16 +15,16 @@ use std::sync::OnceLock;
 use x509_parser::asn1_rs::FromDer;
 use x509_parser::x509::AlgorithmIdentifier;
 
-/// The result of a verification.
+/// The result of verifying a signature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Signed {
     Yes,
     No,
-    /// fabkube does not support the algorithm.
+    /// The signature cannot be verified, because fabkube does not support its algorithm.
     Unknown,
 }
 
-/// The signature on a certificate.
+/// The signature on a certificate, a revocation list or a message, with the bytes that it signs.
 pub(crate) struct Signature {
     message: Vec<u8>,
     /// The algorithm's object identifier.
@@ -41,7 +41,8 @@ const RSA: &str = "1.2.840.113549.1.1.";
 const ED25519_KEY: &str = "1.3.101.112";
 
 impl Signature {
-    /// The signature of a certificate or a revocation list, whose DER is canonical.
+    /// Reads the signature from the canonical DER of a certificate or a revocation list; `None` if
+    /// Go would refuse it.
     pub(crate) fn parse(whole: &[u8]) -> Option<Self> {
         let [message, algorithm, bits @ [BIT_STRING, ..]] = der::exactly::<3>(whole)? else {
             return None;
@@ -88,12 +89,12 @@ impl Signature {
         }
     }
 
-    /// Whether an ECDSA key made it.
+    /// Whether the signature's algorithm is ECDSA.
     pub(crate) fn is_ecdsa(&self) -> bool {
         self.algorithm.starts_with(ECDSA)
     }
 
-    /// Whether the key of this certificate made it.
+    /// Whether the key of `signer` made this signature.
     pub(crate) fn made_by(&self, signer: &Certificate) -> Signed {
         if self.signer.get() == Some(&signer.key_fingerprint) {
             return Signed::Yes;
@@ -117,7 +118,8 @@ impl Signature {
         }
     }
 
-    /// `None` if fabkube does not support the algorithm.
+    /// Verifies the signature with the key of `signer`; `None` if fabkube does not support the
+    /// algorithm.
     fn is_valid_for(&self, signer: &Certificate) -> Option<bool> {
         let key = signer.public_key.as_slice();
         if let Some(algorithm) = self.verification(&signer.key_kind) {

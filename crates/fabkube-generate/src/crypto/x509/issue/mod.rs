@@ -29,7 +29,7 @@ fn not_before(now: OffsetDateTime) -> OffsetDateTime {
     OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(now)
 }
 
-/// A self-signed certificate.
+/// Issues the self-signed certificate of a root CA with this key.
 pub(crate) fn root_ca(
     profile: &CertProfile,
     key: &PrivateKey,
@@ -50,8 +50,10 @@ pub(crate) fn check(profile: &CertProfile) -> Result<(), String> {
     sans(profile).map(drop)
 }
 
-/// A CA that can issue.
+/// A CA with its private key opened, which can issue and revoke certificates.
 pub(crate) struct Issuer {
+    /// The CA for rcgen, with only its public key. rcgen leaves signatures empty, and `signer` adds
+    /// them.
     pub inner: rcgen::Issuer<'static, PublicKey>,
     pub signer: CaSigner,
     pub certificate: Certificate,
@@ -76,7 +78,7 @@ impl Issuer {
         })
     }
 
-    /// A certificate for this key.
+    /// Issues and signs a certificate with this profile for a public key.
     pub(crate) fn issue(
         &self,
         profile: &CertProfile,
@@ -166,7 +168,8 @@ impl rcgen::SigningKey for PublicKey {
     }
 }
 
-/// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as PEM.
+/// Adds the issuer's name, and the signature if there is a signer, and returns the certificate as
+/// PEM.
 fn pem(signer: Option<&CaSigner>, blank: &[u8], issuer: Option<&[u8]>) -> Result<String, Stop> {
     let damaged = || Stop::Internal("a new certificate cannot be parsed".to_owned());
     let [to_be_signed, algorithm, no_signature] = der::exactly(blank).ok_or_else(damaged)?;
@@ -186,7 +189,8 @@ fn pem(signer: Option<&CaSigner>, blank: &[u8], issuer: Option<&[u8]>) -> Result
     signed("CERTIFICATE", signer, &to_be_signed, algorithm)
 }
 
-/// The certificate or revocation list with these contents, signed, as PEM.
+/// Signs the DER of a certificate's or a revocation list's contents, and returns the result as a
+/// PEM block with this label.
 pub(crate) fn signed(
     label: &str,
     signer: &CaSigner,

@@ -19,18 +19,18 @@ pub(crate) struct PrivateKey {
     text: Zeroizing<String>,
     der: Zeroizing<Vec<u8>>,
     encoding: Encoding,
-    /// `None` for a type that is passed through.
+    /// The public key; `None` for a type that fabkube cannot sign with, and only passes through.
     public: Option<PublicKey>,
 }
 
 /// The format of a key's DER.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Encoding {
-    /// `PRIVATE KEY`.
+    /// PKCS#8, with the PEM label `PRIVATE KEY`.
     Pkcs8,
-    /// `EC PRIVATE KEY`.
+    /// SEC1, with the PEM label `EC PRIVATE KEY`.
     Sec1,
-    /// `RSA PRIVATE KEY`.
+    /// PKCS#1, with the PEM label `RSA PRIVATE KEY`.
     Pkcs1,
 }
 
@@ -100,7 +100,7 @@ impl PrivateKey {
         }
     }
 
-    /// The file's text.
+    /// The whole text of the key's PEM file.
     pub(crate) fn pem(&self) -> &str {
         &self.text
     }
@@ -113,18 +113,19 @@ impl PrivateKey {
         (&self.der, self.encoding)
     }
 
-    /// Its public key; `None` if fabkube cannot sign with keys of this type.
+    /// The public key; `None` if fabkube cannot sign with keys of this type.
     pub(crate) fn public(&self) -> Option<&PublicKey> {
         self.public.as_ref()
     }
 
-    /// The fingerprint of its public key, if that is known.
+    /// The fingerprint of the public key, as in certificates; `None` if fabkube cannot sign with
+    /// keys of this type.
     pub(crate) fn fingerprint(&self) -> Option<String> {
         let spki = self.public()?.subject_public_key_info();
         Some(certificate::fingerprint(&spki))
     }
 
-    /// Whether it belongs to the certificate.
+    /// Whether this private key belongs to the certificate's public key.
     pub(crate) fn fits(&self, certificate: &Certificate) -> Fit {
         match &self.public {
             Some(own) if own.bytes == certificate.public_key => Fit::Yes,
@@ -143,7 +144,7 @@ impl PrivateKey {
         Some(self.derive(&kind, purpose)?.to_string())
     }
 
-    /// See [`password`].
+    /// Derives 32 hex digits for `purpose` from this key, with HKDF-SHA256.
     fn derive(&self, kind: &KeyKind, purpose: &str) -> Option<Zeroizing<String>> {
         let mut derived = Zeroizing::new([0u8; 16]);
         Hkdf::<Sha256>::new(None, &self.material(kind))

@@ -58,7 +58,8 @@ pub(crate) enum CaSigner {
 }
 
 impl CaSigner {
-    /// `None` if fabkube cannot sign with keys of this type.
+    /// Prepares a private key for signing certificates; `None` if fabkube cannot sign with its
+    /// type.
     pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
         let (der, encoding) = key.der();
         Self::of_der(der, encoding)
@@ -91,7 +92,8 @@ impl CaSigner {
         Some(Self::Rsa(Box::new(RsaKeyPair::from_pkcs8(der).ok()?)))
     }
 
-    /// Encodes the key again, because ring requires the public key inside, which some tools omit.
+    /// A signer for a P-256 key. The key is encoded again, because ring requires the public key
+    /// inside, which some tools omit.
     fn of_p256(key: &p256::SecretKey) -> Option<Self> {
         Self::of_pkcs8(key.to_pkcs8_der().ok()?.as_bytes())
     }
@@ -135,7 +137,8 @@ pub(crate) enum MessageSigner {
 }
 
 impl MessageSigner {
-    /// `None` if Fabric does not accept signatures with keys of this type.
+    /// Prepares a private key for signing messages; `None` if Fabric does not accept signatures
+    /// with keys of its type.
     pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
         match key.public()?.algorithm {
             Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(CaSigner::open(key)?)),
@@ -153,7 +156,7 @@ impl MessageSigner {
         }
     }
 
-    /// ECDSA signatures are low-S, as Fabric requires.
+    /// Signs one of Fabric's messages. ECDSA signatures are low-S, as Fabric requires.
     pub(crate) fn sign(&self, message: &[u8]) -> Result<Vec<u8>, Stop> {
         match self {
             Self::Ring(signer) => signer.sign(message),
@@ -215,7 +218,7 @@ pub(crate) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
     Ok(PrivateKey::new(der, public))
 }
 
-/// Fills with random bytes of the system.
+/// Fills `bytes` with random bytes from the operating system.
 pub(crate) fn random(bytes: &mut [u8]) -> Result<(), Stop> {
     OsRng.try_fill_bytes(bytes).map_err(no_random)
 }

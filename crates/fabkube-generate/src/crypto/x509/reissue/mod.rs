@@ -26,9 +26,10 @@ const EXTENSIONS: u8 = 0xa3;
 
 /// The OID of the private key usage period.
 const KEY_PERIOD: [u8; 3] = [0x55, 0x1d, 16];
-/// The OIDs of extensions that are never copied: that one, subject key identifier, key usage, basic
-/// constraints, authority key identifier, extended key usage.
-const DECIDED: [[u8; 3]; 6] = [
+/// The OIDs of the extensions that are never copied from the old certificate: private key usage
+/// period, subject key identifier, key usage, basic constraints, authority key identifier, extended
+/// key usage.
+const NEVER_COPIED: [[u8; 3]; 6] = [
     KEY_PERIOD,
     [0x55, 0x1d, 14],
     [0x55, 0x1d, 15],
@@ -36,12 +37,12 @@ const DECIDED: [[u8; 3]; 6] = [
     [0x55, 0x1d, 35],
     [0x55, 0x1d, 37],
 ];
-/// The subject alternative name.
+/// The OID of the subject alternative name extension.
 const NAMES: [u8; 3] = [0x55, 0x1d, 17];
 /// The types of names that the profile can have: dNSName and iPAddress (RFC 5280, GeneralName).
 const HOSTS: [u8; 2] = [0x82, 0x87];
 
-/// What to do with hosts that only the old certificate contains.
+/// What a reissued certificate does with the DNS names and IP addresses that only the old one has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OldNames {
     Kept,
@@ -103,7 +104,7 @@ impl Issuer {
 /// number, the expiry date and the signature change. The start date stays: Fabric verifies the
 /// chain of an identity as of the identity's start date (`fabric/msp/mspimplvalidate.go`,
 /// `getValidityOptsForCert`), so a later one would invalidate everything that the CA issued.
-pub(crate) fn authority(
+pub(crate) fn renew_root_ca(
     old: &Certificate,
     key: &PrivateKey,
     profile: &CertProfile,
@@ -138,7 +139,7 @@ pub(crate) fn authority(
     if same { Ok(made) } else { Err(damaged()) }
 }
 
-/// The self-signed certificate of a CA with the name of another one.
+/// Issues the self-signed certificate of a new CA with `key`, and with the subject of the CA `old`.
 pub(crate) fn namesake(
     old: &Certificate,
     profile: &CertProfile,
@@ -150,7 +151,7 @@ pub(crate) fn namesake(
 }
 
 impl Issuer {
-    /// A CA certificate for the key of another CA with the same name.
+    /// Issues a CA certificate for the key of `other`, a CA with the same subject as this one.
     pub(crate) fn certify_namesake(
         &self,
         profile: &CertProfile,
@@ -172,8 +173,8 @@ fn renamed(fresh: &Certificate, name: &[u8], signer: &CaSigner) -> Result<Certif
     signed(&fields, algorithm, signer)
 }
 
-/// A certificate with the public key of another one. Its signature no longer fits, so it is only an
-/// input for [`Issuer::reissue`].
+/// A copy of `old` with the public key of `other`; `None` if one is damaged. Its signature no
+/// longer fits, so it is only an input for [`Issuer::reissue`].
 pub(crate) fn with_key_of(old: &Certificate, other: &Certificate) -> Option<Certificate> {
     let key = *parts(other)?.0.get(PUBLIC_KEY)?;
     with_field(old, PUBLIC_KEY, key)
@@ -247,7 +248,7 @@ fn merged_extensions(old: &[&[u8]], fresh: &[&[u8]], old_names: OldNames) -> Opt
         let id = oid(extension)?;
         // Go refuses a certificate that has an extension twice, such as a user's attributes.
         let is_fresh = extensions.iter().any(|fresh| oid(fresh) == Some(id));
-        if !is_fresh && !DECIDED.iter().any(|decided| decided == id) {
+        if !is_fresh && !NEVER_COPIED.iter().any(|decided| decided == id) {
             extensions.push(extension);
         }
     }

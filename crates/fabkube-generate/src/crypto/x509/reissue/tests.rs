@@ -52,7 +52,8 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
             && made.sans().contains(&"10.0.0.1".to_owned())
     );
     assert!(
-        old.sans().iter().all(|name| made.names(name)) && made.sans().len() == old.sans().len() + 2,
+        old.sans().iter().all(|name| made.is_valid_for_host(name))
+            && made.sans().len() == old.sans().len() + 2,
         "{:?}",
         made.sans()
     );
@@ -112,20 +113,20 @@ fn ca_is_reissued_only_with_its_own_key() {
     let (ca, ca_key) = authority(&org, Usage::Identity);
     let profile = CertProfile::of_authority(&org, Usage::Identity);
     let later = issue::now() + time::Duration::days(400);
-    let made = super::authority(&ca, &ca_key, &profile, later).unwrap();
+    let made = super::renew_root_ca(&ca, &ca_key, &profile, later).unwrap();
     assert_eq!(
         (made.not_before, &made.subject_key_id, made.is_ca),
         (ca.not_before, &ca.subject_key_id, true)
     );
     assert!(made.not_after > ca.not_after + time::Duration::days(399) && made.serial != ca.serial);
     let (other, other_key) = authority(&org, Usage::Tls);
-    assert!(super::authority(&ca, &other_key, &profile, later).is_err());
+    assert!(super::renew_root_ca(&ca, &other_key, &profile, later).is_err());
     let between = Issuer::open(&other, &other_key)
         .unwrap()
         .issue(&profile, ca_key.public().unwrap(), issue::now())
         .unwrap();
     assert_eq!(
-        super::authority(&between, &ca_key, &profile, later).unwrap_err(),
+        super::renew_root_ca(&between, &ca_key, &profile, later).unwrap_err(),
         "another CA issued it"
     );
 }

@@ -11,44 +11,45 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// Why a Job makes no edits in a channel with partners.
+/// The reason why a Job makes no edits in a channel with partners.
 pub(super) const SHARED: &str = "other companies are in the channel";
 
 /// A chaincode in one channel, for the Job of one namespace.
 #[derive(Serialize)]
 pub(super) struct JobChaincode<'a> {
     name: &'a str,
-    /// See [`definition_json`].
+    /// The chaincode definition, in the form of [`definition_json`].
     definition: Value,
-    /// The lowest one that the files accept.
+    /// The lowest sequence that the files accept; 0 if they name none.
     sequence: u64,
-    /// The subject that the record has if this version has run.
+    /// The subject that the channel's digests have if this version has run.
     history: String,
-    /// Why the Job must not change its definition.
+    /// The reason why the Job must not change the definition; `None` if it may.
     risk: Option<&'static str>,
     /// Whether peers cannot confirm a change within one version.
     needs_new_version: bool,
     /// The definition as options of `peer`, without the collections.
     options: Vec<String>,
-    /// The file with its collections.
+    /// The file with the private data collections; `None` if the chaincode has none.
     collections: Option<String>,
-    /// The arguments of its first call, as `peer` takes them.
+    /// The arguments of the first `Init` call, as `peer` takes them.
     init: String,
-    /// Those for a version that finds data, if it may be called.
+    /// The arguments of `Init` after an upgrade, as `peer` takes them; `None` if no upgrade may
+    /// call `Init`.
     upgrade: Option<String>,
-    /// The orgs of this namespace that approve it, even if they do not run it.
+    /// The names of this namespace's orgs that approve the chaincode, even if they do not run it.
     orgs: Vec<&'a str>,
-    /// The ID of each org's package.
+    /// The ID of the package of each of this namespace's orgs, by org name.
     packages: BTreeMap<&'a str, &'a String>,
-    /// `host:port` of their servers.
+    /// The `host:port` of each chaincode server of this namespace's orgs.
     servers: Vec<String>,
-    /// The MSP IDs of all of the project's orgs that approve it.
+    /// The MSP IDs of all of the project's orgs that approve the chaincode.
     approvers: Vec<&'a str>,
-    /// Whether this Job commits or instantiates it. The others wait.
+    /// Whether this Job commits or instantiates the chaincode. The other Jobs wait.
     is_sent_here: bool,
     /// Groups of peers that can endorse the commit.
     committers: Vec<Vec<JobEndpoint>>,
-    /// An org of this namespace whose peers run it.
+    /// The first org of this namespace whose peers run the chaincode, if any.
     runner: Option<&'a str>,
     /// Groups of peers that can endorse the first call, if this Job makes it.
     initializers: Vec<Vec<JobEndpoint>>,
@@ -77,7 +78,7 @@ pub(super) fn entries<'a>(
         .collect()
 }
 
-/// `None` if the channel cannot define it.
+/// Describes a chaincode for the Job of a namespace; `None` if the channel cannot define it.
 fn entry<'a>(
     network: &'a Network,
     channel: &'a Channel,
@@ -85,7 +86,10 @@ fn entry<'a>(
     defined: Defined<'a>,
     namespace: &str,
 ) -> Option<JobChaincode<'a>> {
-    let Defined { chaincode, of } = defined;
+    let Defined {
+        chaincode,
+        channel: of,
+    } = defined;
     let wanted = desired
         .chaincodes
         .iter()
@@ -124,7 +128,7 @@ fn entry<'a>(
         definition: definition_json(&wanted.definition, chaincode.lifecycle),
         sequence: sequence.unwrap_or(0),
         history: version_subject(&chaincode.name, &chaincode.version),
-        risk: (!desired.others.is_empty()).then_some(SHARED),
+        risk: (!desired.external_msp_ids.is_empty()).then_some(SHARED),
         needs_new_version: !network.fabric_version.features().query_approved,
         options: options(defined, wanted),
         collections: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
@@ -144,12 +148,16 @@ fn entry<'a>(
     })
 }
 
+/// The arguments of a chaincode call, as the JSON that `peer` takes.
 fn input(arguments: &[String]) -> String {
     json!({"Args": arguments}).to_string()
 }
 
 fn options(
-    Defined { chaincode, of }: Defined<'_>,
+    Defined {
+        chaincode,
+        channel: of,
+    }: Defined<'_>,
     wanted: &desired::DesiredChaincode,
 ) -> Vec<String> {
     let definition = &wanted.definition;
@@ -198,13 +206,13 @@ fn servers(network: &Network, chaincode: &Chaincode, orgs: &[&Org]) -> Vec<Strin
     all
 }
 
-/// The file with a chaincode's collections, in Fabric's format.
+/// The name of the file with a chaincode's collections, in Fabric's format.
 pub(super) fn collections_file(chaincode: &Chaincode) -> String {
     let label = names::package_label(&chaincode.name, &chaincode.version);
     file_name(&format!("{label}.collections.json"))
 }
 
-/// The file with an org's package.
+/// The name of the file with an org's chaincode package.
 pub(super) fn package_file(org: &Org, packed: &Packed) -> String {
     file_name(&packed.package.file(&org.name))
 }

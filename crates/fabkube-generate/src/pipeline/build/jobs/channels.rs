@@ -4,7 +4,7 @@ use super::chaincodes::{self, JobChaincode, SHARED};
 use super::endorsers::{JobEndpoint, external_root, with_nodes};
 use super::files::Files;
 use crate::channel::{
-    self, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart, Start,
+    self, ChannelStart, EditablePart, Faults, ReceivedBlock, RunningConfig, SettingPart,
 };
 use crate::desired::{self, Digests, joins, plain};
 use crate::pipeline::Generated;
@@ -19,45 +19,48 @@ use serde::Serialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The length of the encoded header of a first block.
+/// The length in bytes of the encoded header of a genesis block.
 const HEADER: usize = 36;
 
 /// A channel, for the Job of one namespace. Orgs are named as in the document's `orgs`.
 #[derive(Serialize)]
 pub(super) struct JobChannel<'a> {
     name: &'a str,
-    /// The ConfigMap with the digests that were last carried out.
+    /// The name of the ConfigMap with the digests that were last carried out.
     record: String,
-    /// The ConfigMap that `apply` writes before it changes anything.
+    /// The name of the ConfigMap that `apply` writes before it changes anything.
     record_of_apply: String,
     digests: &'a Digests,
-    /// The digests with which a new channel differs.
+    /// The digests of the subjects in which a newly created channel differs from the files.
     start: Digests,
-    /// The first bytes of its first block, which contain its hash, in base64. `None` if a transaction
-    /// creates the channel.
+    /// The first bytes of the genesis block, which contain its hash, in base64. `None` if a
+    /// transaction creates the channel.
     first_bytes: Option<String>,
     is_bft: bool,
+    /// Whether other companies are in the channel.
     is_shared: bool,
-    /// Whether it belongs to other companies. They know its policies, and commit its chaincodes.
+    /// Whether the channel belongs to other companies. They know its policies, and commit its
+    /// chaincodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_followed: bool,
-    /// Those whose nodes have its ledger.
+    /// The orgs of this namespace whose nodes have the channel's ledger.
     orgs: Vec<&'a str>,
-    /// Those whose orderers join it with its first block.
+    /// The orgs of this namespace whose orderers join the channel with its genesis block.
     ordering_orgs: Vec<&'a str>,
+    /// The orgs of this namespace whose peers join the channel.
     peer_orgs: Vec<&'a str>,
     /// The orgs that sign each update.
     signers: Vec<&'a str>,
-    /// The org that creates it with `CHANNEL.tx`.
+    /// The org that creates the channel with `CHANNEL.tx`; `None` if this Job does not create it.
     creator: Option<&'a str>,
-    /// The orgs that send `ORG.NAMESPACE.CHANNEL.anchors.tx`.
+    /// The orgs that set their first anchor peers with `ORG.NAMESPACE.CHANNEL.anchors.tx`.
     first_anchors: Vec<&'a str>,
-    /// External ones come last.
+    /// The orderers that the Job can call for the channel. External ones come last.
     orderers: Vec<OrdererEntry>,
-    /// The number of its consenters, including those of other companies; with Solo and Kafka, of its
-    /// orderers.
+    /// The number of the channel's consenters, including those of other companies. With Solo and
+    /// Kafka, and for a followed channel, the number of its orderers.
     consenters: usize,
-    /// How many of them must agree on a block.
+    /// The number of consenters that must agree on a block.
     quorum: usize,
     parts: Vec<PartEntry<'a>>,
     chaincodes: Vec<JobChaincode<'a>>,
@@ -67,31 +70,32 @@ pub(super) struct JobChannel<'a> {
 struct OrdererEntry {
     #[serde(flatten)]
     endpoint: JobEndpoint,
-    /// `NAMESPACE/NAME`, unless it is external.
+    /// The `NAMESPACE/NAME` of the orderer; `None` if it is external.
     node: Option<String>,
-    /// Whether it is a consenter that the Job of another namespace joins.
+    /// Whether the orderer is a consenter that the Job of another namespace joins to the channel.
     is_awaited: bool,
 }
 
-/// See [`EditablePart`].
+/// An [`EditablePart`] in network.json: a value, a policy or a member that the scripts can set.
 #[derive(Serialize)]
 struct PartEntry<'a> {
-    /// Its name in the digests.
+    /// The name of the part in the digests.
     subject: String,
     path: &'a [String],
     element: &'a Value,
     is_org: bool,
-    /// Otherwise, the Job waits for that of another namespace.
+    /// Whether this Job sets the part. Otherwise, it waits for the Job of another namespace.
     is_set_here: bool,
-    /// Why an edit must not lead to this value.
+    /// The reason why an edit must not lead to this value; `None` if it may.
     #[serde(skip_serializing_if = "Option::is_none")]
     risk: Option<&'a str>,
 }
 
-/// What all Jobs know about a channel.
+/// The data and files of a channel that are the same for the Jobs of all namespaces.
 pub(in crate::pipeline::build) struct PreparedChannel<'a> {
     pub channel: &'a Channel,
-    /// Its first block or transaction, and the transactions for anchor peers.
+    /// The channel's genesis block or creation transaction, the transactions for anchor peers, and
+    /// the TLS roots of imported orderers, by file name.
     pub files: Files,
     network: &'a Network,
     desired: &'a desired::DesiredChannel,
@@ -99,12 +103,13 @@ pub(in crate::pipeline::build) struct PreparedChannel<'a> {
     faults: &'a Faults,
     digests: Digests,
     first_bytes: Option<String>,
-    start: Start,
+    start: ChannelStart,
     /// The orderers of a followed channel.
     imported_orderers: Vec<JobEndpoint>,
-    /// The project's orgs in its configuration.
+    /// The project's orgs that are in the channel's configuration, or whose nodes join it.
     members: Vec<&'a Org>,
-    /// For each of its parts, the first namespace that has all keys for a change.
+    /// For each of the editable parts in `start`, the first namespace that has all keys for a
+    /// change; `None` if no namespace has them.
     setters: Vec<Option<&'a str>>,
 }
 
@@ -115,7 +120,7 @@ struct Quorum {
 }
 
 impl<'a> PreparedChannel<'a> {
-    /// All channels of a network. A system channel comes first.
+    /// Prepares all channels of a network. A system channel comes first.
     pub(in crate::pipeline::build) fn all(
         generated: &'a Generated,
         content: &'a BundleContent,
@@ -133,7 +138,8 @@ impl<'a> PreparedChannel<'a> {
         Ok(all)
     }
 
-    /// `index` is its position among the network's channels. A followed one has a `newest` block.
+    /// Prepares the channel at `index` among the network's channels. Only a followed channel has a
+    /// `newest` block.
     fn new(
         network: &'a Network,
         newest: Option<&ReceivedBlock>,
@@ -154,7 +160,7 @@ impl<'a> PreparedChannel<'a> {
             let system = network
                 .system_channel()
                 .map(|system| &configs[&system.name]);
-            Start::of_transaction(system, &configs[name])
+            ChannelStart::of_transaction(system, &configs[name])
         } else {
             let block = &content.public.payload.genesis_artifacts[name];
             first_bytes = block
@@ -167,7 +173,7 @@ impl<'a> PreparedChannel<'a> {
             let block =
                 RunningConfig::from_bytes(block, channel.place.clone(), &mut Problems::new())
                     .map_err(|_| Stop::Internal(format!("invalid genesis block of `{name}`")))?;
-            Start::of_block(&block, &configs[name])
+            ChannelStart::of_block(&block, &configs[name])
         };
 
         let listed: Vec<_> = channel
@@ -209,7 +215,7 @@ impl<'a> PreparedChannel<'a> {
         })
     }
 
-    /// `None` if no node in this namespace has the channel.
+    /// Describes the channel for the Job of a namespace; `None` if no node there has the channel.
     pub(super) fn entry(&self, namespace: &str) -> Option<JobChannel<'_>> {
         let Self {
             network,
@@ -247,7 +253,7 @@ impl<'a> PreparedChannel<'a> {
             start: Digests::of_subjects(&self.start.differences),
             first_bytes: self.first_bytes.clone(),
             is_bft: desired.is_bft,
-            is_shared: !desired.others.is_empty(),
+            is_shared: !desired.external_msp_ids.is_empty(),
             is_followed: channel.followed.is_some(),
             orgs,
             ordering_orgs: named(&|org| {
@@ -269,8 +275,8 @@ impl<'a> PreparedChannel<'a> {
         })
     }
 
-    /// The settings that differ between the genesis block and the files, and that the scripts cannot
-    /// change, each with the digest of its value in the files. `obstacle` in
+    /// The settings that differ between the genesis block and the files, and that the scripts
+    /// cannot change, each with the digest of its value in the files. `obstacle` in
     /// `templates/job/_record.jq` has the same rules.
     pub(in crate::pipeline::build) fn refused_edits(&self) -> BTreeMap<&str, &str> {
         let mut editable = BTreeSet::new();
@@ -304,14 +310,15 @@ impl<'a> PreparedChannel<'a> {
         edits
     }
 
-    /// `None` if the Job does not even compare it, because other companies decide on it.
+    /// Describes an editable part for the Job of a namespace. `None` if the Job does not even
+    /// compare the part, because other companies decide on it.
     fn part<'p>(
         &'p self,
         part: &'p EditablePart,
         setter: Option<&str>,
         namespace: &str,
     ) -> Option<PartEntry<'p>> {
-        let risk = if !self.desired.others.is_empty() {
+        let risk = if !self.desired.external_msp_ids.is_empty() {
             let is_own = self.channel.config.application_orgs().iter().any(|member| {
                 member.org().is_some() && part.key.group.last() == Some(&member.name)
             });
@@ -338,7 +345,8 @@ impl<'a> PreparedChannel<'a> {
         })
     }
 
-    /// `None` for Solo and Kafka, and for a followed channel.
+    /// The number of consenters and their quorum; `None` for Solo and Kafka, and for a followed
+    /// channel.
     fn quorum(&self) -> Option<Quorum> {
         if self.channel.followed.is_some() {
             return None;
@@ -429,7 +437,8 @@ fn has_ledger(network: &Network, org: &Org, channel: &Channel) -> bool {
     is_joined && !org.nodes.is_empty() && joins(network, org.id, channel)
 }
 
-/// See [`PreparedChannel::setters`]. A Job has one administrator of each org in its namespace.
+/// For each part, the first namespace whose administrators can sign a change; `None` if there is
+/// none. A Job has one administrator of each org in its namespace.
 fn setters<'a>(
     network: &Network,
     channel: &Channel,

@@ -17,14 +17,15 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The document of one namespace's Job.
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
-    /// Why the Job fails at once.
+    /// The reason why the Job must fail at once; `None` if it can run.
     obstacle: Option<String>,
     /// Whether a chaincode could not be packed. The Job then fails once the channels are set up.
     lacks_package: bool,
     cluster_domain: &'a str,
-    /// Those with nodes.
+    /// The namespaces that have nodes.
     namespaces: Vec<&'a str>,
-    /// The namespaces whose Leases it takes. That of the first keeps all other Jobs out.
+    /// The namespaces whose Leases the Job takes: its own, and the network's first, whose Lease
+    /// keeps all other Jobs out.
     leases: BTreeSet<&'a str>,
     record_labels: Labels,
     record_annotations: BTreeMap<&'static str, &'static str>,
@@ -36,53 +37,61 @@ pub(super) struct Document<'a> {
     lists_instantiated: bool,
     /// URLs that show whether a channel is in use: the metrics of each org's first node.
     metrics: Vec<String>,
-    /// Of the whole project.
+    /// The MSP IDs of all of the project's orgs.
     msp_ids: Vec<&'a str>,
-    /// Of the whole project, orderers first.
+    /// The nodes of all namespaces, orderers first.
     nodes: Vec<NodeEntry<'a>>,
-    /// See [`crate::desired::Mark::blocks`].
+    /// The fingerprints of the network's present and former genesis blocks, for the marks of
+    /// volumes.
     first_blocks: &'a BTreeSet<String>,
-    /// [`crate::desired::Mark::authorities`] for the ledgers of this namespace, by claim.
+    /// The [`crate::desired::Mark::authorities`] of each node in this namespace, by the name of its
+    /// volume claim.
     claims: BTreeMap<String, BTreeSet<String>>,
-    /// The TLS keys of this namespace's consenters, by name, for curl's `--pinnedpubkey`.
+    /// The hashes of the TLS keys of this namespace's consenters, by node name, for curl's
+    /// `--pinnedpubkey`.
     consenter_keys: BTreeMap<&'a str, String>,
-    /// Those of this namespace, by name.
+    /// The orgs of this namespace, by name.
     orgs: BTreeMap<&'a str, OrgEntry<'a>>,
+    /// The channels that a node of this namespace has.
     pub channels: Vec<JobChannel<'a>>,
 }
 
+/// A peer or an orderer in network.json.
 #[derive(Serialize)]
 struct NodeEntry<'a> {
     namespace: &'a str,
     name: &'a str,
     role: &'static str,
     org: &'a str,
-    /// `host:port`.
+    /// The `host:port` of the node's gRPC endpoint.
     address: &'a str,
-    /// The same for the admin endpoint of an orderer.
+    /// The `host:port` of an orderer's admin endpoint; `None` if the node has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     admin: Option<String>,
-    /// Whether it takes a snapshot of another peer, which only `apply` can copy.
+    /// Whether the peer joins channels from a snapshot of another peer, which only `apply` can
+    /// copy.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     joins_by_snapshot: bool,
-    /// The file with the TLS root certificates of its org.
+    /// The file with the TLS root certificates of the node's org.
     root: String,
-    /// Of its StatefulSet, if that is in the Job's namespace.
+    /// The checksum of the node's StatefulSet; `None` if that is not in the Job's namespace.
     checksum: Option<&'a String>,
 }
 
+/// An org of the Job's namespace in network.json.
 #[derive(Serialize)]
 struct OrgEntry<'a> {
     msp_id: &'a str,
-    /// It has the `msp` and `tls` of the administrator.
+    /// The folder with the `msp` and `tls` of the org's administrator.
     folder: String,
     /// The file with the TLS root certificates.
     root: String,
-    /// `NAME=value`: with these, `peer` acts as the administrator, at the first node.
+    /// The variables, as `NAME=value`, with which `peer` acts as the administrator at the org's
+    /// first node.
     environment: Vec<String>,
     /// The options that `peer` needs in addition for orderers.
     tls_options: Vec<String>,
-    /// `host:port` of each.
+    /// The `host:port` of each of the org's peers.
     peers: Vec<&'a str>,
     packages: Vec<PackageEntry<'a>>,
 }
@@ -94,7 +103,8 @@ struct PackageEntry<'a> {
 }
 
 impl<'a> Document<'a> {
-    /// Without channels. `objects` have the StatefulSets of the nodes.
+    /// Creates the document of a Job, still without channels. `objects` contain the StatefulSets of
+    /// the nodes, and `certificates` is the checksum of the nodes' certificates.
     pub(super) fn new(
         generated: &'a Generated,
         content: &'a BundleContent,
@@ -122,7 +132,7 @@ impl<'a> Document<'a> {
             metrics: metrics(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: nodes(network, namespace, objects),
-            first_blocks: &content.public.desired.first_blocks,
+            first_blocks: &content.public.desired.genesis_fingerprints,
             claims: claims(&content.public.desired, namespace),
             consenter_keys: consenter_keys(&content.public.desired, namespace),
             orgs: orgs

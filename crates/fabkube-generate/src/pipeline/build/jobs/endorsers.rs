@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 /// The most sets of orgs that a Job tries for one transaction.
 const MOST_SETS: usize = 32;
 
-/// A peer or an orderer.
+/// The address and the TLS roots with which a Job calls a peer or an orderer.
 #[derive(Clone, PartialEq, Eq, Serialize)]
 pub(super) struct JobEndpoint {
-    /// `host:port`.
+    /// The `host:port` of the node.
     pub address: String,
-    /// The file with its TLS root certificates.
+    /// The file with the TLS root certificates of the node's org.
     pub root: String,
 }
 
@@ -27,7 +27,7 @@ impl JobEndpoint {
     }
 }
 
-/// The file with the TLS root certificates of another company.
+/// The name of the file with the TLS root certificates of another company's org.
 pub(super) fn external_root(member: &MemberOrg) -> String {
     format!("{}.elsewhere.pem", names::slug(&member.msp_id))
 }
@@ -42,8 +42,9 @@ pub(super) fn with_nodes<'n>(
         .filter(|org| !org.nodes.is_empty())
 }
 
-/// Groups of peers that each satisfy a rule. A Job needs all peers of its project anyway, so there
-/// are alternatives only if other companies have to endorse. Their anchor peers are known.
+/// Groups of peers that each satisfy an endorsement rule; empty if no known peers do. A Job needs
+/// all peers of its project anyway, so there are alternatives only if other companies have to
+/// endorse. Of their peers, only the anchor peers are known.
 pub(super) fn endorsers(
     rule: &Rule,
     own: &[&Org],
@@ -84,7 +85,7 @@ pub(super) fn endorsers(
     groups
 }
 
-/// An MSP ID for each peer.
+/// The MSP ID of each peer, so that an org appears as often as it has peers.
 fn msp_ids<'a>(peers: &BTreeMap<&'a str, Vec<JobEndpoint>>) -> Vec<&'a str> {
     peers
         .iter()

@@ -23,12 +23,14 @@ pub(super) struct ScriptFiles<'a> {
     generated: &'a Generated,
     content: &'a BundleContent,
     code: Files,
-    /// Root certificates and collections.
+    /// The files that every Job gets: TLS root certificates and private data collections.
     common: Files,
     channels: &'a [PreparedChannel<'a>],
 }
 
 impl<'a> ScriptFiles<'a> {
+    /// Collects the scripts and the shared files. Fails if a file for the Jobs contains a private
+    /// key.
     pub(super) fn new(
         jobs: &JobRenderer<'a>,
         content: &'a BundleContent,
@@ -43,7 +45,8 @@ impl<'a> ScriptFiles<'a> {
         let mut common = roots(generated)?;
         common.extend(collections(network));
 
-        // The files of packages are checked when they are read, and can be test keys.
+        // Packages are not checked here: their files are checked when they are read, and can be
+        // test keys.
         let configs: Files = content
             .public
             .payload
@@ -72,7 +75,7 @@ impl<'a> ScriptFiles<'a> {
         })
     }
 
-    /// The part of one Job. `objects` have the StatefulSets of its nodes.
+    /// The scripts and ConfigMaps of one Job. `objects` contain the StatefulSets of its nodes.
     pub(super) fn of_job(&self, job: &Agent, objects: &[Object]) -> Scripts {
         let network = &self.generated.network;
         let namespace = &job.workload.namespace;
@@ -126,7 +129,8 @@ impl<'a> ScriptFiles<'a> {
         }
     }
 
-    /// The `peer` of Fabric 2.5 cannot load an MSP with such a key.
+    /// Whether a user or the CA of one of the Job's orgs has an Ed25519 key. The `peer` of Fabric
+    /// 2.5 cannot load an MSP with such a key.
     fn has_ed25519_keys(&self, job: &Agent) -> bool {
         job.admins.iter().any(|org| {
             let public = self.generated.material.public().org(*org);
@@ -137,7 +141,8 @@ impl<'a> ScriptFiles<'a> {
         })
     }
 
-    /// [`Scripts::certificates`], and the checksum of the folder in which a Job mounts them.
+    /// The [`Scripts::certificates`] of a namespace's nodes, and the checksum of the folder in
+    /// which a Job mounts them.
     fn certificates(&self, namespace: &str) -> (BTreeMap<String, &'static str>, String) {
         let Generated {
             network, material, ..
@@ -217,7 +222,8 @@ fn checksum<'f>(files: impl IntoIterator<Item = (&'f String, &'f Vec<u8>)>) -> S
     hex::encode(Sha256::digest(lines.concat()))
 }
 
-/// Text stays readable, so that reviewers can see what a Job does.
+/// Converts files into the data of a ConfigMap. Text stays readable, so that reviewers can see what
+/// a Job does; other files become base64.
 fn data(files: Files) -> ConfigMapData {
     let mut data = ConfigMapData::default();
     for (name, content) in files {

@@ -18,17 +18,19 @@ use fabkube_model::network::names;
 use files::ScriptFiles;
 use sha2::{Digest, Sha256};
 
+/// Renders the Jobs of a network from the results of the rest of the build.
 pub(super) struct JobRenderer<'a> {
     pub generated: &'a Generated,
     pub renderer: &'a Renderer<'a>,
-    /// All other objects of the network.
+    /// All objects of the network that were rendered before the Jobs.
     pub objects: &'a [Object],
     pub templates: &'a Templates,
     pub channels: &'a [PreparedChannel<'a>],
 }
 
 impl JobRenderer<'_> {
-    /// The Job of each namespace, with its other objects. `bundle` is for Jobs that run fabkube.
+    /// Renders the Job of each namespace, and the objects that it needs. `bundle` is the JSON for
+    /// Jobs that run fabkube.
     pub(super) fn render_all(
         &self,
         content: &BundleContent,
@@ -53,8 +55,9 @@ impl JobRenderer<'_> {
         Ok(objects)
     }
 
-    /// A Job cannot change, so its name ends with a digest of the manifests that it carries out:
-    /// applying the same ones again does nothing, and changed ones run.
+    /// Renders one Job and the objects that it needs. A Job cannot change, so its name ends with a
+    /// digest of the manifests that it carries out: applying the same ones again does nothing, and
+    /// changed ones run.
     fn render(
         &self,
         mut job: Agent,

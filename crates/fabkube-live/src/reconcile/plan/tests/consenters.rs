@@ -45,7 +45,9 @@ fn consenter(name: &str) -> SettingKey {
 
 impl Case {
     fn shared(mut self) -> Self {
-        self.input.desired.channels[0].others.insert("x".into());
+        self.input.desired.channels[0]
+            .external_msp_ids
+            .insert("x".into());
         self
     }
 
@@ -104,7 +106,7 @@ fn only_a_ready_consenter_with_all_blocks_is_reliable() {
         .nodes
         .get_mut(&key("o1"))
         .unwrap()
-        .anonymous =
+        .credentials_error =
         Some(String::new())));
 }
 

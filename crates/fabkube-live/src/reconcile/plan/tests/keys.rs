@@ -41,7 +41,7 @@ fn raft_changes_one_consenter_in_the_channel_and_then_its_secret() {
     assert!(case.plan().hazards().is_empty());
 
     let comparison = case.comparison();
-    comparison.replaced.remove("o1#1");
+    comparison.new_tls_keys.remove("o1#1");
     comparison.running.insert(
         consenter("o1#1"),
         comparison.wanted[&consenter("o1#1")].clone(),
@@ -246,7 +246,7 @@ fn only_a_person_changes_the_key_for_backups() {
         .allowed_hazards
         .insert(step.hazards[0].id.as_str().into());
     let of_agent =
-        crate::reconcile::plan::Planner::new(&case.input, &case.observed).without_a_person(plan);
+        crate::reconcile::plan::Planner::new(&case.input, &case.observed).restrict_to_agent(plan);
     assert_eq!(of_agent.ready().count(), 0);
     assert_eq!(of_agent.obstacles[0].code, Code::NoConsent);
 }
@@ -268,7 +268,7 @@ fn a_dropped_ca_never_comes_back() {
         Some(
             case.observed
                 .inventory
-                .advance(in_old_secret.clone())?
+                .advance_rotation(in_old_secret.clone())?
                 .stage,
         )
     };

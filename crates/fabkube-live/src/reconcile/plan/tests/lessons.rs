@@ -72,9 +72,14 @@ fn an_orderer_joins_with_the_newest_configuration() {
 #[test]
 fn a_peer_without_block_0_is_not_foreign() {
     let mut case = Case::running();
-    case.input.channels.genesis.get_mut("one").unwrap().hash = vec![1];
-    case.ledger("a0").genesis = Some(vec![1]);
-    case.ledger("a1").genesis = None;
+    case.input
+        .channels
+        .genesis
+        .get_mut("one")
+        .unwrap()
+        .data_hash = vec![1];
+    case.ledger("a0").genesis_data_hash = Some(vec![1]);
+    case.ledger("a1").genesis_data_hash = None;
     assert!(case.plan().is_empty());
 }
 

@@ -7,7 +7,7 @@ use time::OffsetDateTime;
 
 /// The simulation has neither first blocks nor an org for each node.
 fn with_blocks(mut case: Case) -> Case {
-    case.input.desired.first_blocks = ["one".into()].into();
+    case.input.desired.genesis_fingerprints = ["one".into()].into();
     let org = case.input.desired.orgs.remove(0);
     case.input
         .desired
@@ -38,8 +38,8 @@ fn worst_finding(case: &Case) -> Finding {
 #[test]
 fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
     let [mut blocks, mut names, mut keys] = [marked(), marked(), marked()];
-    blocks.input.desired.first_blocks = ["new".into()].into();
-    names.input.desired.first_blocks = ["new".into()].into();
+    blocks.input.desired.genesis_fingerprints = ["new".into()].into();
+    names.input.desired.genesis_fingerprints = ["new".into()].into();
     for node in &mut names.input.desired.nodes {
         node.key.name += "x";
     }
@@ -75,7 +75,7 @@ fn only_destroy_accepts_an_org_without_a_ca() {
 fn a_further_block_is_added_to_the_marks() {
     let mut case = marked();
     assert!(case.plan().is_empty());
-    case.input.desired.first_blocks.insert("two".into());
+    case.input.desired.genesis_fingerprints.insert("two".into());
     assert!(case.ready().contains(&"mark volume: a0".to_owned()));
 }
 
@@ -93,7 +93,7 @@ fn an_empty_volume_is_marked_before_the_join_and_unknown_ledgers_are_not() {
 #[test]
 fn only_the_volumes_whose_ledgers_were_compared_get_a_mark() {
     let mut case = with_blocks(Case::running());
-    case.ledger("o0").genesis = Some(Vec::new());
+    case.ledger("o0").genesis_data_hash = Some(Vec::new());
     assert_eq!(case.ready(), ["mark volume: o0"]);
 }
 

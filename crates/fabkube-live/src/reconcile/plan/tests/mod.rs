@@ -154,7 +154,12 @@ fn another_network_is_refused() {
         .ledgers
         .as_mut()
         .unwrap();
-    ledgers.get_mut("one").unwrap().as_mut().unwrap().genesis = Some(vec![1]);
+    ledgers
+        .get_mut("one")
+        .unwrap()
+        .as_mut()
+        .unwrap()
+        .genesis_data_hash = Some(vec![1]);
 
     for mut case in [keys, volumes, blocks] {
         assert_eq!(case.refusals(), [Code::OtherNetwork]);
@@ -326,7 +331,9 @@ fn a_collection_keeps_its_name_and_its_lifetime() {
 #[test]
 fn shared_channels_need_the_next_sequence() {
     let mut case = Case::new(|world| world.files.version = 2);
-    case.input.desired.channels[0].others.insert("x".into());
+    case.input.desired.channels[0]
+        .external_msp_ids
+        .insert("x".into());
     for (sequence, refusals) in [(0, 1), (1, 1), (2, 0)] {
         case.input.desired.channels[0].chaincodes[0]
             .definition
@@ -338,7 +345,9 @@ fn shared_channels_need_the_next_sequence() {
 #[test]
 fn only_a_reverted_approval_is_withdrawn() {
     let mut case = Case::running();
-    case.input.desired.channels[0].others.insert("x".into());
+    case.input.desired.channels[0]
+        .external_msp_ids
+        .insert("x".into());
     let first = case.input.desired.channels[0].chaincodes[0]
         .definition
         .clone();

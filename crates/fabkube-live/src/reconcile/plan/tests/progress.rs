@@ -52,13 +52,13 @@ fn only_a_lasting_refusal_ends_a_run() {
     ));
     assert!(matches!(
         with(|second| if second < 10 {
-            Attempt::Missed
+            Attempt::FailedTransiently
         } else {
             Attempt::Refused(String::new())
         }),
         Some((31, _))
     ));
-    assert!(with(|_| Attempt::Missed).is_none());
+    assert!(with(|_| Attempt::FailedTransiently).is_none());
     assert!(matches!(
         with(|_| Attempt::Succeeded),
         Some((5, Ending::Ineffective(_)))
@@ -188,7 +188,11 @@ fn a_pod_that_cannot_heal_ends_a_run() {
 fn an_agent_keeps_the_lease_while_its_restarted_node_starts() {
     let mut progress = RunState::new(Case::new(|world| _ = world.down.insert("o0".into())).plan());
     assert!(!progress.awaits_restart(at(1)));
-    progress.note_attempt(&Case::new(outdate).first(), Attempt::Missed, at(10));
+    progress.note_attempt(
+        &Case::new(outdate).first(),
+        Attempt::FailedTransiently,
+        at(10),
+    );
     assert!(progress.awaits_restart(at(129)) && !progress.awaits_restart(at(130)));
     progress.note_plan(Plan::default(), &Consent::All);
     assert!(!progress.awaits_restart(at(11)));

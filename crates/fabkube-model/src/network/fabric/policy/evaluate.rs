@@ -8,15 +8,17 @@ use std::collections::BTreeSet;
 const MOST_SETS: usize = 4096;
 
 impl<P> Rule<P> {
-    /// `None` if `signers`, who are all different, satisfy the rule. Otherwise, the principals of
-    /// its unmet parts for which no signature is left.
+    /// The principals whose signatures are missing: those of the rule's unmet parts for which no
+    /// signer is left. `None` if `signers`, who are all different, satisfy the rule. `fits` says
+    /// whether a signer matches a principal.
     pub fn lacks<S>(&self, signers: &[S], fits: impl Fn(&S, &P) -> bool) -> Option<Vec<&P>> {
         self.evaluate(&mut Vec::new(), &|principal, used| {
             (0..signers.len()).find(|i| fits(&signers[*i], principal) && !used.contains(i))
         })
     }
 
-    /// Whether the principals that `signs` accepts satisfy the rule if there are enough of each.
+    /// Whether the rule can be satisfied by only the principals that `signs` accepts, given enough
+    /// signers for each.
     pub fn is_open_to(&self, signs: impl Fn(&P) -> bool) -> bool {
         self.evaluate(&mut Vec::new(), &|principal, _| {
             signs(principal).then_some(0)
@@ -24,7 +26,8 @@ impl<P> Rule<P> {
         .is_none()
     }
 
-    /// Whether a second signature can help that fits the same principals as the first.
+    /// Whether a second signer of the same kind can help to satisfy the rule. `fits` accepts the
+    /// principals that such signers match.
     pub fn counts_twice(&self, fits: &dyn Fn(&P) -> bool) -> bool {
         let is_helped = |rule: &&Self| rule.principals().into_iter().any(fits);
         match self {
@@ -36,8 +39,9 @@ impl<P> Rule<P> {
         }
     }
 
-    /// Each signature counts once, for the first principal that it fits, even if the gate of that
-    /// principal already holds. `find` returns the first signer who fits and is not `used`.
+    /// The principals whose signatures are missing; `None` if the rule holds. Each signature counts
+    /// once, for the first principal that it fits, even if the gate of that principal already
+    /// holds. `find` returns the first signer who fits and is not `used`.
     fn evaluate(
         &self,
         used: &mut Vec<usize>,
@@ -65,14 +69,16 @@ impl<P> Rule<P> {
 }
 
 impl Rule {
-    /// [`Self::lacks`] for signers who all have one role. `signers` has an MSP ID for each.
+    /// The principals whose signatures are still missing after `signers` have signed; `None` if
+    /// they satisfy the rule. `signers` has the MSP ID of each signer, and all have `role`.
     pub fn lacks_besides(&self, role: PrincipalRole, signers: &[&str]) -> Option<Vec<&Principal>> {
         self.lacks(signers, |msp_id, principal| {
             principal.msp_id == *msp_id && [role, PrincipalRole::Member].contains(&principal.role)
         })
     }
 
-    /// Whether some peers satisfy the rule. `peers` has an MSP ID for each.
+    /// Whether the endorsements of these peers satisfy the rule. `peers` has the MSP ID of each
+    /// peer.
     pub fn is_endorsed_by(&self, peers: &[&str]) -> bool {
         self.lacks_besides(PrincipalRole::Peer, peers).is_none()
     }

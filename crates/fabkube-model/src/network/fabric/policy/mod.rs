@@ -8,7 +8,7 @@ use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// A policy.
+/// A policy of a channel or a chaincode, in one of Fabric's two types.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Policy {
@@ -17,7 +17,7 @@ pub enum Policy {
         rule: ImplicitRule,
         sub_policy: String,
     },
-    /// `OR('Org1MSP.admin', …)`.
+    /// A rule about whose signatures are needed: `OR('Org1MSP.admin', …)`.
     Signature(Rule),
 }
 
@@ -62,8 +62,8 @@ pub enum ImplicitRule {
 }
 
 impl ImplicitRule {
-    /// How many of some sub-policies must hold (fabric `common/policies/implicitmeta.go`,
-    /// NewImplicitMetaPolicy).
+    /// How many sub-policies must hold, if there are `of` in total (fabric
+    /// `common/policies/implicitmeta.go`, NewImplicitMetaPolicy).
     pub fn needed(self, of: usize) -> usize {
         match self {
             _ if of == 0 => 0,
@@ -108,7 +108,7 @@ impl<P> Rule<P> {
         Self::of_policies(1, Vec::new())
     }
 
-    /// The principals, as often as it names them.
+    /// The principals in the rule, with repetitions.
     pub fn principals(&self) -> Vec<&P> {
         match self {
             Rule::SignedBy(principal) => vec![principal],
@@ -125,8 +125,9 @@ impl Rule {
         Rule::SignedBy(Principal::new(msp_id, PrincipalRole::Member))
     }
 
-    /// Who commits chaincode definitions without a policy `LifecycleEndorsement`: most members
-    /// (fabric `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
+    /// The rule for committing chaincode definitions in a channel without the policy
+    /// `LifecycleEndorsement`: a majority of its members (fabric
+    /// `core/chaincode/lifecycle/lifecycle.go`, LifecycleEndorsementPolicyAsBytes).
     pub fn default_for_commits(msp_ids: impl Iterator<Item = impl AsRef<str>>) -> Self {
         let members: Vec<_> = msp_ids.map(|id| Self::member_of(id.as_ref())).collect();
         Self::of_policies(ImplicitRule::Majority.needed(members.len()), members)
@@ -150,7 +151,7 @@ impl fmt::Display for Rule {
     }
 }
 
-/// A gate as text: `OR(…)`, `AND(…)`, else `OutOf(n, …)`.
+/// The text of a rule that needs `n` of `rules`: `OR(…)`, `AND(…)` or `OutOf(n, …)`.
 pub fn gate(n: u32, rules: &[String]) -> String {
     let all = rules.join(", ");
     match n {
@@ -201,12 +202,12 @@ impl PrincipalRole {
         PrincipalRole::Orderer,
     ];
 
-    /// Whether peers have this role.
+    /// Whether a peer's signature satisfies this role: true for `member` and `peer`.
     pub fn is_of_peers(self) -> bool {
         matches!(self, PrincipalRole::Member | PrincipalRole::Peer)
     }
 
-    /// As policy strings spell it.
+    /// The role as policy strings spell it, such as `admin`.
     pub fn as_str(self) -> &'static str {
         match self {
             PrincipalRole::Member => "member",

@@ -43,7 +43,8 @@ pub fn slug(text: &str) -> String {
         .collect()
 }
 
-/// `<org>-<hostname>`; a node without a hostname has the first label of its common name.
+/// The name of a node's objects: `<org>-<hostname>`. A node without a hostname uses the first label
+/// of its common name.
 pub fn node(org: &str, hostname: &str, common_name: &str) -> String {
     let label = if hostname.is_empty() {
         common_name.split('.').next().unwrap_or_default()
@@ -88,8 +89,8 @@ pub fn genesis(network: &str) -> String {
     format!("{network}-genesis")
 }
 
-/// Objects for all peers of an org, `<org>-peers`, or for all orderers of an org or network,
-/// `<org>-orderers`.
+/// The name of objects for all peers of an org, `<org>-peers`, or for all orderers of an org or
+/// network, `<org>-orderers`.
 pub fn nodes(whose: &str, role: Role) -> String {
     format!("{whose}-{}s", role.as_str())
 }
@@ -143,10 +144,10 @@ pub fn org_secrets(org: &str) -> OrgSecrets {
     }
 }
 
-/// The component of chaincodes.
+/// The value of the component label for chaincodes.
 pub const CHAINCODE: &str = "chaincode";
 
-/// The server of a chaincode for an org, or for one of its peers.
+/// The name of a chaincode's server. `whose` is the name of the org or the peer that it serves.
 pub fn chaincode_server(whose: &str, name: &str, version: &str) -> String {
     // A version may end with a dash, but a name must not.
     format!("{whose}-cc-{}-{}", slug(name), slug(version))
@@ -205,7 +206,7 @@ pub fn jobs_selector() -> Labels {
     ])
 }
 
-/// Selects those of them whose package has this label.
+/// Selects the pods of chaincodes that run as Jobs and whose package has this label.
 pub fn package_jobs_selector(label: &str) -> Labels {
     let mut selector = jobs_selector();
     selector.insert("fabric-builder-k8s-cclabel".to_owned(), label.to_owned());
@@ -220,7 +221,7 @@ pub fn chaincode_jobs(org: &str) -> String {
     format!("{org}-cc")
 }
 
-/// The component of a Docker that peers share.
+/// The value of the component label for a Docker that peers share.
 pub const DOCKER: &str = "docker";
 
 /// The Docker that an org's peers share.
@@ -228,10 +229,10 @@ pub fn docker(org: &str) -> String {
     format!("{org}-docker")
 }
 
-/// The component of Fabric CAs.
+/// The value of the component label for Fabric CAs.
 pub const CA: &str = "ca";
 
-/// The server of an org's CAs.
+/// The name of an org's Fabric CA server: `<org>-ca`.
 pub fn fabric_ca(org: &str) -> String {
     format!("{org}-ca")
 }
@@ -259,31 +260,33 @@ pub fn cli_roots(cli: &str) -> String {
 /// The label with the kind of an object's pods.
 pub const COMPONENT: &str = "app.kubernetes.io/component";
 
-/// The component of flows, and of the Jobs in the manifests.
+/// The value of the component label for flows, and for the Jobs in the manifests.
 pub const FLOW: &str = "flow";
 
-/// The label of those Jobs and of their objects, with the name of the network. Other tools replace
-/// the standard labels.
+/// The label that marks the Jobs in the manifests and their objects; its value is the network's
+/// name. Other tools replace the standard labels.
 pub const JOB: &str = "fabkube/job";
 
-/// The component of the ConfigMaps that describe channels and chaincodes.
+/// The value of the component label for the ConfigMaps that describe channels and chaincodes.
 pub const DESCRIPTION: &str = "description";
 
-/// The component of records and other notes. They are never rendered or pruned.
+/// The value of the component label for the ConfigMaps that fabkube writes while it runs, such as
+/// the records of channels. They are never rendered or pruned.
 pub const RECORD: &str = "record";
 
-/// The account and the bundle of the Jobs, and the ConfigMap that names the current one.
+/// The name of the Jobs' ServiceAccount and bundle, and of the ConfigMap that names the current
+/// Job.
 pub fn job_account(network: &str) -> String {
     format!("{network}-job")
 }
 
-/// The component of the operator.
+/// The value of the component label for the operator.
 pub const OPERATOR: &str = "operator";
 
-/// The component of the Services that redirect to nodes of other companies.
+/// The value of the component label for the Services that redirect to nodes of other companies.
 pub const EXTERNAL_NODE: &str = "external-node";
 
-/// The component of scheduled backups.
+/// The value of the component label for scheduled backups.
 pub const BACKUP: &str = "backup";
 
 /// The operator's Deployment, account and bundle, in each namespace.
@@ -291,7 +294,7 @@ pub fn operator(network: &str) -> String {
     format!("{network}-{OPERATOR}")
 }
 
-/// One of the ConfigMaps of a bundle, from 0.
+/// The name of one of the ConfigMaps that hold a bundle; `number` counts from 0.
 pub fn bundle_part(bundle: &str, number: usize) -> String {
     format!("{bundle}-files-{number}")
 }
@@ -302,7 +305,7 @@ pub const BUNDLE_CHECKSUM: &str = "checksum/files";
 /// The annotation by which fabkube sees that an object has its current manifest.
 pub const MANIFEST_CHECKSUM: &str = "checksum/manifest";
 
-/// The Lease of a namespace's only writer.
+/// The name of the Lease that a run holds while it changes a namespace, so that only one does.
 pub const LEASE: &str = "fabkube";
 
 /// The ConfigMap that exists while a restore is unfinished.
@@ -315,13 +318,13 @@ pub fn stop_marker(network: &str) -> String {
     format!("{network}-stopped")
 }
 
-/// The ConfigMap with the last runs.
+/// The name of the ConfigMap with the history of the network's last runs.
 pub fn history(network: &str) -> String {
     format!("{network}-history")
 }
 
-/// The ConfigMap with a channel's record. The name of a channel can be as long as that of an
-/// object.
+/// The name of the ConfigMap with a channel's record. It contains a hash of the channel's name,
+/// which can itself be as long as the name of an object.
 pub fn record(network: &str, channel: &str) -> String {
     format!(
         "{network}-record-{}",
@@ -339,8 +342,9 @@ pub fn digests(network: &str, channel: &str) -> String {
     format!("{}-digests", record(network, channel))
 }
 
-/// A Job, or the Workflow of a flow. Its pods have the name in a label, so a long name is cut and
-/// gets a hash. The mark, of at most 32 characters, differs in each run.
+/// The name of a Job, or of the Workflow of a flow: `<network>-<what>-<mark>`. Its pods have the
+/// name in a label, so a long name is cut and gets a hash. `mark`, of at most 32 characters,
+/// differs in each run.
 pub fn job(network: &str, what: &str, mark: &str) -> String {
     const HASH: usize = 8;
     let does = format!("{network}-{what}");
@@ -388,14 +392,16 @@ pub fn chaincode_labels(network: &str, org: Option<&str>) -> Labels {
 /// The namespace label with the Pod Security level that Kubernetes enforces.
 pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 
-/// The same, and those for warnings when a workload is applied: `enforce` only checks pods.
+/// The namespace labels that enforce, warn about and audit a Pod Security level. `enforce` only
+/// checks pods; the others also check a workload when it is applied.
 pub const POD_SECURITY_LABELS: [&str; 3] = [
     POD_SECURITY,
     "pod-security.kubernetes.io/warn",
     "pod-security.kubernetes.io/audit",
 ];
 
-/// fabkube finds objects by these labels, so even an object that lacks one must not get it.
+/// The keys of the labels by which fabkube finds objects. Users must not set them, even on an
+/// object that lacks one.
 pub(crate) const OWN_LABELS: &[&str] = &[
     COMPONENT,
     NODE_LABEL,

@@ -9,6 +9,9 @@ use crate::words::names_or;
 use crate::yaml::Spanned;
 
 impl ChaincodeReader<'_> {
+    /// Reads the chaincode's definition in one channel. `installing` is the chaincode's own `orgs`,
+    /// if it lists any. Returns `None` if the channel is listed twice, unknown or invalid, which is
+    /// reported.
     pub(super) fn channel(
         &self,
         entry: &Spanned<ChaincodeChannelEntry>,
@@ -39,7 +42,7 @@ impl ChaincodeReader<'_> {
         };
         let defining = match orgs {
             Some(listed) => {
-                let defining = self.listed(listed);
+                let defining = self.listed_orgs(listed);
                 self.check_defining(&defining, installing, channel, listed);
                 defining
             }
@@ -71,7 +74,8 @@ impl ChaincodeReader<'_> {
         })
     }
 
-    /// Whether the files have this channel, even if it is missing because of a reported error.
+    /// Whether the files define a channel with this name, even one that was left out because of a
+    /// reported error.
     fn is_declared(&self, name: &str) -> bool {
         let network = self.cx.inputs.network.iter();
         let mut listed = network.flat_map(|network| &network.content.network.channels);
@@ -103,8 +107,8 @@ impl ChaincodeReader<'_> {
             .report_at(Code::UnknownChaincodeChannel, place, message, help);
     }
 
-    /// An org that defines a chaincode in a channel must join the channel and install the
-    /// chaincode.
+    /// Reports each org that defines the chaincode in a channel but does not join the channel or
+    /// does not install the chaincode.
     fn check_defining(
         &self,
         defining: &[OrgId],
@@ -144,7 +148,8 @@ impl ChaincodeReader<'_> {
     }
 
     /// The MSP IDs that can hold private data: those of all channels of the chaincode, including
-    /// external organizations. None if a followed channel can have any.
+    /// external organizations. Empty if one of the channels is followed, because its members are
+    /// not known here.
     pub(super) fn msp_ids(&self, channels: &[ChaincodeChannel]) -> Vec<&str> {
         let known = channels.iter().filter_map(|of| self.channel_of(&of.name));
         let mut all: Vec<&str> = Vec::new();

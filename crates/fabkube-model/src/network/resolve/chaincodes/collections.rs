@@ -10,7 +10,8 @@ use crate::network::resolve::context::Context;
 use crate::network::{Collection, Endorsement, Policy, Rule};
 use crate::yaml::{Mapping, Spanned, Value};
 
-/// The collections of a chaincode; `members` are the MSP IDs in its channels.
+/// Reads and checks the private data collections of a chaincode. `members` are the MSP IDs in its
+/// channels, or empty if they are not known.
 pub(super) fn collections(
     cx: &Context<'_>,
     entries: &[Spanned<CollectionEntry>],
@@ -97,7 +98,8 @@ fn collection(
     })
 }
 
-/// `requiredPeerCount` and `maxPeerCount`, or their defaults.
+/// A collection's `requiredPeerCount` and `maxPeerCount`, or their defaults. Reports invalid
+/// counts.
 fn peer_counts(cx: &Context<'_>, entry: &CollectionEntry) -> (i64, i64) {
     let CollectionEntry {
         name,
@@ -151,7 +153,8 @@ fn member_policy(
     Some(rule)
 }
 
-/// The policy, and its entry for Fabric's collections file.
+/// A collection's endorsement policy, and its entry for Fabric's collections file. `None` if no
+/// policy is set, or if a problem was reported.
 fn endorsement_of(
     cx: &Context<'_>,
     entry: &Spanned<CollectionEndorsementEntry>,
@@ -194,7 +197,7 @@ fn is_any_of(rule: &Rule) -> bool {
     }
 }
 
-/// `[A-Za-z0-9-]+[A-Za-z0-9_-]*`.
+/// Checks that a collection name matches `[A-Za-z0-9-]+[A-Za-z0-9_-]*`. The error is the reason.
 fn check_name(name: &str) -> Result<(), String> {
     match name
         .chars()

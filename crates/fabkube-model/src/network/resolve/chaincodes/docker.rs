@@ -19,7 +19,8 @@ use crate::network::{
 /// Build): without the built images, calls would fail until the peers restart.
 const SHARED_SIZE: &str = "10Gi";
 
-/// A Docker in the cluster: one beside each peer, or one for the org.
+/// The Docker-in-Docker daemon that an org's peers use: one in each peer's pod, or one that the
+/// whole org shares.
 pub(crate) fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Docker {
     if settings::choice(cx, &own.servers, "Docker sharing mode") == Some(Sharing::Org) {
         let host = cx.service_fqdn(&names::docker(&org.name), &org.namespace);
@@ -39,7 +40,7 @@ pub(crate) fn dind(cx: &Context<'_>, org: &OrgDraft, own: &DindSettings) -> Dock
     }
 }
 
-/// The Docker that all peers of an org share, if they share one.
+/// The workload of the Docker daemon that all peers of an org share; `None` if they share none.
 pub(crate) fn server(
     cx: &Context<'_>,
     org: &OrgDraft,
@@ -50,7 +51,7 @@ pub(crate) fn server(
         .filter(|docker| matches!(docker.host, DockerHost::Org))?;
     let settings = cx.inputs.values.chaincode(&org.domain);
     let name = names::docker(&org.name);
-    org.check_name_of(cx, "Docker", &name, names::STATEFUL_SET_LIMIT);
+    org.check_object_name(cx, "Docker", &name, names::STATEFUL_SET_LIMIT);
     let own = &settings.dind;
     let mut kept = own.storage.clone();
     if !given(&kept.size) {
@@ -66,7 +67,7 @@ pub(crate) fn server(
     };
     let of_pod = NodeSettings {
         resources: own.resources.clone(),
-        ..cx.inputs.values.pod_of(&org.domain, "chaincode")
+        ..cx.inputs.values.org_pod(&org.domain, "chaincode")
     };
     Some(DockerServer {
         workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
@@ -75,7 +76,8 @@ pub(crate) fn server(
     })
 }
 
-/// The Docker of the machine on which a peer runs.
+/// The Docker daemon of the machine on which a peer runs, reached through its socket. Reports an
+/// invalid socket path or group ID.
 pub(crate) fn of_machine(cx: &Context<'_>, own: &DockerSocketSettings) -> Docker {
     let DockerSocketSettings { path, group } = own;
     if !path.starts_with('/') || path.split('/').any(|part| part == "..") {

@@ -31,15 +31,15 @@ pub(super) fn endorsement(
     Some(Endorsement::Signature(policy))
 }
 
-/// Fabric accepts any MSP ID in a definition. A followed channel may also have newer members than
-/// its imported block, so this is not an error.
+/// Reports an MSP ID in a policy that the imported block of a followed channel lacks. This is not
+/// an error: Fabric accepts any MSP ID in a definition, and the channel may have newer members.
 fn note_unknown_members(
     cx: &Context<'_>,
     text: &Spanned<String>,
     policy: &Policy,
     channel: &Channel,
 ) {
-    let mut members = channel.others();
+    let mut members = channel.external_msp_ids();
     members.extend(channel.config.orgs().map(|(_, org)| org.msp_id.clone()));
     let ids = policy.msp_ids();
     let Some(unknown) = ids.into_iter().find(|id| !members.contains(*id)) else {
@@ -56,7 +56,8 @@ fn note_unknown_members(
     cx.report_at(Code::UnknownFollowedMember, &text.place, message, help);
 }
 
-/// Reads a signature rule and reports principals whose MSP is not one of `members`.
+/// Reads a signature rule; `None` if it cannot be parsed, which is reported. Also reports MSP IDs
+/// that are not in `members`, unless `members` is empty.
 pub(super) fn signature(
     cx: &Context<'_>,
     text: &Spanned<String>,

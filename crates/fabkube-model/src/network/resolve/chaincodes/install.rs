@@ -15,7 +15,7 @@ use crate::network::{
 use crate::yaml::Spanned;
 use std::path::Path;
 
-/// The default of PIVT's charts.
+/// The language of a chaincode that sets none, as in PIVT's charts.
 const DEFAULT_LANGUAGE: Language = Language::Node;
 
 /// The folders in which a chaincode without `path` has a subfolder with its name, as PIVT's scripts
@@ -31,7 +31,8 @@ enum LaunchMethod {
 }
 
 impl ChaincodeReader<'_> {
-    /// What an org installs; `None` if its peers run no chaincodes, or if a problem was reported.
+    /// The chaincode package that an org installs; `None` if its peers do not run this chaincode,
+    /// or if a problem was reported.
     pub(super) fn install(
         &self,
         org: OrgId,
@@ -40,7 +41,7 @@ impl ChaincodeReader<'_> {
     ) -> Option<Install> {
         let org = &self.orgs[org.index()];
         let label = names::package_label(name, version);
-        let (label, content) = match self.way(org)? {
+        let (label, content) = match self.launch_method(org)? {
             LaunchMethod::Service => (label, self.service(org, name, version)),
             LaunchMethod::Job => self.job(name, version)?,
             LaunchMethod::Source => (label, self.source(name)?),
@@ -52,9 +53,9 @@ impl ChaincodeReader<'_> {
         })
     }
 
-    /// The chaincode's own `runtime` if the org's peers support it, or else the runtime of these
-    /// peers.
-    fn way(&self, org: &OrgDraft) -> Option<LaunchMethod> {
+    /// How an org's peers launch the chaincode: by the chaincode's `runtime` if it is set, or else
+    /// by their own. `None` if they do not run it; reports a `runtime` that they do not support.
+    fn launch_method(&self, org: &OrgDraft) -> Option<LaunchMethod> {
         let runtime = self.runtimes.of(org.id)?;
         let of_org = match runtime {
             ChaincodeRuntime::Ccaas => Some(LaunchMethod::Service),
@@ -186,7 +187,8 @@ impl ChaincodeReader<'_> {
         ))
     }
 
-    /// The first of [`SOURCES`] that has the chaincode, or else the first.
+    /// The source folder of a chaincode without `path`: its subfolder in the first of [`SOURCES`]
+    /// that has one, or else in the first.
     fn default_folder(&self, name: &str) -> Option<SourceFolder> {
         let [own, shared] = SOURCES.map(|parent| self.folder(&Path::new(parent).join(name)));
         let exists =

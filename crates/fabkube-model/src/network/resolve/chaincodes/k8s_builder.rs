@@ -11,7 +11,8 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::resolve::roster::placement::is_system_namespace;
 use crate::network::{K8sBuilder, Org, Tls, names};
 
-/// The builder of an org's peers.
+/// The fabric-builder-k8s settings for an org's peers. Reports peers that cannot use the builder,
+/// and an unusable namespace.
 pub(crate) fn k8s_builder(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> K8sBuilder {
     check_peers(cx, own);
     let name = names::chaincodes_of_k8s(&org.name);
@@ -55,7 +56,8 @@ fn check_peers(cx: &Context<'_>, own: &ChaincodeSettings) {
     }
 }
 
-/// The namespace of chaincode Jobs; by default it is beside the namespace of the peers.
+/// The namespace of an org's chaincode Jobs; by default the org's namespace with the suffix
+/// `-chaincode`. Reports an invalid name or a system namespace.
 fn namespace(cx: &Context<'_>, org: &OrgDraft, own: &ChaincodeSettings) -> String {
     let wanted = &own.k8s.namespace;
     let name = if given(wanted) {

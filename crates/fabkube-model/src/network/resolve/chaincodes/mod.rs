@@ -26,7 +26,7 @@ use crate::yaml::Spanned;
 use runtime::Runtimes;
 use std::collections::BTreeMap;
 
-/// The default of PIVT's charts.
+/// The version of a chaincode that sets none, as in PIVT's charts.
 const DEFAULT_VERSION: &str = "1.0";
 
 /// The default argument of `Init`: libraries that look for a function call the one with this name.
@@ -43,19 +43,20 @@ fn arguments(written: Option<&[Spanned<String>]>) -> Vec<String> {
 /// The chaincodes of a network, and their servers.
 #[derive(Debug, Default)]
 pub(super) struct Chaincodes {
-    /// In the user's order.
+    /// The chaincodes, in the order of network.yaml.
     pub list: Vec<Chaincode>,
     servers: BTreeMap<OrgId, Vec<ChaincodeServer>>,
 }
 
 impl Chaincodes {
-    /// The servers that an org runs.
+    /// The chaincode servers that an org runs, for all its chaincodes.
     pub(super) fn servers_of(&self, org: OrgId) -> &[ChaincodeServer] {
         self.servers.get(&org).map_or(&[], Vec::as_slice)
     }
 }
 
-/// Reads `network.chaincodes` of network.yaml.
+/// Reads `network.chaincodes` of network.yaml, builds the chaincodes' servers, and reports
+/// problems. The result is empty if there is no network.yaml.
 pub(super) fn build(
     cx: &Context<'_>,
     orgs: &[OrgDraft],
@@ -108,7 +109,8 @@ fn channel_entries(
     }
 }
 
-/// The revision of an org's servers for one version of a chaincode, from the lock file.
+/// The revision of an org's servers for one version of a chaincode, from the lock file; empty if
+/// the lock file has none.
 fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> &'a str {
     let found = cx.lock.server(&org.namespace, &org.folder(), name, version);
     found.map_or("", |(_, known)| &known.revision)
@@ -117,7 +119,8 @@ fn revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> 
 /// One chaincode of network.yaml, and the data needed to read it.
 struct ChaincodeReader<'a> {
     entry: &'a Spanned<ChaincodeEntry>,
-    /// See [`channel_entries`].
+    /// The channels that the chaincode lists; without a list, the network's only application
+    /// channel.
     channel_entries: Vec<Spanned<ChaincodeChannelEntry>>,
     orgs: &'a [OrgDraft],
     runtimes: &'a Runtimes,
@@ -136,7 +139,7 @@ impl ChaincodeReader<'_> {
         }
         let sequence = self.sequence();
 
-        let listed = entry.orgs.as_ref().map(|listed| self.listed(listed));
+        let listed = entry.orgs.as_ref().map(|listed| self.listed_orgs(listed));
         let mut channels: Vec<ChaincodeChannel> = self
             .channel_entries
             .iter()
@@ -176,8 +179,9 @@ impl ChaincodeReader<'_> {
             collections: collections::collections(self.cx, &entry.collections, &members),
             channels,
             plugins: ChaincodePlugins {
-                endorsement: given_text(&entry.endorsement_plugin).map(|name| self.plugin(name)),
-                validation: given_text(&entry.validation_plugin).map(|name| self.plugin(name)),
+                endorsement: given_text(&entry.endorsement_plugin)
+                    .map(|name| self.plugin_name(name)),
+                validation: given_text(&entry.validation_plugin).map(|name| self.plugin_name(name)),
             },
             installs,
             place: name.place.clone(),
@@ -232,8 +236,8 @@ impl ChaincodeReader<'_> {
         }
     }
 
-    /// The peer orgs of this network in a list, each once.
-    fn listed(&self, names: &[Spanned<String>]) -> Vec<OrgId> {
+    /// The IDs of the peer orgs with these names, each once. Reports unknown names.
+    fn listed_orgs(&self, names: &[Spanned<String>]) -> Vec<OrgId> {
         let peers = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
         let mut found = Vec::new();
         for name in names {

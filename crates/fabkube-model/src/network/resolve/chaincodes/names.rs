@@ -6,11 +6,12 @@ use crate::input::place_or;
 use crate::network::{Chaincode, names};
 use crate::yaml::Spanned;
 
-/// Peers' system chaincodes (fabric `core/chaincode/lifecycle/scc.go`, systemChaincodeNames).
-const OF_PEERS: &[&str] = &["cscc", "escc", "lscc", "qscc", "vscc"];
+/// The names of Fabric's system chaincodes (fabric `core/chaincode/lifecycle/scc.go`,
+/// systemChaincodeNames).
+const SYSTEM_CHAINCODES: &[&str] = &["cscc", "escc", "lscc", "qscc", "vscc"];
 
 impl ChaincodeReader<'_> {
-    /// Reports a name or version that Fabric does not accept.
+    /// Whether Fabric accepts the chaincode's name and version. Reports each one that it does not.
     pub(super) fn has_valid_name(&self, name: &Spanned<String>, version: &Spanned<String>) -> bool {
         let checks = [
             (
@@ -37,8 +38,9 @@ impl ChaincodeReader<'_> {
         checks.iter().all(|(_, _, checked, _)| checked.is_ok())
     }
 
-    /// The name of a plugin. Flows pass it in a line of fields, and look for it in JSON.
-    pub(super) fn plugin(&self, name: &Spanned<String>) -> String {
+    /// Returns the name of an endorsement or validation plugin, and reports special characters in
+    /// it: flows pass the name in a line of fields, and look for it in JSON.
+    pub(super) fn plugin_name(&self, name: &Spanned<String>) -> String {
         if !name
             .chars()
             .all(|c| c.is_alphanumeric() || "-_.".contains(c))
@@ -52,7 +54,8 @@ impl ChaincodeReader<'_> {
         name.value.clone()
     }
 
-    /// Reports another entry with the same name and version, or with the same name in Kubernetes.
+    /// Whether a chaincode in `known` has the same name and version, or servers with the same name
+    /// in Kubernetes. Reports the duplicate.
     pub(super) fn is_duplicate(&self, name: &str, version: &str, known: &[Chaincode]) -> bool {
         let server = names::chaincode_server("", name, version);
         let Some(other) = known
@@ -84,10 +87,11 @@ impl ChaincodeReader<'_> {
     }
 }
 
+/// Checks that a chaincode name is not a system chaincode's and matches
 /// `[a-zA-Z0-9]+([-_][a-zA-Z0-9]+)*` (fabric `core/chaincode/lifecycle/scc.go`,
-/// ChaincodeNameRegExp).
+/// ChaincodeNameRegExp). The error is the reason.
 fn check_name(name: &str) -> Result<(), String> {
-    if OF_PEERS.contains(&name) {
+    if SYSTEM_CHAINCODES.contains(&name) {
         return Err("it is the name of a system chaincode".to_owned());
     }
     match name
@@ -104,7 +108,8 @@ fn check_name(name: &str) -> Result<(), String> {
     }
 }
 
-/// `[A-Za-z0-9_.+-]+` (same file, ChaincodeVersionRegExp).
+/// Checks that a chaincode version has only the characters `[A-Za-z0-9_.+-]` (fabric
+/// `core/chaincode/lifecycle/scc.go`, ChaincodeVersionRegExp). The error is the reason.
 fn check_version(version: &str) -> Result<(), String> {
     match version
         .chars()

@@ -57,12 +57,13 @@ pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) 
     }));
 }
 
-/// The runtime of each org's peers; `None` for an org without peers.
+/// The chaincode runtime of each org's peers, indexed by org; `None` for an org without peers.
 #[derive(Debug)]
 pub(crate) struct Runtimes(Vec<Option<ChaincodeRuntime>>);
 
 impl Runtimes {
-    /// The runtimes that values.yaml sets for these orgs.
+    /// Reads each org's chaincode runtime from values.yaml, or chooses the default for the Fabric
+    /// version. Reports unsupported runtimes.
     pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
         let runtimes = orgs
             .iter()
@@ -70,6 +71,7 @@ impl Runtimes {
         Self(runtimes.collect())
     }
 
+    /// The chaincode runtime of an org's peers; `None` if the org has no peers.
     pub(crate) fn of(&self, org: OrgId) -> Option<&ChaincodeRuntime> {
         self.0[org.index()].as_ref()
     }

@@ -68,7 +68,8 @@ impl ChaincodeReader<'_> {
         servers
     }
 
-    /// Where the image comes from; `None` if a problem was reported.
+    /// Where the image of the chaincode's servers comes from; `None` if the chaincode has neither
+    /// `image` nor `path`, which is reported. Unusable sources give an empty image.
     fn origin(&self, chaincode: &Chaincode, first: &OrgDraft) -> Option<Origin> {
         if let Some(image) = given_text(&self.entry.image) {
             return Some(Origin::Given(settings::named_image(self.cx, image)));
@@ -174,7 +175,7 @@ impl Servers<'_> {
     /// The servers of an org: one, or one for each peer.
     fn of_org(&self, org: &OrgDraft) -> Vec<ChaincodeServer> {
         let own = self.cx.inputs.values.chaincode(&org.domain);
-        let mut of_pod = self.cx.inputs.values.pod_of(&org.domain, "chaincode");
+        let mut of_pod = self.cx.inputs.values.org_pod(&org.domain, "chaincode");
         if let Some(resources) = &self.entry.resources {
             // The last entry for a resource wins.
             let merged = &mut of_pod.resources;
@@ -242,7 +243,7 @@ impl Servers<'_> {
         };
         let name = self.chaincode.name.to_lowercase();
         let platform = Some(own.platform.value.clone()).filter(|platform| !platform.is_empty());
-        // Machines keep an image, so another platform needs another tag.
+        // Machines cache an image by its tag, so another platform needs another tag.
         let suffix = platform
             .as_ref()
             .map(|platform| format!("-{}", names::slug(platform)));
@@ -284,7 +285,7 @@ impl Servers<'_> {
         env.extend(self.logging_env(org));
         for level in [&own.extra_env, &self.entry.extra_env] {
             for variable in pod::env(self.cx, level, &reserved) {
-                // In place, because later variables can refer to it.
+                // A variable is replaced in place, because later variables can refer to it.
                 match env.iter_mut().find(|known| known.name == variable.name) {
                     Some(known) => *known = variable,
                     None => env.push(variable),
@@ -297,7 +298,7 @@ impl Servers<'_> {
     /// `chaincode.logging` of core.yaml, which peers pass to the chaincodes that they start (fabric
     /// `internal/peer/node/start.go`, LoggingEnv).
     fn logging_env(&self, org: &OrgDraft) -> [EnvVar; 3] {
-        let peers = self.cx.inputs.values.pod_of(&org.domain, "peer");
+        let peers = self.cx.inputs.values.org_pod(&org.domain, "peer");
         let section = peers.config.get("chaincode");
         LOGGING.map(|(key, default)| {
             let value = section.and_then(|section| section.get("logging").get(key).text());
@@ -314,7 +315,10 @@ impl Servers<'_> {
             secret: format!("{name}-tls"),
             path: TLS,
             dialled: vec![self.cx.service_fqdn(name, &org.namespace)],
-            sans: in_cluster.into_iter().chain(addresses::itself()).collect(),
+            sans: in_cluster
+                .into_iter()
+                .chain(addresses::loopback_hosts())
+                .collect(),
         }
     }
 
@@ -342,7 +346,8 @@ impl Servers<'_> {
     }
 }
 
-/// The names of those who have a server each: the org, or its peers.
+/// The names of the owners of an org's chaincode servers: the org's name, or each peer's name if
+/// every peer has its own server.
 fn owners<'a>(org: &'a OrgDraft, own: &ChaincodeSettings) -> Vec<&'a str> {
     if own.servers.is(Sharing::Peer) {
         org.nodes.iter().map(|node| node.name.as_str()).collect()
@@ -351,8 +356,8 @@ fn owners<'a>(org: &'a OrgDraft, own: &ChaincodeSettings) -> Vec<&'a str> {
     }
 }
 
-/// What follows the owner in the names of an org's servers. It is the same for all peers, because
-/// they share one package.
+/// The suffix after the owner (an org or a peer) in the names of an org's servers for one chaincode
+/// version. It is the same for all peers, because they share one package.
 pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version: &str) -> String {
     let own = cx.inputs.values.chaincode(&org.domain);
     let limit = if own.tls.enabled {
@@ -365,21 +370,22 @@ pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version:
     names::server_suffix(name, version, revision(cx, org, name, version), room)
 }
 
-/// `ub-common-name` of RFC 5280, appendix A.1.
+/// The most characters in a certificate's common name (`ub-common-name` of RFC 5280, appendix A.1).
 const COMMON_NAME_LIMIT: usize = 64;
 
 fn common_name(name: &str, domain: &str) -> String {
     format!("{name}.{domain}")
 }
 
-/// `chaincode.buildArgs`, without those that are reported.
+/// The values of `chaincode.buildArgs`, by name. Reports and leaves out those that are invalid or
+/// seem to contain credentials.
 fn build_arguments(cx: &Context<'_>, own: &ChaincodeSettings) -> BTreeMap<String, String> {
     let mut arguments = BTreeMap::new();
     for (name, value) in &own.build_args.0 {
         let is_name = name.starts_with(|first: char| !first.is_ascii_digit())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
         if !is_name {
-            // The rest may be a value with credentials.
+            // The text after `=` may be a value with credentials, so it is not shown.
             let shown = name.split('=').next().unwrap_or_default();
             let message = format!("invalid name `{shown}` in `chaincode.buildArgs`");
             let help = "use only letters, digits and `_`, as in `GOPROXY`";
@@ -429,9 +435,9 @@ fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {
     })
 }
 
-/// The address and TLS files of a server, as its readers call them: Fabric's Go samples, the
-/// library for Java (`ChaincodeBase`, processEnvironmentOptions), and the library for Node
-/// (`serverCommand`, options by `CORE_…`).
+/// The variables for a server's address and TLS files, under the names that each library reads:
+/// Fabric's Go samples, the library for Java (`ChaincodeBase`, processEnvironmentOptions), and the
+/// library for Node (`serverCommand`, options by `CORE_…`).
 fn connection_env(tls: Option<&ChaincodeTls>) -> Vec<EnvVar> {
     let address = format!("0.0.0.0:{}", port::CHAINCODE);
     let is_on = tls.is_some();

@@ -13,6 +13,8 @@ use crate::network::{BftConsenter, BftOptions, Consensus, LeaderRotation};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
+    /// Reads the BFT consenters and SmartBFT options of an Orderer section; `None` if
+    /// `ConsenterMapping` is missing or empty, which is reported.
     pub(super) fn bft(&self, section: &Spanned<configtx::OrdererSection>) -> Option<Consensus> {
         let Some(mapping) = section
             .consenter_mapping
@@ -49,7 +51,7 @@ impl Reader<'_> {
         // `internal/configtxgen/genesisconfig/config.go`).
         let options = match &section.smart_bft {
             None => defaults(),
-            Some(section) => written(self.cx, section),
+            Some(section) => read_options(self.cx, section),
         };
         Some(Consensus::Bft {
             consenters,
@@ -104,7 +106,8 @@ impl Reader<'_> {
     }
 }
 
-/// SmartBFT `pkg/types/config.go`, `DefaultConfig`, the part that configtxgen uses.
+/// SmartBFT's default options, as far as configtxgen uses them (SmartBFT `pkg/types/config.go`,
+/// `DefaultConfig`).
 fn defaults() -> BftOptions {
     BftOptions {
         request_batch_max_count: 100,
@@ -128,7 +131,7 @@ fn defaults() -> BftOptions {
     }
 }
 
-/// Reads a section and collects the missing keys that orderers require.
+/// Reads the values of a `SmartBFT` section, and collects the missing keys that orderers require.
 struct Section<'a> {
     cx: &'a Context<'a>,
     missing: Vec<&'static str>,
@@ -152,10 +155,10 @@ impl Section<'_> {
     }
 }
 
-/// configtxgen adds no defaults to a section, and orderers refuse one with missing keys (fabric
-/// `orderer/consensus/smartbft/util/util.go`; they take the batch's count and bytes from
-/// `BatchSize`).
-fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
+/// Reads a `SmartBFT` section, and reports missing keys: configtxgen adds no defaults to it, and
+/// orderers refuse an incomplete one (fabric `orderer/consensus/smartbft/util/util.go`; they take
+/// the batch's count and bytes from `BatchSize`).
+fn read_options(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
     let mut section = Section {
         cx,
         missing: Vec::new(),
@@ -219,8 +222,8 @@ fn written(cx: &Context<'_>, given: &Spanned<SmartBft>) -> BftOptions {
     options
 }
 
-/// Checks which durations must not be longer than others (SmartBFT `pkg/types/config.go`,
-/// `Validate`).
+/// Reports SmartBFT options that contradict each other, such as timeouts in the wrong order
+/// (SmartBFT `pkg/types/config.go`, `Validate`).
 fn check_order(cx: &Context<'_>, options: &BftOptions, place: &Place) {
     let pairs = [
         (

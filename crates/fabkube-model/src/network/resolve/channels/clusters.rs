@@ -7,8 +7,8 @@ use crate::network::resolve::reach::exposure::Exposures;
 use crate::network::{Channel, Listener, NodeId, Tls};
 use std::collections::BTreeSet;
 
-/// Consenters always use TLS, so in a network without TLS they need a separate port. A consenter
-/// whose port is also used by clients gets another one.
+/// Moves consenters whose port clients also use to the cluster port, in a network without TLS:
+/// consenters always use TLS, so they need a separate port. With TLS, the channels are unchanged.
 pub(super) fn separate_ports(
     cx: &Context<'_>,
     exposures: &Exposures,

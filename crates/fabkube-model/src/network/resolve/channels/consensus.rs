@@ -15,7 +15,8 @@ use crate::network::{Consensus, Consenter, RaftOptions};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    /// The consensus, or `None` if too much is missing to read it.
+    /// Reads the consensus of an Orderer section; `None` if its `OrdererType` is unknown or it
+    /// lists no consenters, which is reported.
     pub(super) fn consensus(
         &self,
         section: &Spanned<configtx::OrdererSection>,
@@ -67,8 +68,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Brokers in the Domain of an org usually come from a docker-compose network. fabkube runs
-    /// Kafka in their place.
+    /// The Kafka brokers to use. If all listed brokers are in the Domains of our orgs, as is usual
+    /// in a docker-compose network, the Service of a Kafka that fabkube runs replaces them.
     fn own_brokers(&self, brokers: &[Spanned<String>]) -> Vec<Spanned<String>> {
         let is_kept = self.cx.is_as_written() || !self.cx.inputs.values.settings.kafka.create;
         if is_kept {

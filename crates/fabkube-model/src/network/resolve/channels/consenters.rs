@@ -11,8 +11,8 @@ use crate::network::{CertificateSource, Consenter, HostPort, NodeId, OrdererConf
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    /// A Raft or BFT consenter. `more` has the additional keys that its type requires, and whether
-    /// each is set.
+    /// Reads a Raft or BFT consenter; `None` if a problem was reported. `more` has the additional
+    /// keys that its type requires, and whether each is set.
     pub(super) fn consenter(
         &self,
         entry: &Spanned<configtx::ConsenterEntry>,
@@ -82,16 +82,16 @@ impl Reader<'_> {
             .collect();
         if !missing.is_empty() {
             let needed: Vec<&str> = usual.iter().chain(more).map(|(key, _)| *key).collect();
-            let message = format!("a consenter lacks {}", and(&missing));
-            let help = format!("every consenter needs {}", and(&needed));
+            let message = format!("a consenter lacks {}", join_with_and(&missing));
+            let help = format!("every consenter needs {}", join_with_and(&needed));
             self.cx
                 .report_at(Code::IncompleteConsenter, &entry.place, message, help);
         }
         missing.is_empty()
     }
 
-    /// The certificate decides which node a consenter is. A host that clearly means another node is
-    /// a mistake, and Raft would fail.
+    /// Reports a consenter whose host clearly means another node than its certificate does. The
+    /// certificate decides which node a consenter is, so Raft would fail.
     fn check_host_of_certificate(&self, written: &HostPort, node: NodeId, place: &Place) {
         match self.hosts.meaning_of_host(&written.host, Role::Orderer) {
             ResolvedHost::Node(other) | ResolvedHost::OtherNamespace(other) if other != node => {
@@ -109,7 +109,9 @@ impl Reader<'_> {
         }
     }
 
-    /// A certificate that is not one of our nodes' needs a host outside of the cluster.
+    /// Checks a consenter whose certificate is not the TLS certificate of one of our nodes. Reports
+    /// a wrong path and returns `None` if the host is our node and the path is in one of our orgs'
+    /// folders.
     fn check_certificate_of_host(&self, written: &HostPort, path: &Spanned<String>) -> Option<()> {
         let meaning = self.hosts.meaning_of_host(&written.host, Role::Orderer);
         let (ResolvedHost::Node(node), Some(_)) = (meaning, self.in_store(path)) else {
@@ -123,7 +125,7 @@ impl Reader<'_> {
         None
     }
 
-    /// The remedy for the path of a certificate of one of our orderers.
+    /// The help text with the correct path of the certificate `key` of one of our orderers.
     fn right_path(&self, node: NodeId, key: &str) -> String {
         let domain = &self.orgs[node.org().index()].domain;
         let name = self.common_name(node);
@@ -134,7 +136,8 @@ impl Reader<'_> {
         format!("write `…/ordererOrganizations/{domain}/orderers/{name}/{below}`")
     }
 
-    /// Checks that another certificate of a consenter belongs to the same node.
+    /// Reports a consenter's `ClientTLSCert` or `Identity` (`key`) that does not belong to `node`,
+    /// the owner of its `ServerTLSCert`.
     pub(super) fn check_other_certificate(
         &self,
         key: &str,
@@ -169,7 +172,7 @@ impl Reader<'_> {
         &self.node(node).common_name
     }
 
-    /// The node whose TLS certificate has this path.
+    /// The orderer whose TLS certificate has this path; `None` if it is not one of ours.
     pub(super) fn node_of_certificate(&self, path: &str) -> Option<NodeId> {
         let InStore { org, rest } = self.in_store(path)?;
         let common_name = rest
@@ -178,8 +181,8 @@ impl Reader<'_> {
         org.orderer(common_name)
     }
 
-    /// The node whose signing certificate has this path. A folder `signcerts` holds one
-    /// certificate, under any name.
+    /// The orderer whose signing certificate has this path; `None` if it is not one of ours. A
+    /// folder `signcerts` holds one certificate, under any name.
     pub(super) fn node_of_identity(&self, path: &str) -> Option<NodeId> {
         let InStore { org, rest } = self.in_store(path)?;
         let (common_name, file) = rest
@@ -199,7 +202,8 @@ impl Reader<'_> {
             .or_else(|| self.certificate_elsewhere(path))
     }
 
-    /// The source of a consenter's signing certificate.
+    /// The source of a BFT consenter's signing certificate: one of our orderers, or else a file.
+    /// `None` if a reported problem has left out that orderer.
     pub(super) fn identity(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         self.node_of_identity(path)
             .map(CertificateSource::NodeSigning)
@@ -211,14 +215,14 @@ impl Reader<'_> {
     fn certificate_elsewhere(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         let is_reported = self.in_store(path).is_some_and(|InStore { rest, .. }| {
             let name = rest.split('/').nth(1);
-            (rest.starts_with("orderers/") && self.known == Known::Some)
+            (rest.starts_with("orderers/") && self.known == Known::Incomplete)
                 || name.is_some_and(|name| self.is_orderer_among_peers(name))
         });
         (!is_reported).then(|| CertificateSource::File(self.path(path)))
     }
 
-    /// Each consenter's org must be an ordering org of the channel: otherwise the channel has no
-    /// root for its certificate.
+    /// Reports each of our consenters whose org is not an ordering org of the channel: the channel
+    /// would have no root for its certificate.
     pub(super) fn check_consenters_orgs(&self, config: &OrdererConfig) {
         for consenter in config.consensus.consenters() {
             let Some(node) = consenter.node() else {
@@ -244,7 +248,8 @@ impl Reader<'_> {
     }
 }
 
-/// Orderers refuse two consenters with one certificate or one address.
+/// Reports a consenter that has the certificate or the address of one in `known`. Orderers refuse
+/// such a channel.
 pub(super) fn check_duplicate<'a>(
     cx: &Context<'_>,
     consenter: &Consenter,
@@ -262,8 +267,8 @@ pub(super) fn check_duplicate<'a>(
     }
 }
 
-/// `A, B and C`.
-pub(super) fn and(words: &[&str]) -> String {
+/// Joins words for a message, as in `A, B and C`.
+pub(super) fn join_with_and(words: &[&str]) -> String {
     match words {
         [] => String::new(),
         [only] => (*only).to_owned(),

@@ -1,5 +1,5 @@
-//! A channel that belongs to other companies. The files define only our own members, so nothing that
-//! the others have written gets into its configuration.
+//! A channel that belongs to other companies. The files define only our own members, so nothing
+//! that the others have written gets into its configuration.
 
 use super::Reader;
 use super::members::Section;
@@ -11,8 +11,9 @@ use crate::network::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, Membe
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    /// The channel, or `None` if a problem was reported.
-    pub(super) fn followed(&self, entry: &Spanned<ChannelEntry>) -> Option<Channel> {
+    /// Builds a followed channel, which belongs to other companies, from its imported block and our
+    /// own members; `None` if a problem was reported.
+    pub(super) fn followed_channel(&self, entry: &Spanned<ChannelEntry>) -> Option<Channel> {
         let name = &entry.name;
         let imported = self.cx.lock.imported(name)?;
         let mut ordering = self.orgs.iter().filter(|org| org.kind == OrgKind::Orderer);
@@ -58,7 +59,8 @@ impl Reader<'_> {
         })
     }
 
-    /// The orgs that the entry lists, or else all orgs with peers.
+    /// Our members of a followed channel: the orgs that the entry lists, or else all orgs with
+    /// peers. `None` if configtx.yaml does not define one of them, which is reported.
     fn own_members(&self, entry: &Spanned<ChannelEntry>) -> Option<Vec<MemberOrg>> {
         let name = &entry.name;
         let mut own: Vec<&OrgDraft> = self.orgs.iter().filter(|org| org.has_peers()).collect();

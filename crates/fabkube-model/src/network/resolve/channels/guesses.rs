@@ -17,7 +17,7 @@ const TYPOS: usize = 2;
 const LETTERS: usize = 4;
 
 impl Reader<'_> {
-    /// Reports a host that looks like the misspelt name of a node of `orgs`.
+    /// Whether a host looks like the misspelt name of a node of `orgs`. If so, it is reported.
     pub(super) fn is_misspelt(
         &self,
         host: &str,
@@ -26,7 +26,7 @@ impl Reader<'_> {
         place: &Place,
     ) -> bool {
         if self.cx.is_as_written()
-            || self.known == Known::Some
+            || self.known == Known::Incomplete
             || !matches!(
                 self.hosts.meaning_of_host(host, role),
                 ResolvedHost::External | ResolvedHost::Unknown
@@ -48,11 +48,12 @@ impl Reader<'_> {
         true
     }
 
-    /// Reports an MSPDir that looks like the misspelt folder of an org of this network, if no other
-    /// organization uses that folder.
+    /// Whether an organization's `MSPDir` looks like the misspelt folder of an org of this network
+    /// that no other organization uses. If so, it is reported.
     pub(super) fn is_misspelt_dir(&self, organization: &OrganizationEntry) -> bool {
         let dir = &organization.msp_dir;
-        if self.known == Known::Some || self.in_store(dir).is_some_and(|found| found.is_msp()) {
+        if self.known == Known::Incomplete || self.in_store(dir).is_some_and(|found| found.is_msp())
+        {
             return false;
         }
         let written = dir.replace('\\', "/");
@@ -90,7 +91,8 @@ impl Reader<'_> {
             .any(|found| found.is_msp() && found.org.id == org.id)
     }
 
-    /// Reports an orderer that is listed under `PeerOrgs`, if no org has orderers.
+    /// Whether the orderer `name` of configtx.yaml is listed under `PeerOrgs` in
+    /// crypto-config.yaml, while no org has orderers. If so, it is reported.
     pub(super) fn is_orderer_among_peers(&self, name: &str) -> bool {
         let nodes = || self.orgs.iter().flat_map(|org| &org.nodes);
         let Some(node) = nodes().find(|node| node.cryptogen_sans.iter().any(|san| san == name))
@@ -122,8 +124,8 @@ impl Reader<'_> {
         Some(nodes.filter(|node| node.role == role).collect())
     }
 
-    /// Whether a ClientTLSCert is the CA certificate beside the node's own one, which is used
-    /// instead.
+    /// Whether a consenter's `ClientTLSCert` is the `ca.crt` beside the `ServerTLSCert` of one of
+    /// our nodes. If so, warns that the node's own certificate is used instead.
     pub(super) fn is_ca_beside(&self, client: &Spanned<String>, server: &Spanned<String>) -> bool {
         let is_ca = client
             .strip_suffix("/ca.crt")
@@ -150,7 +152,7 @@ impl Reader<'_> {
             return;
         };
         let is_solo = self.cx.stage == Stage::Deployment && channel.orderer_type() == Some("solo");
-        if self.cx.is_as_written() || self.known == Known::Some {
+        if self.cx.is_as_written() || self.known == Known::Incomplete {
             return;
         }
         let of_orgs = section

@@ -4,8 +4,8 @@ use crate::diag::Code;
 use crate::network::resolve::context::Context;
 use crate::yaml::Spanned;
 
-/// Checks the name of a group, value or policy (fabric `common/configtx/validator.go`). configtxgen
-/// accepts all names, orderers do not.
+/// Reports an invalid name of a group, value or policy in a channel's configuration (fabric
+/// `common/configtx/validator.go`). configtxgen accepts all names, orderers do not.
 pub(super) fn check_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
     let has_valid_chars = key
         .chars()

@@ -8,7 +8,8 @@ use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::{HostPort, NodeId, Role};
 
 impl Reader<'_> {
-    /// Learns consenters' addresses from the paths of their certificates.
+    /// Records which of our orderers each consenter's address in a profile means, judging by the
+    /// path of its TLS certificate.
     pub(super) fn learn_consenters(&mut self, profile: &Profile) {
         let Some(orderer) = &profile.orderer else {
             return;
@@ -32,7 +33,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Learns which organizations order for the consortiums of a system channel.
+    /// Records the MSP IDs of a profile's ordering orgs for each consortium that the profile
+    /// defines.
     pub(super) fn learn_ordering(&mut self, profile: &Profile) {
         let orderers = profile
             .orderer
@@ -121,7 +123,7 @@ impl Reader<'_> {
             else {
                 continue;
             };
-            if org.is_none_or(|org| self.is_of(org, node))
+            if org.is_none_or(|org| self.owns_node(org, node))
                 && found.iter().all(|(known, ..)| *known != address)
             {
                 found.push((address, node, &text.place));

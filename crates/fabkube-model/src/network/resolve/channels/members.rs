@@ -1,6 +1,6 @@
 //! The orgs in a channel's configuration: their MSPs, endpoints and anchor peers.
 
-use super::consenters::and;
+use super::consenters::join_with_and;
 use super::policies::Group;
 use super::{HostFallback, Reader, keys};
 use crate::diag::{Code, Place, Problem};
@@ -19,14 +19,14 @@ use crate::yaml::Spanned;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Section {
     Orderer,
-    /// With the way in which the channel begins.
+    /// The Application section, with the way in which its channel is created.
     Application(CreatedBy),
     Consortium,
 }
 
 impl Reader<'_> {
-    /// The orgs of a section, in its order. Two with the same name are an error, although Fabric
-    /// silently uses the last one.
+    /// Reads the organizations of a profile's section, in their order. Reports and leaves out
+    /// invalid ones and duplicates, although Fabric silently uses the last one with a name.
     pub(super) fn member_orgs(
         &self,
         orgs: &[Spanned<OrganizationEntry>],
@@ -70,6 +70,8 @@ impl Reader<'_> {
         members
     }
 
+    /// Reads one organization of a profile's section; `None` if it is incomplete or its MSP is
+    /// invalid, which is reported.
     pub(super) fn member(
         &self,
         org: &Spanned<OrganizationEntry>,
@@ -88,7 +90,7 @@ impl Reader<'_> {
             .filter_map(|(key, given)| (!given).then_some(key))
             .collect();
         if !missing.is_empty() {
-            let message = format!("an organization lacks {}", and(&missing));
+            let message = format!("an organization lacks {}", join_with_and(&missing));
             let help = "every organization needs Name, ID and MSPDir";
             self.cx.report_at(Code::IncompleteOrg, place, message, help);
             return None;
@@ -169,8 +171,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports a company with orderers and peers whose only organization in a profile has the MSP
-    /// of its orderers: the peers' certificates come from other CAs.
+    /// Whether the Application section has only the orderers' MSP of a company that also has peers.
+    /// If so, it is reported: the peers cannot join, because their certificates come from other
+    /// CAs.
     pub(super) fn has_peers_of_other_cas(&self, application: &[MemberOrg]) -> bool {
         let before = self.cx.mark();
         for member in application {
@@ -219,8 +222,8 @@ impl Reader<'_> {
             let guess = match meaning {
                 // The files were written for a single machine, so a peer of this org is meant.
                 ResolvedHost::Loopback => self.first_peer(org),
-                // Usually the name of another deployment's Service. Names of PIVT's Services say
-                // which node they mean.
+                // Such a host is usually the name of another deployment's Service. The names of
+                // PIVT's Services are excluded, because they say which node they mean.
                 ResolvedHost::Unknown
                     if !written.host.contains('.')
                         && !written.host.starts_with("hlf-")
@@ -242,7 +245,7 @@ impl Reader<'_> {
                 continue;
             }
             let address = match meaning {
-                ResolvedHost::OtherNamespace(peer) if self.is_of(org, peer) => {
+                ResolvedHost::OtherNamespace(peer) if self.owns_node(org, peer) => {
                     self.warn_of_other_namespace(&written.host, peer, HostFallback::Ours, place);
                     self.resolved(written, Some(peer))
                 }
@@ -282,8 +285,8 @@ impl Reader<'_> {
         Some(HostPort::new(entry.host.value.clone(), port))
     }
 
-    /// Whether a node belongs to this organization.
-    pub(super) fn is_of(&self, org: &OrganizationEntry, node: NodeId) -> bool {
+    /// Whether a node belongs to the org in whose folder this organization's `MSPDir` is.
+    pub(super) fn owns_node(&self, org: &OrganizationEntry, node: NodeId) -> bool {
         self.in_store(&org.msp_dir)
             .is_some_and(|found| found.org.id == node.org())
     }
@@ -305,8 +308,8 @@ impl Reader<'_> {
     }
 }
 
-/// An MSP ID in two sections must mean the same MSP ("Attempted to define two different versions of
-/// MSP").
+/// Reports an MSP ID that means two different MSPs in one channel. Orderers refuse that ("Attempted
+/// to define two different versions of MSP").
 pub(super) fn check_same_msps(cx: &Context<'_>, config: &ChannelConfig) {
     let orgs: Vec<&MemberOrg> = config
         .orgs()

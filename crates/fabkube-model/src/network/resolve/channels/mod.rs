@@ -36,8 +36,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use unsure::HostFallback;
 
-/// The help if there is no configtx.yaml.
-const WHERE: &str =
+/// The help for problems that a missing configtx.yaml causes.
+const MISSING_CONFIGTX_HELP: &str =
     "put configtx.yaml into the project folder, or write its path: `--configtx FILE`";
 
 /// Reads the profiles of configtx.yaml.
@@ -56,7 +56,8 @@ struct Reader<'a> {
     configtx: &'a ConfigTxFile,
 }
 
-/// Every channel, in the user's order, the system channel first.
+/// Builds every channel and reports its problems: first the system channel, then the others in the
+/// user's order, and followed channels last. Channels that cannot be read are left out.
 pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Vec<Channel> {
     let Some(configtx) = &cx.inputs.configtx else {
         let network = cx.inputs.network.iter();
@@ -65,7 +66,12 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
                 "configtx.yaml was not found, but the channel `{}` needs a profile from it",
                 entry.name.value
             );
-            cx.report_at(Code::UnknownProfile, &entry.name.place, message, WHERE);
+            cx.report_at(
+                Code::UnknownProfile,
+                &entry.name.place,
+                message,
+                MISSING_CONFIGTX_HELP,
+            );
         }
         return Vec::new();
     };
@@ -96,12 +102,13 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
         channels.extend(reader.channel(channel));
     }
     for entry in &cx.wanted.followed {
-        channels.extend(reader.followed(entry));
+        channels.extend(reader.followed_channel(entry));
     }
     clusters::separate_ports(cx, exposures, channels)
 }
 
-/// One organization of configtx.yaml, without a channel.
+/// Reads the organization `wanted` of configtx.yaml without a channel, from `profile` if one is
+/// given; `None` if it is unknown or invalid, which is reported.
 pub(super) fn organization(
     cx: &Context<'_>,
     roster: &Roster<'_>,
@@ -112,7 +119,7 @@ pub(super) fn organization(
     let Some(configtx) = &cx.inputs.configtx else {
         let message =
             format!("the organization `{wanted}` needs configtx.yaml, which was not found");
-        cx.report(Problem::new(Code::UnknownProfile, message).help(WHERE));
+        cx.report(Problem::new(Code::UnknownProfile, message).help(MISSING_CONFIGTX_HELP));
         return None;
     };
     let asked = RequiredFeatures::new(&configtx.content, &[], cx.inputs.hosts);
@@ -130,8 +137,8 @@ struct InStore<'a> {
 }
 
 impl InStore<'_> {
-    /// Whether it is the MSP of the org, or of one of its nodes or users: Fabric verifies the same
-    /// members with each of them.
+    /// Whether the path is the MSP folder of the org, or of one of its nodes or users: Fabric
+    /// verifies the same members with each of them.
     fn is_msp(&self) -> bool {
         match self.rest.split('/').collect::<Vec<_>>().as_slice() {
             ["msp"] => true,
@@ -166,7 +173,8 @@ impl<'a> Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// configtxgen refuses a file with an unknown key, wherever the key is.
+    /// Reports each key of configtx.yaml that this Fabric version does not know. configtxgen
+    /// refuses a file with such a key, wherever the key is.
     pub(crate) fn check_keys_of_version(&self, configtx: &ConfigTx) {
         for (key, place) in keys_of_versions(configtx) {
             let version = self.cx.version;
@@ -187,7 +195,7 @@ impl Reader<'_> {
         self.cx.version.configtxgen()
     }
 
-    /// The severity of a mistake that configtxgen accepts but that breaks a network: an error, or
+    /// Sets the severity of a mistake that configtxgen accepts but that breaks a network: it is
     /// only a warning if the user wants exactly the output of configtxgen.
     fn with_severity(&self, mut problem: Problem) -> Problem {
         if self.cx.is_as_written() {
@@ -196,8 +204,8 @@ impl Reader<'_> {
         problem
     }
 
-    /// A path that ends in `{peer,orderer}Organizations/<Domain>/…` of a known org means the
-    /// `crypto-config` folder, wherever it points.
+    /// Splits a path that contains `{peer,orderer}Organizations/<Domain>` of one of our orgs;
+    /// `None` for other paths. Such a path means the `crypto-config` folder, wherever it points.
     fn in_store(&self, path: &str) -> Option<InStore<'_>> {
         let parts: Vec<&str> = path
             .split(['/', '\\'])
@@ -229,7 +237,8 @@ impl Reader<'_> {
         &self.orgs[id.org().index()].nodes[id.index()]
     }
 
-    /// An address in configtx.yaml, and the node that it means.
+    /// Resolves an address in configtx.yaml to the node that it means, and reports unknown,
+    /// ambiguous and doubtful hosts.
     fn address(&self, written: HostPort, role: Role, place: &Place) -> Address {
         let node = match self.hosts.meaning(&written, role) {
             ResolvedHost::Node(node) => Some(node),
@@ -266,8 +275,8 @@ impl Reader<'_> {
                 self.cx.report_at(Code::AmbiguousHost, place, message, help);
                 None
             }
-            // It may be one of the nodes that were left out.
-            ResolvedHost::Unknown if self.known == Known::Some => None,
+            // The host may be one of the nodes that were left out after a reported problem.
+            ResolvedHost::Unknown if self.known == Known::Incomplete => None,
             ResolvedHost::Unknown
                 if role == Role::Orderer && self.is_orderer_among_peers(&written.host) =>
             {
@@ -300,7 +309,7 @@ impl Reader<'_> {
     }
 
     fn report_unknown_host(&self, written: &HostPort, role: Role, place: &Place) {
-        let known = self.hosts.names_like(&written.host, role);
+        let known = self.hosts.suggested_names(&written.host, role);
         let help = match known.as_slice() {
             [] => format!("crypto-config.yaml has no {}s", role.as_str()),
             known => format!(
@@ -329,7 +338,8 @@ impl Reader<'_> {
         checked.is_ok()
     }
 
-    /// The address in all its forms. `clusters` changes it for consenters with a separate port.
+    /// An address as written, inside the cluster and outside. `clusters` changes it for consenters
+    /// with a separate port.
     fn resolved(&self, written: HostPort, node: Option<NodeId>) -> Address {
         let host = match node.map(|node| self.node(node)) {
             Some(draft) if !self.keeps(&written.host, draft) => hosts::dialled(self.cx, draft),

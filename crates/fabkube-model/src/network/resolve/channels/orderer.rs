@@ -13,7 +13,8 @@ use crate::network::{Address, BatchSize, Capabilities, Consensus, HostPort, Orde
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
-    /// The Orderer group, or `None` if its consensus cannot be read.
+    /// Reads the Orderer section of a profile and reports its problems; `None` if its consensus
+    /// cannot be read.
     pub(super) fn orderer(
         &self,
         section: &Spanned<configtx::OrdererSection>,
@@ -45,8 +46,8 @@ impl Reader<'_> {
         Some(config)
     }
 
-    /// `Addresses`, or the default of this version's configtxgen: a loopback address, which is
-    /// useless in a deployment.
+    /// The `Addresses` of an Orderer section. If they are missing, channels as written get
+    /// configtxgen's default. Deployments get none, because that default is a loopback address.
     fn channel_wide_addresses(
         &self,
         section: &Spanned<configtx::OrdererSection>,
@@ -63,8 +64,8 @@ impl Reader<'_> {
         }
     }
 
-    /// A list, if this version's configtxgen uses it: before Fabric 2.2, an empty list counts as
-    /// missing.
+    /// Returns a list of configtx.yaml, or `None` if this version's configtxgen treats it as
+    /// missing: before Fabric 2.2, that includes an empty list.
     pub(super) fn given_list<'a>(
         &self,
         list: Option<&'a [Spanned<String>]>,
@@ -73,7 +74,8 @@ impl Reader<'_> {
         list.filter(|list| !list.is_empty() || empty_lists == EmptyLists::Count)
     }
 
-    /// Reads the `host:port` of an ordering endpoint. Its node belongs to one of `orgs`.
+    /// Reads the `host:port` of an ordering endpoint; `None` if it is invalid or misspells a node
+    /// of `orgs`, which is reported.
     pub(super) fn endpoint(
         &self,
         text: &Spanned<String>,
@@ -96,9 +98,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Without any address, peers find no orderer, and orderers refuse the block ("Must set some
-    /// OrdererAddresses"). The channel's capabilities decide which kind of address it can have
-    /// (fabric `common/channelconfig/{channel,orderer}.go`).
+    /// Reports a channel without orderer addresses ("Must set some OrdererAddresses"), addresses of
+    /// a kind that its capabilities do not allow, and BFT without `V3_0` (fabric
+    /// `common/channelconfig/{channel,orderer}.go`).
     pub(super) fn check_endpoints(
         &self,
         section: &Spanned<configtx::OrdererSection>,
@@ -145,7 +147,8 @@ impl Reader<'_> {
         }
     }
 
-    /// With the capability `V3_0`, each ordering org has endpoints, and the channel has none.
+    /// Reports channel-wide `Addresses` and ordering orgs without endpoints: the capability `V3_0`
+    /// allows neither.
     fn check_v3_endpoints(&self, section: &configtx::OrdererSection, config: &OrdererConfig) {
         if let Some(address) = section.addresses.iter().flatten().next() {
             let message = "a channel with the capability `V3_0` cannot have `Addresses`";
@@ -171,7 +174,7 @@ impl Reader<'_> {
     }
 }
 
-/// A whole number, or 0 if it is missing.
+/// Parses a whole number of configtx.yaml; 0 if it is missing or invalid. Reports an invalid one.
 pub(super) fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
     let Some(text) = given.filter(|text| !text.is_empty()) else {
         return 0;
@@ -183,7 +186,8 @@ pub(super) fn number(cx: &Context<'_>, given: Option<&Spanned<String>>) -> u64 {
     })
 }
 
-/// A duration as written. It must have a unit. `example` is for the help.
+/// Returns a duration of configtx.yaml as written, and reports it unless it is positive and has a
+/// unit. `example` is shown in the help.
 pub(super) fn duration(
     cx: &Context<'_>,
     key: &str,
@@ -198,7 +202,8 @@ pub(super) fn duration(
     text.value.clone()
 }
 
-/// A size, or the default if it is missing or 0.
+/// Parses a size or a count of configtx.yaml; `default` if it is missing, 0 or invalid. Reports an
+/// invalid one.
 pub(super) fn size(cx: &Context<'_>, given: Option<&Spanned<String>>, default: u32) -> u32 {
     let Some(text) = given.filter(|text| !text.is_empty()) else {
         return default;

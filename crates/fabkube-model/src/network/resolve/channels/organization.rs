@@ -56,7 +56,7 @@ impl Reader<'_> {
         {
             self.learn_loopback_endpoints(profile);
         }
-        self.lone(org)
+        self.standalone_org(org)
     }
 
     fn called<'a>(
@@ -81,10 +81,10 @@ impl Reader<'_> {
         })
     }
 
-    /// The form of the organization depends on the release of configtxgen (fabric
-    /// `cmd/configtxgen/main.go`, `doPrintOrg`): an ordering org; from 3.0 on an application
-    /// org, if it has no orderer endpoints; up to 1.4 an org without endpoints.
-    fn lone(&self, org: &Spanned<OrganizationEntry>) -> Option<StandaloneOrg> {
+    /// Reads an organization in the form that this release of configtxgen prints (fabric
+    /// `cmd/configtxgen/main.go`, `doPrintOrg`): an ordering org; from 3.0 on an application org,
+    /// if it has no orderer endpoints; up to 1.4 an org without endpoints.
+    fn standalone_org(&self, org: &Spanned<OrganizationEntry>) -> Option<StandaloneOrg> {
         let version = self.cx.version;
         if Self::foreign(org).is_some() {
             return Some(StandaloneOrg::Foreign);

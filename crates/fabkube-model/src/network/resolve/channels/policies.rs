@@ -1,5 +1,5 @@
 //! The policies of a group, parsed: those that the file defines, or Fabric's defaults.
-//! `network::policy` has the grammar.
+//! `network::fabric::policy` has the grammar.
 
 use super::Reader;
 use crate::diag::{Code, Place};
@@ -16,7 +16,7 @@ pub(super) enum Group<'a> {
     Section,
     /// `/Channel/Orderer`.
     Orderer,
-    /// An org; `AdminPrincipal` decides who its administrators are by default.
+    /// An org's group. `admin` is the role in its default `Admins` policy, from `AdminPrincipal`.
     Org {
         msp_id: &'a str,
         admin: PrincipalRole,
@@ -89,7 +89,8 @@ fn signed_by(name: &str, msp_id: &str, role: PrincipalRole) -> (String, Policy) 
 }
 
 impl Reader<'_> {
-    /// Reads the policies of the group `whose`, and reports missing and invalid ones.
+    /// Reads the policies of a group, each with its name, and reports missing and invalid ones.
+    /// `whose` names the group in messages.
     pub(super) fn policies(
         &self,
         specs: Option<&Ordered<PolicySpec>>,

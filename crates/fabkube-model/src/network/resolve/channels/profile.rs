@@ -17,7 +17,8 @@ use crate::words::names_or;
 use crate::yaml::{Ordered, Spanned};
 
 impl Reader<'_> {
-    /// The channel, or `None` if too much is missing to read it.
+    /// Builds a channel from its profile and reports its problems; `None` if a required section is
+    /// missing or the consensus cannot be read.
     pub(super) fn channel(&self, wanted: &Wanted) -> Option<Channel> {
         let Wanted {
             name,
@@ -234,7 +235,8 @@ impl Reader<'_> {
         }
     }
 
-    /// The enabled capabilities. Reports those that the Fabric version does not have.
+    /// The enabled capabilities of one section; `None` if the section lists none. Reports those
+    /// that the Fabric version does not have.
     pub(super) fn capabilities(&self, level: Level, given: Option<&Ordered<bool>>) -> Capabilities {
         let given = given.filter(|map| !map.is_empty())?;
         let version = self.cx.version;
@@ -261,8 +263,8 @@ impl Reader<'_> {
         )
     }
 
-    /// Orderers refuse a channel with capabilities if its Orderer group has none (fabric
-    /// `common/channelconfig/bundle.go`).
+    /// Reports a channel that has capabilities while its Orderer group has none. Orderers refuse it
+    /// (fabric `common/channelconfig/bundle.go`).
     fn check_capabilities(&self, channel: &Capabilities, orderer: &Capabilities, place: &Place) {
         if channel.as_ref().is_some_and(|list| !list.is_empty())
             && orderer.as_ref().is_none_or(Vec::is_empty)
@@ -276,7 +278,8 @@ impl Reader<'_> {
         }
     }
 
-    /// The orgs of this network whose peers join.
+    /// The orgs of this network whose peers join the channel: those in its `orgs`, or else all peer
+    /// orgs in its Application section.
     fn members(&self, wanted: &Wanted, application: &[MemberOrg]) -> Vec<OrgId> {
         if wanted.created_by == CreatedBy::SystemBlock || self.has_peers_of_other_cas(application) {
             return Vec::new();

@@ -1,6 +1,6 @@
-//! Mistakes that Fabric accepts silently but that never work: policies that nobody can meet, orgs
-//! without anchor peers, too few orderers. Mistakes that orderers refuse are reported where the
-//! file is read.
+//! Mistakes that Fabric accepts silently but that never work: policies that nobody can meet, wrong
+//! MSP IDs of consenters, and numbers of consenters that waste a node. Mistakes that orderers
+//! refuse are reported where the file is read.
 
 use super::Reader;
 use crate::diag::{Code, Place, Problem};
@@ -14,7 +14,8 @@ use crate::yaml::{Ordered, Spanned};
 use std::collections::BTreeSet;
 
 impl Reader<'_> {
-    /// Checks a configuration without other errors.
+    /// Reports policies that can never be met, needless consenters, and wrong MSP IDs of BFT
+    /// consenters. The channel's configuration must have no other errors.
     pub(super) fn check_sanity(&self, config: &ChannelConfig, profile: &Spanned<Profile>) {
         // Without an Orderer section, the ordering orgs are those of the system channel, which
         // other files may define.
@@ -34,7 +35,8 @@ impl Reader<'_> {
         }
     }
 
-    /// BFT identifies a consenter by its MSP ID and its identity together.
+    /// Reports a BFT consenter whose `MSPID` is not that of its ordering org. BFT identifies a
+    /// consenter by its MSP ID and its identity together.
     fn check_consenters_msps(&self, orderer: &OrdererConfig) {
         let Consensus::Bft { consenters, .. } = &orderer.consensus else {
             return;
@@ -74,8 +76,8 @@ impl Reader<'_> {
 /// The policies that Fabric uses, besides those of endorsement and in ACLs.
 const USED: &[&str] = &["Admins", "Readers", "Writers", "BlockValidation"];
 
-/// A policy over an MSP that the channel does not have can never be met, and Fabric does not report
-/// it.
+/// Warns of signature policies that name an MSP which the channel does not have. Such a rule can
+/// never be met, and Fabric does not report it.
 fn warn_of_unknown_msps(
     cx: &Context<'_>,
     config: &ChannelConfig,
@@ -141,7 +143,7 @@ fn is_used(config: &ChannelConfig, name: &str) -> bool {
 /// A group whose policies can refer to those of its sub-groups.
 struct Parent<'a> {
     whose: &'a str,
-    /// What its sub-groups are called.
+    /// The word for the group's sub-groups in messages.
     children: &'static str,
     policies: &'a [(String, Policy)],
     specs: &'a Option<Ordered<PolicySpec>>,
@@ -150,8 +152,8 @@ struct Parent<'a> {
     place: &'a Place,
 }
 
-/// An ImplicitMeta policy counts a sub-group that lacks the named policy as a refusal (fabric
-/// `common/policies/implicitmeta.go`).
+/// Warns of ImplicitMeta policies that can never be met, because too many sub-groups lack the named
+/// policy: Fabric counts each as a refusal (fabric `common/policies/implicitmeta.go`).
 fn warn_of_missing_sub_policies(
     cx: &Context<'_>,
     config: &ChannelConfig,

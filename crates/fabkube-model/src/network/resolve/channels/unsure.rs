@@ -9,8 +9,9 @@ use crate::network::{HostPort, NodeId, Role, addresses};
 /// How the host of a Service that does not exist is treated.
 #[derive(Clone, Copy)]
 pub(super) enum HostFallback {
-    /// As the node with this name in another namespace.
+    /// The host is treated as our node whose Service has this name in another namespace.
     Ours,
+    /// The host is treated as an external node.
     External,
 }
 
@@ -43,8 +44,8 @@ impl Reader<'_> {
             .report_at(Code::WrongServiceNamespace, place, message, help);
     }
 
-    /// An unknown host in the Domain of one of our orgs is more likely a typing error than an
-    /// external node.
+    /// Warns of an unknown host in the Domain of one of our orgs: it is more likely a typing error
+    /// than an external node.
     pub(super) fn warn_of_near_host(&self, host: &str, role: Role, place: &Place) {
         let near = self
             .orgs

@@ -1,11 +1,15 @@
-//! Warns of what only goes wrong with other companies.
+//! Warns of problems that only arise in a network with other companies.
 
 use crate::diag::{Code, Problem};
 use crate::network::resolve::context::Context;
-use crate::network::{Channel, Consensus, ExposedBy, MemberOrg, Network, Node, is_inner};
+use crate::network::{
+    Channel, Consensus, ExposedBy, MemberOrg, Network, Node, is_cluster_internal,
+};
 use crate::yaml;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Warns of a partner that the network policies block, and of a company that can halt a BFT channel
+/// on its own.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     let channels = &network.channels;
     if let Some(warning) = channels
@@ -40,7 +44,7 @@ fn shut_out(cx: &Context<'_>, network: &Network, channel: &Channel) -> Option<Pr
         return None;
     }
     let unnamed = match channel.followed {
-        Some(_) => channel.others(),
+        Some(_) => channel.external_msp_ids(),
         None => BTreeSet::new(),
     };
     let (partner, namespace) = channel
@@ -97,12 +101,13 @@ fn namespace<'a>(network: &Network, partner: &'a MemberOrg) -> Option<&'a str> {
         .external_nodes
         .iter()
         .any(|node| node.address == *address);
-    if is_redirected || !is_inner(&address.host, &network.cluster_domain) {
+    if is_redirected || !is_cluster_internal(&address.host, &network.cluster_domain) {
         return None;
     }
     address.host.split('.').nth(1)
 }
 
+/// A warning if one company has so many of a channel's BFT consenters that it can halt the channel.
 /// BFT tolerates f faults among 3f + 1 consenters. All orgs of this project count as one company.
 fn halts_alone(channel: &Channel) -> Option<Problem> {
     let Some(Consensus::Bft { consenters, .. }) = channel.config.consensus() else {

@@ -14,7 +14,8 @@ use crate::network::{
 use crate::words::count;
 use crate::{advice, command};
 
-/// Checks all nodes. Messages name settings and not nodes, so that each mistake is reported once.
+/// Warns of Fabric settings of nodes that contradict each other or the rest of the network.
+/// Messages name settings and not nodes, so that each mistake is reported once.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     for pair in PAIRS {
         check_pair(cx, network, pair);
@@ -60,7 +61,7 @@ fn times(network: &Network, timer: Timer) -> impl Iterator<Item = (i64, Vec<Plac
         .nodes()
         .filter(move |node| node.role == timer.role)
         .map(|node| &node.overrides)
-        .map(move |own| (timer.of(own), own.places(&[timer.key])))
+        .map(move |own| (timer.nanoseconds(own), own.places(&[timer.key])))
 }
 
 fn check_pair(cx: &Context<'_>, network: &Network, pair: &Pair) {
@@ -100,7 +101,7 @@ fn check_pair(cx: &Context<'_>, network: &Network, pair: &Pair) {
 }
 
 fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
-    let endorsement = ENDORSEMENT.of(own);
+    let endorsement = ENDORSEMENT.nanoseconds(own);
     if let Some(execution) = own.duration(EXECUTION.key)
         && cx.version.features().gateway
         && execution > endorsement
@@ -114,12 +115,14 @@ fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
         let places = own.places(&[ENDORSEMENT.key, EXECUTION.key]);
         warn(cx, places, &message, help);
     }
-    let round = DIGEST.of(own).saturating_add(RESPONSE.of(own));
-    if PULL.of(own) <= round {
+    let round = DIGEST
+        .nanoseconds(own)
+        .saturating_add(RESPONSE.nanoseconds(own));
+    if PULL.nanoseconds(own) <= round {
         let message = format!(
             "`{}` ({}) must be longer than `digestWaitTime` and `responseWaitTime` together ({})",
             PULL.key,
-            go_duration(PULL.of(own)),
+            go_duration(PULL.nanoseconds(own)),
             go_duration(round)
         );
         let help = "raise `pullInterval`, or lower the other two";
@@ -128,7 +131,8 @@ fn check_timeouts(cx: &Context<'_>, own: &Overrides) {
     }
 }
 
-/// Parts of a peer that others depend on (fabric `internal/peer/node/start.go`).
+/// Warns if a peer disables a part that others depend on: discovery or a system chaincode (fabric
+/// `internal/peer/node/start.go`).
 fn check_services(cx: &Context<'_>, own: &Overrides) {
     const DISCOVERY: &str = "peer.discovery.enabled";
     const GATEWAY: &str = "peer.gateway.enabled";
@@ -177,8 +181,8 @@ impl Gossip {
     }
 }
 
-/// Every peer must get blocks from orderers or from a leader of its org (fabric
-/// `gossip/service/gossip_service.go`, InitializeChannel).
+/// Warns of gossip settings with which a peer crashes, or gets blocks neither from orderers nor
+/// from a leader of its org (fabric `gossip/service/gossip_service.go`, InitializeChannel).
 fn check_leaders(cx: &Context<'_>, org: &Org) {
     let peers = org
         .nodes
@@ -245,7 +249,8 @@ fn check_topics(cx: &Context<'_>, network: &Network, own: &Overrides) {
     }
 }
 
-/// What a chaincode needs from a peer that installs it.
+/// Warns if a peer lacks what a chaincode that it installs needs: its builder, its plugins, or
+/// CouchDB for its indexes.
 fn check_chaincode(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageContent, peer: &Node) {
     const BUILDERS: &str = "chaincode.externalBuilders";
     let name = &chaincode.name;

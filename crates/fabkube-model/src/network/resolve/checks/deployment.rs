@@ -11,6 +11,8 @@ use crate::network::resolve::wanted;
 use crate::network::resolve::workloads::cli;
 use crate::network::{ChaincodeRuntime, Channel, Org};
 
+/// Reports a Fabric version that is too old and orderers that would not work. Warns of CLI pods
+/// without `osnadmin`, of Docker, and of disabled TLS.
 pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
     if cx.version < versions::OLDEST_DEPLOYED {
         let wanted = wanted::wanted_version(cx.inputs);

@@ -6,7 +6,8 @@ use crate::network::{Addressing, Node, Org};
 use crate::{advice, command};
 use std::collections::BTreeMap;
 
-/// DNS resolves a host to one Service, whatever the port, so two nodes cannot share a host.
+/// Reports two nodes that share a host with `addressing: domain`: DNS resolves a host to one
+/// Service, whatever the port.
 pub(super) fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
     if cx.addressing == Addressing::Service {
         return;
@@ -14,7 +15,11 @@ pub(super) fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
     let mut known: BTreeMap<&str, &Node> = BTreeMap::new();
     for node in orgs.iter().flat_map(|org| &org.nodes) {
         // Other DNS servers resolve hosts that are declared for clients outside the cluster.
-        for host in node.dialled.iter().filter(|host| !node.is_elsewhere(host)) {
+        for host in node
+            .dialled
+            .iter()
+            .filter(|host| !node.is_external_host(host))
+        {
             let other = known.entry(host).or_insert(node);
             if other.id != node.id {
                 let one = &other.common_name;
@@ -32,8 +37,8 @@ pub(super) fn check_one_node_each(cx: &Context<'_>, orgs: &[Org]) {
     }
 }
 
-/// A host alias for a node of this network bypasses its Service, and its IP address is wrong in
-/// another cluster.
+/// Reports `hostAliases` for nodes of this network: an alias bypasses the node's Service, and its
+/// IP address is wrong in another cluster.
 pub(super) fn check_aliases(cx: &Context<'_>, orgs: &[Org]) {
     let nodes = || orgs.iter().flat_map(|org| &org.nodes);
     let dialled: BTreeMap<&str, &Node> = nodes()

@@ -19,7 +19,8 @@ use super::roster::orgs::Known;
 use crate::diag::Stop;
 use crate::network::{Network, Stage};
 
-/// Reports errors in a network. If there are none, reports possible improvements.
+/// Runs all checks of the finished network. Those of the deployment as a whole run only if there
+/// are no errors so far. Fails if any error has been reported.
 pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> Result<(), Stop> {
     let Network {
         orgs,
@@ -50,7 +51,7 @@ pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> R
         collections::check(cx, network);
         consortium::check(cx, network);
         namespaces::warn_of_unlabelled(cx, namespaces);
-        network_policies::warn(cx);
+        network_policies::warn_if_disabled(cx);
     }
     cx.stop_on_errors()
 }

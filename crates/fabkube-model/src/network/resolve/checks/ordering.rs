@@ -94,7 +94,7 @@ fn check_consortiums(cx: &Context<'_>, system: &Channel, channels: &[Channel]) {
     }
 }
 
-/// Orderers start with at most one system channel, and before Fabric 2.3 they need one.
+/// Reports several system channels, or none before Fabric 2.3: orderers start in neither case.
 fn check_system_channel(cx: &Context<'_>, first: &Org, channels: &[Channel]) {
     let system: Vec<&Channel> = channels
         .iter()

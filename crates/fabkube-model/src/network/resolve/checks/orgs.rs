@@ -7,7 +7,7 @@ use crate::network::{Channel, MspSource, Org, OrgKind};
 use crate::words::names_or;
 use std::collections::BTreeSet;
 
-/// Settings for an unknown org or node would silently have no effect.
+/// Reports settings in values.yaml for unknown orgs and nodes, which would silently have no effect.
 pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
     for (domain, settings) in cx.inputs.values.settings.orgs.iter() {
         let of_domain: Vec<&Org> = orgs
@@ -48,9 +48,10 @@ pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
     }
 }
 
-/// Settings for a kind of node that the org does not have would silently have no effect.
+/// Reports settings for a kind of node that the org does not have, which would silently have no
+/// effect.
 fn check_kind_of_org(cx: &Context<'_>, domain: &str, orgs: &[&Org], settings: &OrgSettings) {
-    let written = |key: &'static str| Some((key, cx.inputs.values.written(domain, key)?));
+    let written = |key: &'static str| Some((key, cx.inputs.values.org_setting_place(domain, key)?));
     let gateway = settings
         .gateway
         .as_ref()

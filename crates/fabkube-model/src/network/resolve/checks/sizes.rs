@@ -6,7 +6,7 @@ use crate::network::resolve::context::Context;
 use crate::network::{Channel, Network, Node, Org, OrgKind, Role, StateDatabase};
 use crate::yaml::{Free, FreeMap};
 
-/// The default of `max_document_size` since CouchDB 3.0.
+/// The default of `max_document_size` since CouchDB 3.0, in bytes.
 const COUCHDB_DOCUMENT: u32 = 8_000_000;
 const COUCHDB_LIMITS: &[&str] = &[
     "max_document_size",
@@ -14,13 +14,13 @@ const COUCHDB_LIMITS: &[&str] = &[
     "max_http_request_size",
 ];
 
-/// The largest transaction that some channels allow.
+/// Checks size limits against the largest transaction, in bytes, that some channels allow.
 struct Largest<'a> {
     cx: &'a Context<'a>,
     bytes: u32,
 }
 
-/// Compares the limits of each node with its channels.
+/// Warns of size limits of nodes, CouchDB and Kafka that are too small for their channels.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     // A channel without an Orderer section has that of the system channel.
     let inherited = network.system_channel().and_then(absolute_max_bytes);
@@ -93,7 +93,7 @@ impl Largest<'_> {
             .iter()
             .filter(|(key, _)| keys.contains(&key.as_str()))
         {
-            self.limit(key, &value.single().unwrap_or_default(), &key.place);
+            self.limit(key, &value.scalar_text().unwrap_or_default(), &key.place);
         }
     }
 
@@ -114,7 +114,8 @@ impl Largest<'_> {
     }
 }
 
-/// An orderer joins a channel with a config block, which consists mostly of certificates.
+/// Warns if an orderer's `MaxRequestBodySize` is too small for the config block with which it joins
+/// a channel. The block's size is estimated from its certificates.
 fn check_joining(cx: &Context<'_>, network: &Network, node: &Node) {
     const KEY: &str = "ChannelParticipation.MaxRequestBodySize";
     let Some(text) = node.overrides.get(KEY) else {

@@ -7,7 +7,7 @@ use crate::network::{FabricCaSecrets, Namespace, Node, NodeSecrets, Org, OrgSecr
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-/// Kinds of objects whose names do not conflict with each other, only within a kind.
+/// A group of object kinds within which names must be unique.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum NameScope {
     /// Service, StatefulSet, ConfigMap, ServiceAccount, PodDisruptionBudget and NetworkPolicy of a

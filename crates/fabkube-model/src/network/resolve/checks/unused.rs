@@ -7,6 +7,7 @@ use crate::network::resolve::context::Context;
 use crate::network::{Channel, CreatedBy, Network, Node, Role};
 use std::collections::BTreeSet;
 
+/// Reports a network without channels, nodes that are in no channel, and settings without effect.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     if network.channels.is_empty() {
         note_no_channel(cx);
@@ -74,7 +75,8 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
     }
 }
 
-/// Solo and Kafka have no list of consenters.
+/// Whether an orderer orders a channel. Solo and Kafka have no list of consenters, so every orderer
+/// does.
 fn orders(node: &Node, channel: &Channel) -> bool {
     let consenters = channel.config.consenters();
     consenters.is_empty()
@@ -92,7 +94,7 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
         {
             continue;
         }
-        // That note would describe the same mistake.
+        // The note `PeersDoNotJoin` would describe the same mistake.
         cx.problems
             .borrow_mut()
             .retain(|problem| problem.code != Code::PeersDoNotJoin);
@@ -105,8 +107,8 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
     }
 }
 
-/// A general setting has an effect if any node that inherits it has a `type`. An explicit `none`
-/// ignores it on purpose.
+/// Reports `expose` settings that have no effect without a `type`. A general setting has an effect
+/// if any node that inherits it has a `type`. An explicit `none` ignores it on purpose.
 fn check_exposure(cx: &Context<'_>, network: &Network) {
     let values = &cx.inputs.values;
     let mut used = BTreeSet::new();

@@ -6,6 +6,7 @@ use crate::network::ExternalSecrets;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 
+/// Reads `externalSecrets` of values.yaml, and reports an invalid name or kind of the store.
 pub(crate) fn external_secrets(cx: &Context<'_>) -> ExternalSecrets {
     let ExternalSecretsSettings {
         store,

@@ -7,7 +7,7 @@ use crate::network::{Labels, names};
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
-/// The labels for all objects.
+/// The user's `commonLabels` for all objects. Reports invalid and reserved ones.
 pub(crate) fn labels(cx: &Context<'_>) -> Labels {
     let labels = &cx.inputs.values.settings.common_labels;
     for (key, _) in labels.iter() {
@@ -16,7 +16,7 @@ pub(crate) fn labels(cx: &Context<'_>) -> Labels {
     checked_labels(cx, labels)
 }
 
-/// The annotations for all objects.
+/// The user's `commonAnnotations` for all objects, by key. Reports invalid and reserved keys.
 pub(crate) fn annotations(cx: &Context<'_>) -> BTreeMap<String, String> {
     let annotations = &cx.inputs.values.settings.common_annotations;
     for (key, _) in annotations.iter() {

@@ -1,4 +1,4 @@
-//! Namespaces and network policies.
+//! Namespaces, network policies, common labels and annotations, and settings for ExternalSecrets.
 
 pub(super) mod external_secrets;
 pub(super) mod metadata;

@@ -76,7 +76,7 @@ fn of_orgs(cx: &Context<'_>, plan: &NetworkLayout<'_>, all: &[Org]) -> Vec<Names
             .iter()
             .flat_map(|org| org.workloads())
             .map(|workload| workload.pod.security)
-            .chain(has_jobs.then_some(OF_JOBS))
+            .chain(has_jobs.then_some(CHAINCODE_JOB_SECURITY))
             .chain(agent_levels(cx))
             .max()
             .unwrap_or(PodSecurity::Restricted);
@@ -108,7 +108,7 @@ fn agent_levels(cx: &Context<'_>) -> [PodSecurity; 4] {
     .map(|fields| of_overrides(fields).level())
 }
 
-/// The namespace of Kafka, if no org is in it.
+/// A separate namespace for Kafka and ZooKeeper, for use when no org is in theirs.
 pub(crate) fn of_kafka(cx: &Context<'_>, kafka: &Kafka) -> Namespace {
     let Kafka {
         pods, zookeeper, ..
@@ -134,9 +134,9 @@ fn of_chaincodes(cx: &Context<'_>, orgs: &[Org], known: &[Namespace]) -> Vec<Nam
     names
         .into_iter()
         .map(|name| Namespace {
-            // In `default`, they would also limit the pods of other applications.
+            // In `default`, the limits would also apply to the pods of other applications.
             limits: (!is_system_namespace(name)).then(|| limits.clone()),
-            ..plain(cx, name, OF_JOBS)
+            ..plain(cx, name, CHAINCODE_JOB_SECURITY)
         })
         .collect()
 }
@@ -158,8 +158,8 @@ fn is_created(cx: &Context<'_>, name: &str) -> bool {
     cx.inputs.values.settings.namespaces.create.value && !is_system_namespace(name)
 }
 
-/// fabkube does not label namespaces that it does not create. If pods need more than the strictest
-/// level, the owner of the namespace must allow it.
+/// Warns of namespaces whose pods need more than the Pod Security level `restricted`, but which
+/// fabkube neither creates nor labels: their owner must allow that level.
 pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
     let NamespaceSettings { create, name, .. } = &cx.inputs.values.settings.namespaces;
     for namespace in namespaces
@@ -195,9 +195,9 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
     }
 }
 
-/// The pods of fabric-builder-k8s specify neither users nor privileges (fabric-builder-k8s
-/// `internal/util/k8s.go`, getChaincodeJobSpec).
-const OF_JOBS: PodSecurity = PodSecurity::Baseline;
+/// The Pod Security level of chaincode Jobs. The pods of fabric-builder-k8s specify neither users
+/// nor privileges (fabric-builder-k8s `internal/util/k8s.go`, getChaincodeJobSpec).
+const CHAINCODE_JOB_SECURITY: PodSecurity = PodSecurity::Baseline;
 
 /// A namespace without orgs.
 fn plain(cx: &Context<'_>, name: &str, pod_security: PodSecurity) -> Namespace {
@@ -224,7 +224,10 @@ fn orderers(orgs: &[&Org]) -> usize {
 
 /// The Secret with the genesis block, for every namespace in which an orderer mounts it.
 fn genesis_secret(cx: &Context<'_>, genesis: &Genesis) -> GenesisSecret {
-    let Genesis { channel, name } = genesis;
+    let Genesis {
+        channel,
+        secret: name,
+    } = genesis;
     GenesisSecret {
         name: name.clone(),
         labels: names::node_labels(&cx.network, Role::Orderer, None),

@@ -10,18 +10,20 @@ use crate::network::{AffinityNamespaces, Budget, PodSet, names};
 use crate::yaml::{Free, Spanned};
 use std::collections::BTreeMap;
 
-/// The differences between the two StatefulSets.
+/// The names and size of one StatefulSet: Kafka's or ZooKeeper's.
 pub(super) struct Set<'a> {
+    /// The component in the pods' labels: `kafka` or `zookeeper`.
     pub component: &'static str,
     pub name: &'a str,
+    /// The name of the headless Service, which gives each pod its DNS name.
     pub headless: &'a str,
     pub replicas: usize,
     /// How many pods may be down at once.
-    pub survives: usize,
+    pub max_unavailable: usize,
 }
 
 impl Set<'_> {
-    /// The pods, in the namespace of the brokers.
+    /// Builds the StatefulSet's pods with the user's settings, in the namespace of the brokers.
     pub(super) fn pods(
         &self,
         cx: &Context<'_>,
@@ -48,24 +50,25 @@ impl Set<'_> {
                 name: self.name.to_owned(),
                 labels,
                 selector,
-                max_unavailable: self.survives,
+                max_unavailable: self.max_unavailable,
             }),
         }
     }
 }
 
-/// The number of pods of one of these StatefulSets.
-pub(super) fn number(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
+/// Reads a number of Kafka or ZooKeeper pods. If it is not from 1 to 99, reports it and returns the
+/// default.
+pub(super) fn replica_count(cx: &Context<'_>, given: &Spanned<i64>, what: &str) -> usize {
     if let Ok(number @ 1..=99) = usize::try_from(given.value) {
         return number;
     }
     let message = format!("invalid number of {what}: {given}");
     let help = "write a number from 1 to 99";
     cx.report_at(Code::UnlikelyCount, &given.place, message, help);
-    super::USUAL
+    super::DEFAULT_POD_COUNT
 }
 
-/// The host of each pod.
+/// The full DNS name of each pod of a StatefulSet, in the order of their numbers.
 pub(super) fn hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
     let domain = cx.service_fqdn(&pods.headless, &pods.namespace);
     (0..pods.replicas)
@@ -73,7 +76,8 @@ pub(super) fn hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
         .collect()
 }
 
-/// The properties that fabkube sets, and the user's own. Users cannot set those in `reserved`.
+/// Adds the user's `config` to the properties in `base`. Reports and leaves out secrets, values
+/// that are lists or maps, and keys that are in `base` or `reserved`.
 pub(super) fn properties(
     cx: &Context<'_>,
     mut base: BTreeMap<String, String>,
@@ -86,7 +90,7 @@ pub(super) fn properties(
         .iter()
         .filter(|(_, value)| value.value != Free::Null)
     {
-        let Some(text) = value.single() else {
+        let Some(text) = value.scalar_text() else {
             let message = format!("`{component}.config.{key}` must have a single value");
             let help = "write `key: value`, as in a properties file";
             cx.report_at(Code::WrongType, &value.place, message, help);
@@ -110,8 +114,8 @@ pub(super) fn properties(
     base
 }
 
-/// The settings that Kafka does not print (type `password` in `BrokerSecurityConfigs` and
-/// `SslConfigs`), except for certificates. A value `${…}` is only a reference to a secret.
+/// Whether a key is one of the secret settings that Kafka does not print (type `password` in
+/// `BrokerSecurityConfigs` and `SslConfigs`), except for certificates.
 fn is_secret(key: &str) -> bool {
     [
         ".password",

@@ -13,11 +13,11 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
 use crate::yaml::Spanned;
 use brokers::{KafkaLayout, NetworkNames};
-use ensemble::{Set, hosts, number, properties};
+use ensemble::{Set, hosts, properties, replica_count};
 use std::collections::BTreeMap;
 
 /// The default number of brokers behind one Service, and of ZooKeeper servers.
-const USUAL: usize = 3;
+const DEFAULT_POD_COUNT: usize = 3;
 /// The number of replicas that Fabric recommends, and how many of them must have a message (fabric
 /// `docs/source/kafka.rst`, step 6).
 const REPLICAS: usize = 3;
@@ -25,12 +25,13 @@ const IN_SYNC: usize = 2;
 /// `KAFKA_MESSAGE_MAX_BYTES` of Fabric's samples (99 MiB). It is also used for smaller blocks, so
 /// that brokers need no restart when a channel gets larger ones.
 const MESSAGE_BYTES: u32 = 99 << 20;
-/// The allowance for headers on the same page.
+/// The bytes that a Kafka message may need for headers, besides its block (fabric
+/// `docs/source/kafka.rst`).
 const HEADER_BYTES: u32 = 1 << 20;
 
-/// More settings of server.properties that users cannot change: those that differ by pod, and those
-/// that would lose messages.
-const KAFKA_ONLY: &[&str] = &[
+/// Keys of server.properties that users cannot set, besides those that fabkube sets: those that
+/// differ by pod, and those that would lose messages.
+const RESERVED_PROPERTIES: &[&str] = &[
     "advertised.listeners",
     "broker.id",
     "log.cleanup.policy",
@@ -54,9 +55,9 @@ pub(super) fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -
     let around = NetworkNames {
         cluster_domain: &cx.cluster_domain,
         namespaces: &namespaces,
-        of_orderers: &of_orderers,
+        orderer_namespaces: &of_orderers,
     };
-    let asked = brokers::asked(cx, &named, around)?;
+    let asked = brokers::layout(cx, &named, around)?;
     let replicas = replicas(cx, &asked, &given.replicas);
     let place = if given.replicas.value == 0 {
         &asked.place
@@ -74,7 +75,7 @@ pub(super) fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -
         name: &asked.name,
         headless: &asked.headless,
         replicas,
-        survives: replication_factor - in_sync,
+        max_unavailable: replication_factor - in_sync,
     };
     let pods = set.pods(cx, &asked, &given.heap, &pod_settings);
     let services = asked.services.iter().enumerate();
@@ -85,7 +86,7 @@ pub(super) fn kafka(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -
                 pod: format!("{}-{i}", asked.name),
             })
             .collect(),
-        properties: properties(cx, made, "kafka", &pod_settings, KAFKA_ONLY),
+        properties: properties(cx, made, "kafka", &pod_settings, RESERVED_PROPERTIES),
         pods,
         service: asked.service,
         port: asked.port,
@@ -133,11 +134,11 @@ fn replication(brokers: usize) -> (usize, usize) {
 /// The number of brokers: at least as many as the channels name. Clients learn about more of them
 /// from the others.
 fn replicas(cx: &Context<'_>, asked: &KafkaLayout, given: &Spanned<i64>) -> usize {
-    let least = asked.named.unwrap_or(1);
+    let least = asked.listed_brokers.unwrap_or(1);
     if given.value == 0 {
-        return asked.named.unwrap_or(USUAL);
+        return asked.listed_brokers.unwrap_or(DEFAULT_POD_COUNT);
     }
-    let number = number(cx, given, "brokers");
+    let number = replica_count(cx, given, "brokers");
     if number < least {
         let message = format!("`kafka.replicas` is {number}, but channels name {least} brokers");
         let help = "remove `kafka.replicas`: the default is the number of brokers in the channels";
@@ -161,7 +162,8 @@ fn warn_of_few(cx: &Context<'_>, replicas: usize, place: &Place) {
     }
 }
 
-/// server.properties (fabric `docs/source/kafka.rst`, step 6).
+/// The part of the brokers' server.properties that fabkube sets (fabric `docs/source/kafka.rst`,
+/// step 6).
 fn server_properties(
     cx: &Context<'_>,
     asked: &KafkaLayout,

@@ -1,8 +1,8 @@
 //! The ZooKeeper in which brokers keep their state.
 
-use super::USUAL;
+use super::DEFAULT_POD_COUNT;
 use super::brokers::KafkaLayout;
-use super::ensemble::{Set, hosts, number, properties};
+use super::ensemble::{Set, hosts, properties, replica_count};
 use crate::diag::Code;
 use crate::input::values::is_default;
 use crate::network::addresses::port;
@@ -12,9 +12,9 @@ use crate::words::count;
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
-/// The setting of zookeeper.properties that users cannot change: a second folder, which has no
-/// volume.
-const ZOOKEEPER_ONLY: &[&str] = &["dataLogDir"];
+/// The key of zookeeper.properties that users cannot set: it names a second folder, which would
+/// have no volume.
+const RESERVED_PROPERTIES: &[&str] = &["dataLogDir"];
 
 /// The ZooKeeper ensemble, in the namespace of the brokers.
 pub(super) fn zookeeper(cx: &Context<'_>, asked: &KafkaLayout) -> ZooKeeper {
@@ -34,12 +34,12 @@ pub(super) fn zookeeper(cx: &Context<'_>, asked: &KafkaLayout) -> ZooKeeper {
         name: &name,
         headless: &headless,
         replicas,
-        survives: (replicas - 1) / 2,
+        max_unavailable: (replicas - 1) / 2,
     };
     let pod_settings = cx.inputs.values.pod("zookeeper");
     let pods = set.pods(cx, asked, &given.heap, &pod_settings);
     let made = server_properties(ports, &hosts(cx, &pods));
-    let properties = properties(cx, made, "zookeeper", &pod_settings, ZOOKEEPER_ONLY);
+    let properties = properties(cx, made, "zookeeper", &pod_settings, RESERVED_PROPERTIES);
     ZooKeeper {
         pods,
         ports,
@@ -50,8 +50,8 @@ pub(super) fn zookeeper(cx: &Context<'_>, asked: &KafkaLayout) -> ZooKeeper {
 
 /// The number of servers. Warns if it is even, or too small to tolerate a failure.
 fn replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
-    let replicas = number(cx, setting, "ZooKeeper servers");
-    if replicas.is_multiple_of(2) || (replicas < USUAL && !is_default(setting)) {
+    let replicas = replica_count(cx, setting, "ZooKeeper servers");
+    if replicas.is_multiple_of(2) || (replicas < DEFAULT_POD_COUNT && !is_default(setting)) {
         let survives = (replicas - 1) / 2;
         let message = match survives {
             0 => format!(

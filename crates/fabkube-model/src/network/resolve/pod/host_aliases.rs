@@ -6,7 +6,8 @@ use crate::network::HostAlias;
 use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 
-/// The user's aliases, and the hosts in `known` (IP address by host) that the user does not set.
+/// A pod's `hostAliases`: the user's own, and the hosts in `known` (IP address by host) that the
+/// user does not set.
 pub(crate) fn host_aliases(
     settings: &[Spanned<HostAliasSettings>],
     known: Option<&BTreeMap<String, String>>,

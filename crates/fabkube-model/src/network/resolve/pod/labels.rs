@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 const FORM: &str = "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at \
                     both ends";
 
-/// Labels or a selector. Reports the entries that Kubernetes refuses.
+/// Returns the user's labels or selector as a plain map, and reports the entries that Kubernetes
+/// refuses.
 pub(crate) fn checked_labels(cx: &Context<'_>, labels: &Ordered<Spanned<String>>) -> Labels {
     for (key, value) in labels.iter() {
         check_label(cx, key, value);
@@ -18,7 +19,7 @@ pub(crate) fn checked_labels(cx: &Context<'_>, labels: &Ordered<Spanned<String>>
     texts(labels)
 }
 
-/// Annotations. Reports the keys that Kubernetes refuses.
+/// Returns the user's annotations as a plain map, and reports the keys that Kubernetes refuses.
 pub(crate) fn checked_annotations(
     cx: &Context<'_>,
     annotations: &Ordered<Spanned<String>>,
@@ -50,7 +51,8 @@ fn report_key(cx: &Context<'_>, key: &Spanned<String>, what: &str) {
     cx.report_at(Code::InvalidMetadata, &key.place, message, help);
 }
 
-/// `IsQualifiedName` in apimachinery's `pkg/util/validation`.
+/// Whether Kubernetes accepts a key of a label or annotation (`IsQualifiedName` in apimachinery's
+/// `pkg/util/validation`).
 fn is_key(key: &str) -> bool {
     let Some((domain, name)) = key.split_once('/') else {
         return is_word(key);

@@ -25,27 +25,29 @@ use std::path::{Path, PathBuf};
 
 /// The parts of a pod that fabkube sets.
 pub(super) struct Base<'a> {
-    /// For all objects that belong to the pod.
+    /// The labels of the pod and of all objects that belong to it.
     pub labels: Labels,
     pub image: Image,
     /// The pods that should run on other machines; `None` for a single pod.
     pub siblings: Option<Siblings>,
-    /// The mount paths of its main container.
+    /// The paths that fabkube mounts in the main container. Users cannot mount volumes there.
     pub mounts: Vec<&'a str>,
-    /// The level that its own containers need.
+    /// The Pod Security level that fabkube's own containers in the pod need.
     pub security: PodSecurity,
-    /// Additional entries of its hosts file: IP address by host.
+    /// Additional entries of the pod's hosts file: IP address by host.
     pub hosts: Option<&'a BTreeMap<String, String>>,
 }
 
-/// Selects pods of the same kind.
+/// The pods of the same kind, which anti-affinity spreads over different machines.
 pub(super) struct Siblings {
     pub selector: Labels,
+    /// The namespaces in which the selector looks for these pods.
     pub reach: AffinityNamespaces,
 }
 
 impl Base<'_> {
-    /// A single pod without special needs.
+    /// The base of a single pod with the Pod Security level `restricted`, and without mounts or
+    /// host entries.
     pub(super) fn new(labels: Labels, image: Image) -> Self {
         Self {
             labels,
@@ -58,7 +60,8 @@ impl Base<'_> {
     }
 }
 
-/// A workload with its own name and selector.
+/// Builds a workload whose pods are selected by its name, from fabkube's `base` and the user's
+/// `settings`. Reports invalid settings.
 pub(super) fn workload(
     cx: &Context<'_>,
     name: &str,
@@ -76,7 +79,7 @@ pub(super) fn workload(
     }
 }
 
-/// A pod with fabkube's parts and the user's additions.
+/// Builds a pod template from fabkube's `base` and the user's `settings`. Reports invalid settings.
 pub(super) fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> PodTemplate {
     let pod = pod(cx, settings, &base);
     settings::check_machines(cx, &settings.node_selector, &base.image);
@@ -115,7 +118,7 @@ fn pod(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> PodOptions
     security = security.max(pod_security::of_annotations(cx, annotations));
 
     let mut labels = base.labels.clone();
-    labels.extend(own_labels(cx, &settings.pod_labels, &base.labels));
+    labels.extend(user_labels(cx, &settings.pod_labels, &base.labels));
     let priority = &settings.priority_class_name;
     PodOptions {
         labels,
@@ -224,7 +227,8 @@ fn data(list: &[Spanned<FreeMap>]) -> Vec<Value> {
     list.iter().map(|map| map.data()).collect()
 }
 
-/// The user's variables for a node's main container; `base` are those that fabkube sets.
+/// The user's `extraEnv` variables for a container. Reports duplicates and variables that fabkube
+/// controls, including those in `base`, which it sets itself.
 pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
     let names = list.iter().map(|variable| variable.name.clone());
     references::check_unique(cx, "variable", names);
@@ -235,7 +239,7 @@ pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVa
             value,
             value_from,
         } = &variable.value;
-        let open = value.as_ref().and_then(|_| own::from_secret(name));
+        let open = value.as_ref().and_then(|_| own::remedy_for_secret(name));
         let remedy = own::remedy(name, base).or(open);
         if let Some(remedy) = remedy {
             let message = format!("the variable `{name}` cannot be set here");
@@ -253,8 +257,9 @@ pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVa
     env
 }
 
-/// The user's labels. Reports those that fabkube sets itself.
-pub(super) fn own_labels(
+/// The user's additional labels for an object. Reports invalid ones, and those that fabkube sets
+/// itself in `base`.
+pub(super) fn user_labels(
     cx: &Context<'_>,
     settings: &Ordered<Spanned<String>>,
     base: &Labels,
@@ -266,14 +271,15 @@ pub(super) fn own_labels(
     labels::checked_labels(cx, settings)
 }
 
-/// The keys and values of labels or annotations.
+/// Converts a map of values.yaml, such as labels or resource requests, to plain keys and values.
 pub(super) fn texts(map: &Ordered<Spanned<String>>) -> BTreeMap<String, String> {
     map.iter()
         .map(|(key, value)| (key.value.clone(), value.value.clone()))
         .collect()
 }
 
-/// The user's own `podAntiAffinity` replaces fabkube's.
+/// The anti-affinity that spreads a pod's siblings over machines; `None` if it has no siblings, if
+/// the setting is `none`, or if the user's `affinity` has its own `podAntiAffinity`.
 fn anti_affinity(
     cx: &Context<'_>,
     settings: &NodeSettings,

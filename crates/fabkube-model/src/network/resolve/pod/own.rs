@@ -3,9 +3,9 @@
 
 use crate::network::EnvVar;
 
-/// Fabric settings that another setting of values.yaml controls, and that setting. They apply to
-/// all nodes.
-const ELSEWHERE: &[(&str, &str)] = &[
+/// The variables that another setting of values.yaml controls, each with the help that names that
+/// setting. They apply to all nodes.
+const SET_ELSEWHERE: &[(&str, &str)] = &[
     ("FABRIC_LOGGING_SPEC", "use `logSpec`"),
     (
         "CORE_LEDGER_STATE_STATEDATABASE",
@@ -88,7 +88,7 @@ const CONSENTERS: &str =
 const BEGINNING: &str = "fabkube chooses this value for your channels and Fabric version";
 
 /// Variables that `config` may override: only tools that read metrics depend on them.
-const YIELDING: &[&str] = &[
+const OVERRIDABLE: &[&str] = &[
     "CORE_METRICS_STATSD_PREFIX",
     "ORDERER_METRICS_STATSD_PREFIX",
 ];
@@ -96,7 +96,7 @@ const YIELDING: &[&str] = &[
 /// Why the user cannot set a variable or its key in `config`, and what to do; `None` if it can be
 /// set. `made` are the variables that fabkube sets for this node.
 pub(crate) fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
-    if let Some(&(_, instead)) = ELSEWHERE.iter().find(|(name, _)| *name == variable) {
+    if let Some(&(_, instead)) = SET_ELSEWHERE.iter().find(|(name, _)| *name == variable) {
         return Some(instead.to_owned());
     }
     if let Some((_, reason)) = BREAKING.iter().find(|(name, _)| *name == variable) {
@@ -108,9 +108,9 @@ pub(crate) fn remedy(variable: &str, made: &[EnvVar]) -> Option<String> {
     })
 }
 
-/// The remedy for a variable with a secret, which must not be in a ConfigMap or in plain text in a
-/// pod.
-pub(crate) fn from_secret(variable: &str) -> Option<String> {
+/// The help for a variable that holds a secret, which must not be in a ConfigMap or in plain text
+/// in a pod; `None` for other variables.
+pub(crate) fn remedy_for_secret(variable: &str) -> Option<String> {
     (variable == "ORDERER_KAFKA_SASLPLAIN_PASSWORD").then(|| {
         format!(
             "it is a secret: use `extraEnv: [{{name: {variable}, valueFrom: {{secretKeyRef: …}}}}]`"
@@ -118,7 +118,7 @@ pub(crate) fn from_secret(variable: &str) -> Option<String> {
     })
 }
 
-/// Whether `config` may override the variable that fabkube sets.
-pub(crate) fn yields(variable: &str) -> bool {
-    YIELDING.contains(&variable)
+/// Whether the user's `config` may override this variable, although fabkube sets it.
+pub(crate) fn is_overridable(variable: &str) -> bool {
+    OVERRIDABLE.contains(&variable)
 }

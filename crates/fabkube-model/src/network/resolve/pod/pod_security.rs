@@ -1,14 +1,15 @@
 //! Finds the Pod Security level of the user's containers and volumes, by the rules in
-//! `network::pod_security`. A namespace gets the strictest level that all its pods meet, because
-//! Kubernetes would refuse other pods. `render` checks the pods of templates.
+//! `network::kubernetes::pod_security`. A namespace gets the strictest level that all its pods
+//! meet, because Kubernetes would refuse other pods. `render` checks the pods of templates.
 
 use crate::diag::{Code, Place};
 use crate::network::PodSecurity;
-use crate::network::pod_security::{self, APPARMOR_ANNOTATION, Found, name};
+use crate::network::pod_security::{self, APPARMOR_ANNOTATION, PodSecurityViolations, name};
 use crate::network::resolve::context::Context;
 use crate::yaml::{FreeMap, Ordered, Spanned};
 
-/// The level of a container in a pod that itself meets `restricted`. Warns if it is lower.
+/// The Pod Security level that a user's container needs, in a pod that otherwise meets
+/// `restricted`. Warns if it is not `restricted`.
 pub(crate) fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> PodSecurity {
     let found = pod_security::of_container(container);
     let what = format!("the container `{}`", name(container));
@@ -17,8 +18,8 @@ pub(crate) fn of_container(cx: &Context<'_>, container: &Spanned<FreeMap>) -> Po
     report(cx, &found, &what, &container.place, help)
 }
 
-/// The level of a pod with the user's fields in a `securityContext`. Warns if it is lower than
-/// `restricted`.
+/// The Pod Security level that a pod needs with the user's fields in a `securityContext`. Warns if
+/// it is not `restricted`.
 pub(crate) fn of_overrides(cx: &Context<'_>, fields: &FreeMap) -> PodSecurity {
     let Some((first, _)) = fields.0.first() else {
         return PodSecurity::Restricted;
@@ -28,7 +29,8 @@ pub(crate) fn of_overrides(cx: &Context<'_>, fields: &FreeMap) -> PodSecurity {
     report(cx, &found, "the security context", &first.place, help)
 }
 
-/// The level of a pod with the user's annotations. Warns if it is lower than `restricted`.
+/// The Pod Security level that a pod needs with the user's AppArmor annotations. Warns if it is not
+/// `restricted`.
 pub(crate) fn of_annotations(
     cx: &Context<'_>,
     annotations: &Ordered<Spanned<String>>,
@@ -46,7 +48,7 @@ pub(crate) fn of_annotations(
     level
 }
 
-/// The level of a volume. Warns if it is lower than `restricted`.
+/// The Pod Security level that a user's volume needs. Warns if it is not `restricted`.
 pub(crate) fn of_volume(cx: &Context<'_>, volume: &Spanned<FreeMap>) -> PodSecurity {
     let found = pod_security::of_volume(volume);
     let what = format!("the volume `{}`", name(volume));
@@ -54,7 +56,13 @@ pub(crate) fn of_volume(cx: &Context<'_>, volume: &Spanned<FreeMap>) -> PodSecur
     report(cx, &found, &what, &volume.place, &help)
 }
 
-fn report(cx: &Context<'_>, found: &Found, what: &str, at: &Place, help: &str) -> PodSecurity {
+fn report(
+    cx: &Context<'_>,
+    found: &PodSecurityViolations,
+    what: &str,
+    at: &Place,
+    help: &str,
+) -> PodSecurity {
     let level = found.level();
     if level != PodSecurity::Restricted {
         let message = format!(

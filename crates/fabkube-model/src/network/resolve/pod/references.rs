@@ -7,7 +7,7 @@ use crate::network::resolve::context::Context;
 use crate::yaml::{Free, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
-/// Checks the user's containers, volumes and mounts.
+/// Reports duplicates among the user's containers, volumes, mount paths, variables and ports.
 pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
     let mut containers = maps(&settings.extra_init_containers);
     containers.extend(maps(&settings.extra_containers));
@@ -39,7 +39,7 @@ pub(super) fn check_unique(
     }
 }
 
-/// The volumes that the user mounts without adding them.
+/// The names of the volumes that the user mounts but does not add in `extraVolumes`.
 pub(super) fn expected_volumes(settings: &NodeSettings) -> Vec<Spanned<String>> {
     let added = values(&maps(&settings.extra_volumes), "name");
     let mut names = values(&mounts(settings).concat(), "name");

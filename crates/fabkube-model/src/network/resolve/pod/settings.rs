@@ -16,8 +16,8 @@ use crate::yaml::{Ordered, Spanned, VariantName, Variants};
 use crate::{advice, command};
 use std::collections::BTreeMap;
 
-/// Reports a required setting that is empty.
-pub(crate) fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
+/// Returns the value of a required setting, and reports it by its `path` if it is empty.
+pub(crate) fn required(cx: &Context<'_>, setting: &Spanned<String>, path: &str) -> String {
     if !given(setting) {
         let message = format!("`{path}` cannot be empty");
         let help = "remove it to use the default";
@@ -26,7 +26,8 @@ pub(crate) fn needed(cx: &Context<'_>, setting: &Spanned<String>, path: &str) ->
     setting.value.clone()
 }
 
-/// Checks the name of an object that fabkube does not create, if it is set.
+/// Reports a setting that names an existing Kubernetes object, such as a Secret, with an invalid
+/// name. An empty setting is accepted.
 pub(crate) fn check_name(
     cx: &Context<'_>,
     name: &Spanned<String>,
@@ -41,7 +42,8 @@ pub(crate) fn check_name(
     }
 }
 
-/// The variant that a setting names. Reports an empty or unknown name.
+/// The enum variant that a setting names; `None` if the name is empty or unknown, which is
+/// reported. `what` names the setting in the message.
 pub(crate) fn choice<T: Variants>(
     cx: &Context<'_>,
     setting: &Spanned<VariantName<T>>,
@@ -79,7 +81,7 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
         cx.report_at(Code::InvalidImage, &image.repository.place, message, help);
     }
 
-    let repository = needed(cx, &image.repository, "image.repository");
+    let repository = required(cx, &image.repository, "image.repository");
     let path = if host.is_empty() {
         repository
     } else {
@@ -89,7 +91,7 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
     let version = if given(&image.digest) {
         image.digest.value.clone()
     } else if given(&image.tag) || default_tag.is_empty() {
-        needed(cx, &image.tag, "image.tag")
+        required(cx, &image.tag, "image.tag")
     } else {
         default_tag.to_owned()
     };
@@ -104,7 +106,8 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
     }
 }
 
-/// An image that is written as one text, with or without its registry.
+/// Reads an image reference that is written as one string, and adds `image.registry` if it names no
+/// registry. Reports a reference without a tag or digest.
 pub(crate) fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     let (name, digest) = match text.split_once('@') {
         Some((name, digest)) => (name, Some(digest)),
@@ -137,13 +140,13 @@ pub(crate) fn named_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     }
 }
 
-/// `image.registry`, which applies to all images.
+/// The registry for all images: `image.registry` of values.yaml, without a trailing slash.
 pub(crate) fn registry<'a>(cx: &Context<'a>) -> &'a str {
     let image = &cx.inputs.values.settings.image;
     image.registry.trim_end_matches('/')
 }
 
-/// An image in `image.registry`, unless it names a registry itself.
+/// Prefixes an image reference with `image.registry`, unless the reference names a registry itself.
 pub(crate) fn with_registry(cx: &Context<'_>, image: &str) -> String {
     let registry = registry(cx);
     if registry.is_empty() || image_reference::has_registry(image) {
@@ -153,8 +156,8 @@ pub(crate) fn with_registry(cx: &Context<'_>, image: &str) -> String {
     }
 }
 
-/// Refuses a user or password before a registry's host: it would be in every manifest, without any
-/// effect.
+/// Reports a scheme, user or password before a registry's host: credentials would be in every
+/// manifest, without any effect.
 pub(crate) fn check_registry(cx: &Context<'_>, registry: &str, place: &Place) {
     if registry.contains("://") || registry.contains('@') {
         let message = format!(
@@ -207,11 +210,11 @@ pub(crate) fn check_machines(cx: &Context<'_>, selector: &Ordered<Spanned<String
     }
 }
 
-/// A smaller size is a number without its unit. It must be found early, because a StatefulSet's
-/// claim cannot be changed later.
+/// The smallest volume size, in bytes. A smaller size is probably a number without its unit. It
+/// must be found early, because a StatefulSet's claim cannot be changed later.
 const SMALLEST_VOLUME: f64 = 1_048_576.0;
 
-/// A volume claim.
+/// Reads the size and StorageClass of a volume claim, and reports invalid ones.
 pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
     let size = &settings.size;
     let class = &settings.class_name;
@@ -239,7 +242,8 @@ pub(crate) fn storage(cx: &Context<'_>, settings: &StorageSettings) -> Storage {
     }
 }
 
-/// Requests and limits.
+/// Reads a container's resource requests and limits. Reports invalid ones, and a request above its
+/// limit.
 pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resources {
     for (name, amount) in settings.requests.iter().chain(settings.limits.iter()) {
         structures::check_resource(name, amount, &mut cx.problems.borrow_mut());
@@ -274,7 +278,7 @@ pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resour
     }
 }
 
-/// Names of Secrets with a registry's credentials.
+/// The names of the Secrets with registry credentials: `image.pullSecrets` of values.yaml.
 pub(crate) fn pull_secrets(cx: &Context<'_>) -> Vec<String> {
     cx.inputs
         .values

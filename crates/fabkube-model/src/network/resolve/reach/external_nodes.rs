@@ -12,21 +12,23 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug, Default)]
 pub(crate) struct ExternalNodes {
     pub nodes: Vec<ExternalNode>,
-    /// Each with its namespace.
+    /// The Services that redirect to external nodes, each after the name of its namespace.
     pub services: Vec<(String, ExternalService)>,
     /// IP addresses by host, for the pods' hosts files: for hosts that no Service can have.
     pub hosts: BTreeMap<String, String>,
-    /// `namespaces.partners` of values.yaml.
-    pub namespaces: Vec<String>,
+    /// The namespaces in which the user permits Services for external nodes, besides those of the
+    /// orgs: `namespaces.partners` of values.yaml.
+    pub partner_namespaces: Vec<String>,
 }
 
 impl ExternalNodes {
-    /// Reads the lock file. Orgs of this network are skipped.
+    /// Collects the external nodes in the lock file that need a redirect, and reports those that
+    /// cannot have one. Orgs of this network are skipped.
     pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft]) -> Self {
         let mut found = Self::default();
         for name in &cx.inputs.values.settings.namespaces.partners {
             match names::check_namespace(name) {
-                Ok(()) => found.namespaces.push(name.value.clone()),
+                Ok(()) => found.partner_namespaces.push(name.value.clone()),
                 Err(reason) => {
                     let message = format!("invalid namespace `{name}`: {reason}");
                     let help = "use the name that `fabkube import` prints";
@@ -55,12 +57,13 @@ impl ExternalNodes {
         found
     }
 
-    /// Others choose the addresses, so only the user's own files can permit their namespaces.
+    /// Reports Services for external nodes in namespaces that the user's files do not name. Other
+    /// companies choose the addresses, so only the user can permit their namespaces.
     fn check_namespaces(&self, cx: &Context<'_>, orgs: &[OrgDraft]) {
         let mut named: BTreeSet<_> = orgs
             .iter()
             .map(|org| &org.namespace)
-            .chain(&self.namespaces)
+            .chain(&self.partner_namespaces)
             .collect();
         for (namespace, service) in &self.services {
             if named.insert(namespace) {
@@ -79,13 +82,15 @@ impl ExternalNodes {
         }
     }
 
-    /// `org` is the node's folder, such as `peerOrganizations/example.com`.
+    /// Adds the Service or hosts file entry that redirects `address` to `at`, or returns why that
+    /// is impossible. `org` is the folder of the node's org, such as
+    /// `peerOrganizations/example.com`.
     fn add(&mut self, cx: &Context<'_>, org: &str, address: &str, at: &str) -> Result<(), String> {
         let node = ExternalNode {
             address: address.parse()?,
             at: at.parse()?,
         };
-        match node.way(&cx.network, &cx.cluster_domain)? {
+        match node.redirect(&cx.network, &cx.cluster_domain)? {
             Redirect::Service { namespace, service } => {
                 let is_duplicate = self
                     .services

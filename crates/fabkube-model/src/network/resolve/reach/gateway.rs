@@ -8,12 +8,12 @@ use crate::network::resolve::pod::settings::choice;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{OrgKind, SessionAffinity};
 
-/// The longest session affinity that Kubernetes accepts (`pkg/apis/core`,
+/// The longest session affinity that Kubernetes accepts, in seconds (`pkg/apis/core`,
 /// `MaxClientIPServiceAffinitySeconds`).
 const LONGEST: u32 = 86400;
 
-/// The session affinity of a peer org's gateway. Ordering orgs have none, because nodes dial each
-/// orderer directly.
+/// The session affinity of a peer org's gateway; `None` if it is off, or invalid, which is
+/// reported. Ordering orgs have none, because nodes dial each orderer directly.
 pub(crate) fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<SessionAffinity> {
     if org.kind == OrgKind::Orderer {
         return None;

@@ -5,9 +5,10 @@ use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
 use crate::network::{Addressing, HostPort, NodeId, Role, addresses, names};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The meaning of a host.
+/// What a host in configtx.yaml refers to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ResolvedHost {
+    /// The name of exactly one node of this network.
     Node(NodeId),
     /// A host with a dot, or an IP address, that belongs to no node of this network.
     External,
@@ -15,21 +16,23 @@ pub(crate) enum ResolvedHost {
     Loopback,
     /// The Service name of a node with a wrong namespace.
     OtherNamespace(NodeId),
-    /// Several nodes have this name: their common names.
+    /// A name that several nodes have, with the common names of these nodes.
     Ambiguous(Vec<String>),
+    /// A name without a dot that no node has, or the name of a node with another role.
     Unknown,
 }
 
-/// All names of all nodes.
+/// An index of all names of this network's nodes, to find the node that a host means.
 #[derive(Debug, Default)]
 pub(crate) struct HostIndex {
-    /// Common names, which take precedence.
+    /// The nodes by their common name in lower case. These names take precedence.
     common_names: BTreeMap<String, BTreeSet<NodeId>>,
     other_names: BTreeMap<String, BTreeSet<NodeId>>,
-    /// `host:port` of consenters that the path of their certificate identifies.
+    /// The orderers by a `host:port` that configtx.yaml uses for them, as `learn_consenter`
+    /// recorded it.
     consenters: BTreeMap<HostPort, NodeId>,
     nodes: BTreeMap<NodeId, (Role, String)>,
-    /// By the name of the node's Service, without its namespace.
+    /// The nodes by the name of their Service, without its namespace.
     services: BTreeMap<String, BTreeSet<NodeId>>,
     cluster_domain: String,
 }
@@ -65,12 +68,13 @@ impl HostIndex {
         self.consenters.insert(address, node);
     }
 
-    /// Whether [`Self::learn_consenter`] was called for a node.
+    /// Whether [`Self::learn_consenter`] has recorded an address for this node.
     pub(crate) fn is_consenter(&self, node: NodeId) -> bool {
         self.consenters.values().any(|known| *known == node)
     }
 
-    /// What an address means where a node of `role` is expected.
+    /// Resolves an address in configtx.yaml where a node of `role` is expected. Recorded addresses
+    /// of consenters take precedence over names.
     pub(crate) fn meaning(&self, address: &HostPort, role: Role) -> ResolvedHost {
         if role == Role::Orderer
             && let Some(node) = self.consenters.get(address)
@@ -105,7 +109,8 @@ impl HostIndex {
         self.nodes.get(&node).is_some_and(|(own, _)| *own == role)
     }
 
-    /// What a host without a port means.
+    /// Resolves a host without a port by the names of the nodes, where a node of `role` is
+    /// expected.
     pub(crate) fn meaning_of_host(&self, host: &str, role: Role) -> ResolvedHost {
         let host = addresses::plain(host);
         if addresses::is_loopback(&host) {
@@ -152,8 +157,9 @@ impl HostIndex {
         }
     }
 
-    /// Names to suggest for an unknown one: PIVT's names if it looks like one of them.
-    pub(crate) fn names_like(&self, host: &str, role: Role) -> Vec<&str> {
+    /// The names of the nodes with `role`, to suggest for an unknown host: PIVT's Service names if
+    /// the host looks like one of them, or else the common names.
+    pub(crate) fn suggested_names(&self, host: &str, role: Role) -> Vec<&str> {
         let pivts = format!("hlf-{}--", role.as_str());
         if host.starts_with(&pivts) {
             return self
@@ -180,8 +186,8 @@ fn add(names: &mut BTreeMap<String, BTreeSet<NodeId>>, name: &str, node: NodeId)
     }
 }
 
-/// Its Hostname, with and without the Domain, its SANS, the names of its Service, and the name of
-/// PIVT's Service for it.
+/// A node's names besides its common name: its Hostname, with and without the Domain, its SANS, the
+/// names of its Service, and the name of PIVT's Service for it.
 fn other_names(cx: &Context<'_>, org: &OrgDraft, node: &NodeDraft) -> Vec<String> {
     let mut names = node.cryptogen_sans.clone();
     names.push(node.hostname.clone());

@@ -7,26 +7,27 @@ use crate::network::{CreatedBy, Listener, Probe, Tls, names};
 /// Settings that all orderers share.
 #[derive(Clone, Debug)]
 pub(crate) struct Ordering {
-    /// The genesis block that they start with. Since Fabric 2.3, they can start without one and
-    /// join channels later.
+    /// The genesis block that orderers start with; `None` without a system channel. Since Fabric
+    /// 2.3, they can start without one and join channels later.
     pub genesis: Option<Genesis>,
     pub cluster: ClusterPort,
-    /// Whether a channel uses Kafka.
-    pub by_kafka: bool,
+    /// Whether any channel is ordered by Kafka.
+    pub uses_kafka: bool,
 }
 
 /// The genesis block of the system channel.
 #[derive(Clone, Debug)]
 pub(crate) struct Genesis {
+    /// The name of the system channel.
     pub channel: String,
-    /// The Secret with the block.
-    pub name: String,
+    /// The name of the Secret that holds the block.
+    pub secret: String,
 }
 
 /// The port at which orderers reach each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ClusterPort {
-    /// None: Solo has one orderer, and Kafka connects the others.
+    /// No port: Solo has only one orderer, and with Kafka, orderers connect only to the brokers.
     None,
     /// The gRPC port, as for clients.
     Shared,
@@ -45,7 +46,7 @@ impl ClusterPort {
 }
 
 impl Ordering {
-    /// Derives the settings from the channels.
+    /// Derives the settings that all orderers share from the channels and from whether TLS is on.
     pub(crate) fn new(cx: &Context<'_>) -> Self {
         let wanted = &cx.wanted.list;
         let system = wanted
@@ -63,18 +64,18 @@ impl Ordering {
         Self {
             genesis: system.map(|channel| Genesis {
                 channel: channel.name.clone(),
-                name: names::genesis(&cx.network),
+                secret: names::genesis(&cx.network),
             }),
             cluster,
-            by_kafka,
+            uses_kafka: by_kafka,
         }
     }
 
-    /// The readiness probe. With Kafka, every request to `/healthz` permanently adds a message to
-    /// each channel's log, and crashes the orderer if the brokers are not ready yet
-    /// (`HealthCheck` in orderer/consensus/kafka/chain.go has no producer then).
+    /// The readiness probe of orderers. With Kafka, it avoids `/healthz`: every request to it
+    /// permanently adds a message to each channel's log, and crashes the orderer if the brokers are
+    /// not ready yet (`HealthCheck` in orderer/consensus/kafka/chain.go has no producer then).
     pub(crate) fn readiness(&self) -> Probe {
-        if self.by_kafka {
+        if self.uses_kafka {
             Probe::Version
         } else {
             Probe::Health

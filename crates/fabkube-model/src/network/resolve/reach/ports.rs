@@ -15,12 +15,12 @@ use std::net::IpAddr;
 /// An address of a node in a channel's configuration or outside the cluster, and the listener that
 /// it leads to.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Written<'a> {
+pub(crate) struct ListenerAddress<'a> {
     pub at: &'a HostPort,
     pub listener: Listener,
 }
 
-impl<'a> Written<'a> {
+impl<'a> ListenerAddress<'a> {
     pub(crate) fn new(at: &'a HostPort, listener: Listener) -> Self {
         Self { at, listener }
     }
@@ -29,16 +29,19 @@ impl<'a> Written<'a> {
 /// How a node is reached in the cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct ClusterEndpoint {
+    /// The host by which the node is dialled: its Service's full name, or its common name with
+    /// `addressing: domain`.
     pub host: String,
-    /// `host:port` of its gRPC listener.
+    /// The `host:port` of the node's gRPC listener.
     pub address: String,
-    /// The same, with the `discoveryPort` of a peer.
-    pub discovered: String,
-    /// Every host that it is dialled by, `host` first.
+    /// The `host:port` that a peer announces if it has no external address: its host with its
+    /// `discoveryPort`, or else with its gRPC port.
+    pub discovery_address: String,
+    /// Every host by which the node is dialled, `host` first.
     pub dialled: Vec<String>,
-    /// What its containers listen on.
+    /// The ports on which the node's containers listen.
     pub ports: Vec<Port>,
-    /// What its Service offers.
+    /// The ports that the node's Service offers.
     pub service_ports: Vec<ServicePort>,
 }
 
@@ -47,7 +50,8 @@ pub(crate) struct ClusterEndpoint {
 pub(crate) struct Endpoints(Vec<Vec<ClusterEndpoint>>);
 
 impl Endpoints {
-    /// Each Service also offers the ports that channels and external clients use for its node.
+    /// Builds the in-cluster endpoint of every node. Each node's Service also offers the ports that
+    /// channels and external clients use for the node.
     pub(crate) fn new(
         cx: &Context<'_>,
         roster: &Roster<'_>,
@@ -68,7 +72,7 @@ impl Endpoints {
         Self(endpoints)
     }
 
-    /// The endpoint of a node.
+    /// The host and ports by which a node is reached in the cluster.
     pub(crate) fn of(&self, node: NodeId) -> &ClusterEndpoint {
         &self.0[node.org().index()][node.index()]
     }
@@ -79,17 +83,17 @@ fn endpoint(
     org: &OrgDraft,
     node: &NodeDraft,
     ordering: &Ordering,
-    written: &[Written<'_>],
+    written: &[ListenerAddress<'_>],
 ) -> ClusterEndpoint {
     let host = hosts::dialled(cx, node);
     let discovered = discovery_port(cx, org, node).map(|port| HostPort::new(host.clone(), port));
     let mut written = written.to_vec();
     let listener = Listener::Grpc;
-    written.extend(discovered.iter().map(|at| Written { at, listener }));
+    written.extend(discovered.iter().map(|at| ListenerAddress { at, listener }));
 
     let (ports, service_ports) = ports(listeners(cx, node.role, ordering), &written);
     let mut dialled = vec![host.clone()];
-    for Written { at, .. } in written {
+    for ListenerAddress { at, .. } in written {
         if !dialled.contains(&at.host) {
             dialled.push(at.host.clone());
         }
@@ -97,7 +101,7 @@ fn endpoint(
     let grpc = ports.first().map_or(0, |port| port.port);
     ClusterEndpoint {
         address: format!("{host}:{grpc}"),
-        discovered: discovered.map_or_else(|| format!("{host}:{grpc}"), |at| at.to_string()),
+        discovery_address: discovered.map_or_else(|| format!("{host}:{grpc}"), |at| at.to_string()),
         host,
         dialled,
         ports,
@@ -124,8 +128,8 @@ fn written<'a>(
     channels: &'a [Channel],
     ordering: &Ordering,
     outside: &'a [ExternalAddress],
-) -> BTreeMap<NodeId, Vec<Written<'a>>> {
-    let mut addresses: BTreeMap<NodeId, Vec<Written>> = BTreeMap::new();
+) -> BTreeMap<NodeId, Vec<ListenerAddress<'a>>> {
+    let mut addresses: BTreeMap<NodeId, Vec<ListenerAddress>> = BTreeMap::new();
     for config in channels.iter().map(|channel| &channel.config) {
         let consenters = config
             .consenters()
@@ -137,7 +141,7 @@ fn written<'a>(
                 addresses
                     .entry(node)
                     .or_default()
-                    .push(Written::new(&address.inside, listener));
+                    .push(ListenerAddress::new(&address.inside, listener));
             }
         }
     }
@@ -147,12 +151,12 @@ fn written<'a>(
         addresses
             .entry(*node)
             .or_default()
-            .push(Written::new(at, *listener));
+            .push(ListenerAddress::new(at, *listener));
     }
     addresses
 }
 
-/// The listeners of a node, gRPC first.
+/// The listeners of a peer or orderer, each with its container port, gRPC first.
 pub(crate) fn listeners(cx: &Context<'_>, role: Role, ordering: &Ordering) -> Vec<(Listener, u16)> {
     match role {
         Role::Peer => vec![
@@ -174,11 +178,11 @@ pub(crate) fn listeners(cx: &Context<'_>, role: Role, ordering: &Ordering) -> Ve
     }
 }
 
-/// The Service offers every port that the user wrote. Other listeners with such a port move to the
-/// next free one.
+/// The container ports and the Service ports for these listeners. The Service also offers each port
+/// in `written`; an auxiliary listener whose usual port is taken that way gets the next free one.
 pub(crate) fn ports(
     listeners: Vec<(Listener, u16)>,
-    written: &[Written<'_>],
+    written: &[ListenerAddress<'_>],
 ) -> (Vec<Port>, Vec<ServicePort>) {
     let Some(((grpc, port), auxiliary)) = listeners.split_first() else {
         return (Vec::new(), Vec::new());
@@ -242,10 +246,10 @@ mod tests {
         let consenters = address(8059);
         let outside = HostPort::new("192.0.2.1", 30000);
         let written = [
-            Written::new(&outside, Listener::Grpc),
-            Written::new(&clients, Listener::Grpc),
-            Written::new(&usual, Listener::Grpc),
-            Written::new(&consenters, Listener::Cluster),
+            ListenerAddress::new(&outside, Listener::Grpc),
+            ListenerAddress::new(&clients, Listener::Grpc),
+            ListenerAddress::new(&usual, Listener::Grpc),
+            ListenerAddress::new(&consenters, Listener::Cluster),
         ];
         let listeners = vec![
             (Listener::Grpc, 7050),

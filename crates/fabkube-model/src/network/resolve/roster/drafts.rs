@@ -13,8 +13,10 @@ use crate::network::{
 pub(crate) struct OrgDraft {
     pub id: OrgId,
     pub kind: OrgKind,
+    /// The org's name in Kubernetes, from which the names of its objects are derived.
     pub name: String,
     pub namespace: String,
+    /// The org's `Name` in crypto-config.yaml, or else the first label of its Domain.
     pub short_name: String,
     pub domain: String,
     pub msp_id: String,
@@ -22,13 +24,14 @@ pub(crate) struct OrgDraft {
     pub ca: CertificateAuthority,
     pub users: Vec<User>,
     pub nodes: Vec<NodeDraft>,
-    /// The bootstrap node, from which gossip starts.
+    /// The org's bootstrap node, from which gossip starts; `None` if the org has no nodes.
     pub bootstrap: Option<NodeId>,
+    /// Where crypto-config.yaml has the org's Name, or else its Domain.
     pub place: Place,
 }
 
 impl OrgDraft {
-    /// The role of its nodes.
+    /// The role of the org's nodes: orderer or peer.
     pub(crate) fn role(&self) -> Role {
         match self.kind {
             OrgKind::Orderer => Role::Orderer,
@@ -36,17 +39,17 @@ impl OrgDraft {
         }
     }
 
-    /// Whether this project runs peers for it.
+    /// Whether this project runs peers for the org.
     pub(crate) fn has_peers(&self) -> bool {
         self.kind == OrgKind::Peer && !self.nodes.is_empty()
     }
 
-    /// Whether this project runs orderers for it.
+    /// Whether this project runs orderers for the org.
     pub(crate) fn has_orderers(&self) -> bool {
         self.kind == OrgKind::Orderer && !self.nodes.is_empty()
     }
 
-    /// Its orderer with a common name.
+    /// The org's orderer with this common name, if it has one.
     pub(crate) fn orderer(&self, common_name: &str) -> Option<NodeId> {
         self.nodes
             .iter()
@@ -54,12 +57,13 @@ impl OrgDraft {
             .map(|node| node.id)
     }
 
-    /// Its folder in cryptogen's tree, as the lock file writes it.
+    /// The org's folder in cryptogen's tree, as the lock file writes it:
+    /// `peerOrganizations/example.com`.
     pub(crate) fn folder(&self) -> String {
         lock::key(&self.kind.dir(&self.domain))
     }
 
-    /// The name of the Service for all its nodes.
+    /// The name of the Service for all nodes of the org.
     pub(crate) fn service(&self) -> String {
         match self.kind {
             OrgKind::Orderer => names::orderers(&self.name),
@@ -80,7 +84,7 @@ impl OrgDraft {
             .map(|node| node.id)
     }
 
-    /// The bootstrap node.
+    /// The org's bootstrap node, from which gossip starts; `None` if the org has no nodes.
     pub(crate) fn bootstrap(&self) -> Option<&NodeDraft> {
         self.bootstrap.and_then(|id| self.nodes.get(id.index()))
     }
@@ -93,8 +97,9 @@ impl OrgDraft {
             .any(|known| known.eq_ignore_ascii_case(name))
     }
 
-    /// Checks the name of a per-org object. An invalid name of the org itself is already reported.
-    pub(crate) fn check_name_of(&self, cx: &Context<'_>, what: &str, name: &str, limit: usize) {
+    /// Reports the `name` of one of the org's objects if it is invalid or longer than `limit`. Does
+    /// nothing if the org's own name is invalid, because that is already reported.
+    pub(crate) fn check_object_name(&self, cx: &Context<'_>, what: &str, name: &str, limit: usize) {
         if names::check_label(&self.name, names::LABEL_LIMIT).is_err() {
             return;
         }
@@ -108,14 +113,14 @@ impl OrgDraft {
         }
     }
 
-    /// Where its name is set: in values.yaml, or else in crypto-config.yaml.
+    /// Where the org's name is set: in values.yaml, or else in crypto-config.yaml.
     fn place_of_name<'a>(&'a self, cx: &'a Context<'_>) -> &'a Place {
         let settings = cx.inputs.values.settings.orgs.get(&self.domain);
         let name = settings.map(|org| &org.name).filter(|name| given(name));
         name.map_or(&self.place, |name| &name.place)
     }
 
-    /// Its key in the lock file.
+    /// The org's key among the deployed orgs in the lock file, built from its namespace and name.
     pub(crate) fn deployed_key(&self) -> String {
         Lock::deployed_key(&self.namespace, &self.name)
     }
@@ -126,15 +131,18 @@ impl OrgDraft {
 pub(crate) struct NodeDraft {
     pub id: NodeId,
     pub role: Role,
+    /// The node's name in Kubernetes: that of its StatefulSet and its Service.
     pub name: String,
-    /// The namespace of its org.
+    /// The namespace of the node's org.
     pub namespace: String,
-    /// As written; empty if only a CommonName is set.
+    /// The node's `Hostname` from crypto-config.yaml; empty if only a `CommonName` is set.
     pub hostname: String,
     pub common_name: String,
     pub key_algorithm: KeyAlgorithm,
-    /// As in cryptogen: the CN, the hostname, then the user's SANS.
+    /// The subject alternative names that cryptogen would write into the node's TLS certificate:
+    /// the common name, the hostname, then the user's `SANS`.
     pub cryptogen_sans: Vec<String>,
+    /// Whether `Specs` or `Template` of crypto-config.yaml defines the node.
     pub from: Source,
     pub place: Place,
 }

@@ -8,7 +8,8 @@ pub(super) struct Fault {
     pub help: String,
 }
 
-/// Fills a template. `fields` are the allowed names with their values.
+/// Fills in the fields of a Go template. `fields` are the allowed names with their values. Fails on
+/// an unknown field or an unclosed `{{`.
 pub(super) fn fill(template: &str, fields: &[(&str, &str)]) -> Result<String, Fault> {
     let mut filled = String::new();
     let mut rest = template;

@@ -16,13 +16,17 @@ use placement::Placement;
 /// All orgs of crypto-config.yaml.
 #[derive(Debug)]
 pub(super) struct Roster<'a> {
+    /// The rule that gives each org its namespace.
     pub placement: Placement<'a>,
-    /// Ordering orgs first.
+    /// All valid orgs, ordering orgs first, indexed by their `OrgId`.
     pub orgs: Vec<OrgDraft>,
+    /// Whether `orgs` has all orgs and nodes of crypto-config.yaml, or invalid ones were left out.
     pub known: Known,
 }
 
 impl<'a> Roster<'a> {
+    /// Expands the orgs and nodes of crypto-config.yaml, chooses their namespaces, and reports
+    /// problems.
     pub(super) fn new(cx: &Context<'a>) -> Self {
         let placement = Placement::new(cx);
         let (orgs, known) = orgs::expand(cx, &placement);

@@ -33,6 +33,8 @@ impl OrgExpander<'_> {
             })
     }
 
+    /// The org's name in Kubernetes: from values.yaml, or else from its Name. An ordering org gets
+    /// the suffix `-orderer` if a peer org in its namespace has that name. Reports an invalid name.
     pub(super) fn org_name(&self, short_name: &str) -> String {
         let domain = &self.spec.domain.value;
         let (mut name, place) = match self.wanted_name(self.spec) {
@@ -54,7 +56,7 @@ impl OrgExpander<'_> {
     }
 }
 
-/// Its Name, or the first label of its Domain.
+/// An org's `Name` in crypto-config.yaml, or else the first label of its Domain.
 pub(super) fn short_name(spec: &OrgSpec) -> &str {
     match spec.name.value.as_str() {
         "" => spec.domain.split('.').next().unwrap_or_default(),

@@ -2,7 +2,7 @@
 
 use super::drafts::{NodeDraft, OrgDraft, Source};
 use super::go_template;
-use super::orgs::{OrgExpander, bad_template, check_file_name, ignored};
+use super::orgs::{OrgExpander, bad_template, check_file_name, report_ignored};
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::crypto_config::NodeSpec;
 use crate::input::{given, given_or, place_or};
@@ -10,7 +10,8 @@ use crate::network::{KeyAlgorithm, NodeId, names};
 use crate::yaml::Spanned;
 
 impl OrgExpander<'_> {
-    /// Adds the nodes of Specs first, then those of Template.
+    /// Adds the org's nodes from crypto-config.yaml: first those of `Specs`, then those of
+    /// `Template`. Reports and leaves out unnamed nodes and duplicates.
     pub(super) fn add_nodes(&self, org: &mut OrgDraft) {
         let spec = &self.spec.value;
         for node in &spec.specs {
@@ -19,7 +20,7 @@ impl OrgExpander<'_> {
                 let what = format!("`{key}` of a node");
                 let help =
                     "set it in the `CA:` section of the org, which applies to all its certificates";
-                ignored(self.cx, &what, help, &value.place);
+                report_ignored(self.cx, &what, help, &value.place);
             }
             self.add_node(org, node, Source::Specs, place);
         }

@@ -14,12 +14,14 @@ use crate::network::{
 };
 use crate::yaml::Spanned;
 
-/// Whether all orgs and nodes of crypto-config.yaml are valid.
+/// Whether the roster has all orgs and nodes of crypto-config.yaml. If not, references to them in
+/// other files cannot be checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Known {
+    /// No org or node was left out.
     All,
-    /// Some were left out after a reported problem.
-    Some,
+    /// Some orgs or nodes were left out after a reported problem.
+    Incomplete,
 }
 
 /// Problems that leave out an org or a node.
@@ -33,11 +35,12 @@ const LEFT_OUT: &[Code] = &[
     Code::InvalidNameTemplate,
 ];
 
-/// More than any real network has. A larger number is a typo and would take minutes to generate.
+/// The highest `Count` of nodes or users, more than any real network has. A larger number is a typo
+/// and would take minutes to generate.
 const MOST_NODES: i64 = 1000;
 
-/// All valid orgs, ordering orgs first. If some were left out, references to orgs and nodes in
-/// other files cannot be checked.
+/// Expands the orgs of crypto-config.yaml, ordering orgs first, and reports problems. Also returns
+/// whether invalid orgs or nodes were left out.
 pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Known) {
     let crypto = &cx.inputs.crypto_config;
     let before = cx.mark();
@@ -77,13 +80,22 @@ pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDra
     }
     let errors = cx.errors_since(before);
     let left_out = errors.iter().any(|code| LEFT_OUT.contains(code));
-    (orgs, if left_out { Known::Some } else { Known::All })
+    (
+        orgs,
+        if left_out {
+            Known::Incomplete
+        } else {
+            Known::All
+        },
+    )
 }
 
+/// Expands one org of crypto-config.yaml into an [`OrgDraft`], with its CA, users and nodes.
 pub(super) struct OrgExpander<'a> {
     pub(super) cx: &'a Context<'a>,
     pub(super) placement: &'a Placement<'a>,
     pub(super) kind: OrgKind,
+    /// The org's entry in crypto-config.yaml.
     pub(super) spec: &'a Spanned<OrgSpec>,
     pub(super) id: OrgId,
 }
@@ -151,12 +163,14 @@ impl OrgExpander<'_> {
         Some(org)
     }
 
-    /// The line of its Name or Domain, which is clearer than the dash of the list.
+    /// The place of the org for problems: the line of its Name or Domain, which is clearer than the
+    /// dash of the list.
     pub(super) fn place(&self) -> &Place {
         place_or(&self.spec.name, &self.spec.domain.place)
     }
 
-    /// The roles that all channels of the org understand.
+    /// The org's NodeOUs: off unless `EnableNodeOUs` is set, and otherwise the roles that all
+    /// channels of the org understand.
     fn node_ous(&self) -> NodeOus {
         let spec = &self.spec.value;
         let dir = self.kind.dir(&spec.domain);
@@ -178,7 +192,7 @@ impl OrgExpander<'_> {
         )?;
         for san in &ca.sans {
             let help = "remove it: cryptogen adds no SANS to the certificate of a CA";
-            ignored(self.cx, "`SANS` of a CA", help, &san.place);
+            report_ignored(self.cx, "`SANS` of a CA", help, &san.place);
         }
         let key_algorithm = self.key_algorithm(&ca.public_key_algorithm);
         let subject = Subject {
@@ -197,6 +211,8 @@ impl OrgExpander<'_> {
         })
     }
 
+    /// Reads a `Count` of nodes or users; 0 if it is negative or too large. Reports one that is too
+    /// large.
     pub(super) fn count(&self, count: &Spanned<i64>, key: &str) -> i64 {
         if count.value > MOST_NODES {
             let message = format!("`{key}` is {count}, but fabkube allows at most {MOST_NODES}");
@@ -208,6 +224,8 @@ impl OrgExpander<'_> {
         count.value.max(0)
     }
 
+    /// Fills in a `CommonName` template, by default `{{.Hostname}}.{{.Domain}}`; `None` if the
+    /// template is invalid, which is reported.
     pub(super) fn common_name(&self, pattern: &Spanned<String>, hostname: &str) -> Option<String> {
         let text = given_or(pattern, "{{.Hostname}}.{{.Domain}}");
         let fields = [
@@ -224,7 +242,8 @@ impl OrgExpander<'_> {
         }
     }
 
-    /// Only Fabric 3 reads it; earlier versions always generate ECDSA keys.
+    /// Reads a `PublicKeyAlgorithm`; ECDSA by default. Reports an unknown one. Before Fabric 3,
+    /// keys are always ECDSA, and any other value is reported as ignored.
     pub(super) fn key_algorithm(&self, wanted: &Spanned<String>) -> KeyAlgorithm {
         let is_read = self.cx.version.major >= 3;
         match wanted.value.as_str() {
@@ -243,7 +262,7 @@ impl OrgExpander<'_> {
                      Ed25519 keys, use Fabric 3: `fabric: {{version: 3.1}}` in values.yaml"
                 );
                 let what = format!("`PublicKeyAlgorithm: {other}`");
-                ignored(self.cx, &what, &why, &wanted.place);
+                report_ignored(self.cx, &what, &why, &wanted.place);
             }
         }
         KeyAlgorithm::Ecdsa
@@ -251,17 +270,18 @@ impl OrgExpander<'_> {
 }
 
 /// Reports a setting that cryptogen silently ignores.
-pub(super) fn ignored(cx: &Context<'_>, what: &str, why: &str, place: &Place) {
+pub(super) fn report_ignored(cx: &Context<'_>, what: &str, why: &str, place: &Place) {
     let message = format!("{what} has no effect");
     cx.report_at(Code::IgnoredKey, place, message, why);
 }
 
+/// Reports a name in crypto-config.yaml with an invalid Go template or an unfilled placeholder.
 pub(super) fn bad_template(cx: &Context<'_>, Fault { reason, help }: Fault, place: &Place) {
     cx.report_at(Code::InvalidNameTemplate, place, reason, help);
 }
 
 /// Checks a name that is used for a folder and in certificates: it must be ASCII and stay inside
-/// its parent folder.
+/// its parent folder. Otherwise, reports it and returns `None`.
 pub(super) fn check_file_name(
     cx: &Context<'_>,
     name: &str,

@@ -10,17 +10,18 @@ use crate::network::{AffinityNamespaces, names};
 use crate::words::names_or;
 use crate::yaml::{Ordered, Spanned, VariantName};
 
-/// The namespaces of the orgs.
+/// The rule that gives each org its namespace.
 #[derive(Debug)]
 pub(crate) enum Placement<'a> {
-    /// One for all orgs.
+    /// One namespace, with this name, for all orgs.
     Single(String),
-    /// One for each org, by its Name or Domain. An org that is not listed gets a namespace with its
-    /// own name.
+    /// One namespace for each org. The map has the namespaces by the org's Name or Domain. An org
+    /// that is not listed gets a namespace with its own name.
     PerOrg(&'a Ordered<Spanned<String>>),
 }
 
-/// The namespaces in which an orderer finds the others.
+/// The namespaces in which an orderer's anti-affinity looks for other orderers: all if each org has
+/// its own, or else only the orderer's.
 pub(crate) fn reach_of_orderers(cx: &Context<'_>) -> AffinityNamespaces {
     if are_per_org(cx) {
         AffinityNamespaces::Cluster
@@ -35,7 +36,8 @@ fn are_per_org(cx: &Context<'_>) -> bool {
 }
 
 impl<'a> Placement<'a> {
-    /// Reads `namespaces` of values.yaml and `-n`.
+    /// Reads `namespaces` of values.yaml and the option `-n`, and reports invalid names and
+    /// conflicting settings.
     pub(crate) fn new(cx: &Context<'a>) -> Self {
         let NamespaceSettings {
             partners: _,

@@ -1,6 +1,6 @@
 //! The users of an org: those of cryptogen, and the named ones of values.yaml.
 
-use super::orgs::{OrgExpander, check_file_name, ignored};
+use super::orgs::{OrgExpander, check_file_name, report_ignored};
 use crate::diag::Code;
 use crate::input::choices::UserRole;
 use crate::input::given;
@@ -10,6 +10,8 @@ use crate::network::{KeyAlgorithm, NamedUser, NodeOus, OrgKind, User, names};
 use crate::yaml::Spanned;
 
 impl OrgExpander<'_> {
+    /// The org's users: `User1` to `UserN` of a peer org, the named users of values.yaml, and
+    /// `Admin` last. Reports invalid and duplicate names.
     pub(super) fn users(&self, node_ous: NodeOus) -> Vec<User> {
         let users = &self.spec.users;
         let domain = &self.spec.domain.value;
@@ -28,7 +30,7 @@ impl OrgExpander<'_> {
             all.extend((1..=count).map(|i| user(&format!("User{i}"), algorithm)));
         } else if users.count.value > 0 {
             let why = "remove it: cryptogen generates only an Admin for an ordering org";
-            ignored(
+            report_ignored(
                 self.cx,
                 "`Users` of an ordering org",
                 why,

@@ -1,5 +1,5 @@
-//! Finds the channels: those of network.yaml, or one for each suitable profile. `profile` builds
-//! their configuration.
+//! Finds the channels: those of network.yaml, or one for each suitable profile.
+//! `resolve::channels` builds their configuration.
 
 use super::names::{DEFAULT_CHANNEL, Names, channel_name};
 use super::system_channel::{SystemChannel, system_channel, wanted_system_channel};
@@ -21,18 +21,21 @@ pub(crate) struct Wanted<'a> {
     pub profile_name: String,
     pub profile: &'a Spanned<Profile>,
     pub created_by: CreatedBy,
-    /// The local orgs whose peers join, if the user lists them.
+    /// The names of our orgs whose peers join, from the channel's `orgs` in network.yaml; `None`
+    /// means all our peer orgs in the profile.
     pub members: Option<&'a [Spanned<String>]>,
+    /// Where the channel is named: in network.yaml, or else by its profile in configtx.yaml.
     pub place: Place,
 }
 
 impl Wanted<'_> {
-    /// See [`orderer_type`].
+    /// The `OrdererType` of the channel's profile, by default `solo`; `None` if the profile has no
+    /// Orderer section.
     pub(crate) fn orderer_type(&self) -> Option<&str> {
         orderer_type(self.profile)
     }
 
-    /// The enabled capabilities of all its sections.
+    /// The enabled capabilities in all sections of the channel's profile, each with its level.
     pub(crate) fn capabilities(&self) -> impl Iterator<Item = (Level, &str)> {
         let profile = self.profile;
         let channel = profile.capabilities.iter().map(|map| (Level::Channel, map));
@@ -63,7 +66,7 @@ pub(super) fn orderer_type(profile: &Profile) -> Option<&str> {
 /// The channels that the files define.
 #[derive(Default)]
 pub(crate) struct WantedChannels<'a> {
-    /// In the files' order, the system channel first.
+    /// The channels that have a profile, in the files' order, the system channel first.
     pub list: Vec<Wanted<'a>>,
     /// The channels of other companies, which have an imported block instead of a profile.
     pub followed: Vec<&'a Spanned<ChannelEntry>>,
@@ -129,7 +132,9 @@ impl<'a> WantedChannels<'a> {
     }
 }
 
-/// A profile that was lost or misspelt must not turn one of our own channels into a followed one.
+/// Whether a channel of network.yaml is followed: it has an imported block, and neither names a
+/// profile nor has the name of one. A profile that was lost or misspelt must not turn one of our
+/// own channels into a followed one.
 pub(super) fn is_followed(entry: &ChannelEntry, configtx: &ConfigTx, lock: &Lock) -> bool {
     entry.profile.is_none()
         && configtx.profiles.get(&entry.name).is_none()
@@ -137,6 +142,7 @@ pub(super) fn is_followed(entry: &ChannelEntry, configtx: &ConfigTx, lock: &Lock
         && lock.imported(&entry.name).is_some()
 }
 
+/// Whether a profile can define a system channel: it has `Orderer` and `Consortiums`.
 pub(super) fn is_system_channel(profile: &Profile) -> bool {
     profile.orderer.is_some() && profile.consortiums.is_some()
 }
@@ -145,9 +151,9 @@ fn is_application_channel(profile: &Profile) -> bool {
     profile.application.is_some() && profile.orderer.is_some() && profile.consortiums.is_none()
 }
 
-/// Whether it is an application channel that needs no system channel. Files for Fabric 1 may have
-/// an unused Orderer section in a channel's profile: such a profile has a Consortium and no
-/// policies.
+/// Whether a profile defines an application channel that needs no system channel. Files for Fabric
+/// 1 may have an unused Orderer section in a channel's profile: such a profile has a Consortium and
+/// no policies.
 pub(super) fn is_standalone_channel(profile: &Profile) -> bool {
     let has_policies = profile
         .policies
@@ -160,12 +166,12 @@ fn has_consortium(profile: &Profile) -> bool {
     given_text(&profile.consortium).is_some()
 }
 
-/// Whether orderers can create it through a system channel.
+/// Whether orderers can create a profile's channel through a system channel.
 fn is_created_channel(profile: &Profile) -> bool {
     profile.application.is_some() && has_consortium(profile)
 }
 
-/// Whether only a system channel can create it.
+/// Whether a profile's channel can only be created through a system channel.
 pub(super) fn needs_system_channel(profile: &Profile) -> bool {
     created_by(profile, None) == CreatedBy::Transaction
 }
@@ -313,7 +319,7 @@ fn from_profiles<'a>(
         let genesis_profile = system.map(|system| system.profile.as_str());
         let names = Names {
             channels: &channels,
-            unnamed: &unnamed,
+            invalid_profile_names: &unnamed,
             genesis_profile,
         };
         problems.push(names.problem(lock));
@@ -321,7 +327,7 @@ fn from_profiles<'a>(
     channels
 }
 
-/// Reports an invalid channel name, and suggests a similar one that is valid.
+/// The problem for an invalid channel name. Its help suggests a similar name that is valid.
 pub(super) fn bad_name(name: &str, reason: &str, place: &Place) -> Problem {
     let slug = name.to_ascii_lowercase().replace(['_', ' '], "-");
     let problem = Problem::new(
@@ -337,7 +343,8 @@ pub(super) fn bad_name(name: &str, reason: &str, place: &Place) -> Problem {
     })
 }
 
-/// `key` is the setting that names the profile.
+/// The problem for a channel whose profile is not in configtx.yaml. `key` is the setting that names
+/// the profile.
 pub(super) fn unknown_profile(
     channel: &Spanned<String>,
     key: &str,

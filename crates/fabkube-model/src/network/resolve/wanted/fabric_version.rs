@@ -1,5 +1,5 @@
 //! Chooses the Fabric version: the one that the user set, or one that fits the files.
-//! `network::versions` has the data.
+//! `network::fabric::versions` has the data.
 
 use super::{Wanted, WantedChannels};
 use crate::diag::{Code, Place, Problems};
@@ -9,7 +9,8 @@ use crate::network::fabric::versions;
 use crate::network::{CreatedBy, FabricVersion};
 use crate::yaml::Spanned;
 
-/// The version as the user wrote it; empty if it is not set.
+/// The Fabric version as the user wrote it, in `--fabric-version` or else in values.yaml; empty if
+/// it is not set.
 pub(crate) fn wanted(inputs: &Inputs) -> Spanned<String> {
     match &inputs.fabric_version {
         Some(version) => Spanned::new(
@@ -20,8 +21,8 @@ pub(crate) fn wanted(inputs: &Inputs) -> Spanned<String> {
     }
 }
 
-/// The version that the user set. If it is missing or invalid, one that fits the files, to avoid
-/// misleading problems.
+/// The Fabric version that the user set. If it is missing or invalid, one that fits the files, to
+/// avoid misleading problems. Reports an invalid version.
 pub(crate) fn version(
     inputs: &Inputs,
     channels: &WantedChannels<'_>,
@@ -36,7 +37,8 @@ pub(crate) fn version(
     inferred(inputs, channels).version
 }
 
-/// Why the files imply their version, as the end of a sentence; `None` if the user has set one.
+/// Why the files imply their Fabric version, as the end of a sentence; `None` if the user has set a
+/// version.
 pub(crate) fn inferred_version_reason(
     inputs: &Inputs,
     channels: &WantedChannels<'_>,
@@ -44,8 +46,8 @@ pub(crate) fn inferred_version_reason(
     (!given(&wanted(inputs))).then(|| inferred(inputs, channels).reason)
 }
 
-/// Parses a version; `None`, and a problem, if it is invalid. Patch releases that are newer than
-/// this fabkube are accepted.
+/// Parses a Fabric version; `None`, and a problem, if it is invalid. A patch release that is newer
+/// than this fabkube is reported, but accepted.
 pub fn named_version(wanted: &Spanned<String>, problems: &mut Problems) -> Option<FabricVersion> {
     match wanted.parse::<FabricVersion>() {
         Ok(version) => {

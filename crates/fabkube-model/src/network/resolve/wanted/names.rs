@@ -30,9 +30,10 @@ pub(super) fn channel_name(profile: &str) -> String {
 
 /// Channel names that fabkube chose, because the names of the profiles are not valid for channels.
 pub(super) struct Names<'a> {
+    /// All channels that were derived from profiles, with their names.
     pub channels: &'a [Wanted<'a>],
-    /// The profiles whose names are not valid for channels.
-    pub unnamed: &'a [&'a Spanned<String>],
+    /// The names of the profiles that are not valid as channel names.
+    pub invalid_profile_names: &'a [&'a Spanned<String>],
     /// The profile of the system channel, if there is one.
     pub genesis_profile: Option<&'a str>,
 }
@@ -76,7 +77,10 @@ impl Names<'_> {
             );
             Problem::new(Code::GuessedChannelName, self.chosen()).help(help)
         };
-        let places = self.unnamed.iter().map(|name| name.place.clone());
+        let places = self
+            .invalid_profile_names
+            .iter()
+            .map(|name| name.place.clone());
         problem.at_all(places)
     }
 
@@ -100,7 +104,11 @@ impl Names<'_> {
         let mut chosen = Vec::new();
         for channel in self.channels {
             let profile = &channel.profile_name;
-            if self.unnamed.iter().any(|name| name.value == *profile) {
+            if self
+                .invalid_profile_names
+                .iter()
+                .any(|name| name.value == *profile)
+            {
                 chosen.push(format!(
                     "the profile `{profile}` becomes the channel `{}`",
                     channel.name

@@ -46,8 +46,8 @@ impl RequiredFeatures {
         Self(asked)
     }
 
-    /// Help for the user: the version that supports everything, or two features that exclude each
-    /// other.
+    /// The help for an unsupported feature. It names the Fabric version that supports everything in
+    /// the files, or else two features that exclude each other.
     pub(crate) fn remedy(&self) -> String {
         let spans: Vec<Span> = self.0.iter().map(|(_, span)| *span).collect();
         if let Some(version) = versions::with_all(&spans) {
@@ -82,7 +82,7 @@ impl RequiredFeatures {
     }
 }
 
-/// The keys in configtx.yaml that only some versions know.
+/// The keys that configtx.yaml uses and only some Fabric versions know, each with its place.
 pub(crate) fn keys_of_versions(configtx: &ConfigTx) -> Vec<(&'static str, &Place)> {
     let mut found: Vec<(&'static str, &Place)> = Vec::new();
     for orderer in configtx.orderers() {

@@ -18,12 +18,13 @@ const DEFAULT_SYSTEM_CHANNEL: &str = "testchainid";
 
 /// A system channel that the files define.
 pub(super) struct SystemChannel<'a> {
+    /// The name of the system channel's profile in configtx.yaml.
     pub profile: &'a Spanned<String>,
     name: Option<&'a Spanned<String>>,
 }
 
-/// The system channel: that of `genesisProfile`, or of a profile with Consortiums if no other
-/// channel works without one.
+/// Finds the system channel: that of `genesisProfile`, or of a profile with `Consortiums` if no
+/// other channel works without one. `None` if the network has no system channel.
 pub(super) fn system_channel<'a>(
     inputs: &'a Inputs,
     lock: &Lock,
@@ -104,6 +105,8 @@ fn count_orderers(crypto_config: &CryptoConfig) -> usize {
         .sum()
 }
 
+/// The system channel to build, named by `systemChannelID`, else by the lock file, else
+/// `testchainid`. `None` if its name is invalid or its profile is unknown, which is reported.
 pub(super) fn wanted_system_channel<'a>(
     system: &SystemChannel<'a>,
     configtx: &'a ConfigTx,

@@ -32,8 +32,8 @@ fn domains_by_namespace(orgs: &[Org]) -> BTreeMap<&str, Vec<&str>> {
     all
 }
 
-/// The pod of the Jobs in each namespace with orgs. `hosts` has the IP address of each host that DNS
-/// does not resolve.
+/// The pod template of the Jobs, by the name of each namespace with orgs. `hosts` has the IP
+/// address of each host that DNS does not resolve.
 pub(crate) fn job_pods(
     cx: &Context<'_>,
     orgs: &[Org],
@@ -52,7 +52,7 @@ fn job_pod(cx: &Context<'_>, domains: &[&str], hosts: &BTreeMap<String, String>)
         hosts: Some(hosts),
         ..pod::Base::new(labels, image)
     };
-    let mut template = pod::template(cx, &cx.inputs.values.pod_for(domains, "jobs"), base);
+    let mut template = pod::template(cx, &cx.inputs.values.agent_pod(domains, "jobs"), base);
     // A Job has only one pod.
     template.pod.topology_spread_constraints.clear();
     for (key, value) in WITHOUT_MESH {
@@ -62,7 +62,8 @@ fn job_pod(cx: &Context<'_>, domains: &[&str], hosts: &BTreeMap<String, String>)
     template
 }
 
-/// Everything that runs fabkube in the cluster.
+/// Reads the settings of the agents (Jobs, operator and backups) and fabkube's own image from
+/// values.yaml, and reports invalid ones.
 pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
     let all = &cx.inputs.values.settings;
     let image = &all.fabkube.image;
@@ -106,7 +107,7 @@ pub(crate) fn settings(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
             Some(image) if enabled.value => Some(operator(cx, orgs, image)),
             _ => None,
         },
-        allowed: all
+        allowed_changes: all
             .operator
             .allow
             .iter()
@@ -139,7 +140,7 @@ fn operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
     let name = names::operator(&cx.network);
     let mut workloads = BTreeMap::new();
     for (namespace, domains) in domains_by_namespace(orgs) {
-        let settings = cx.inputs.values.pod_for(&domains, names::OPERATOR);
+        let settings = cx.inputs.values.agent_pod(&domains, names::OPERATOR);
         let base = pod::Base::new(labels.clone(), image.clone());
         let mut workload = pod::workload(cx, &name, namespace, &settings, base);
         workload.template.pod.topology_spread_constraints.clear();
@@ -187,7 +188,8 @@ fn backups(cx: &Context<'_>, given: &BackupSettings) -> BackupConfig {
     }
 }
 
-/// Checks the number of fields, and the highest value of each. Kubernetes checks the rest.
+/// Whether a cron schedule has five fields and no number that is too high. Kubernetes checks the
+/// rest.
 fn is_cron(schedule: &str) -> bool {
     let fields: Vec<_> = schedule.split_whitespace().collect();
     let limits = [59, 23, 31, 12, 6];

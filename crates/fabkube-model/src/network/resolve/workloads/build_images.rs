@@ -8,8 +8,8 @@ use crate::network::{EnvVar, Overrides};
 use crate::yaml::Value;
 use std::collections::BTreeMap;
 
-/// A peer's images by their key under `chaincode` in core.yaml. The user's own images in `config`
-/// get the registry, too.
+/// The images with which a peer's Docker builds and runs chaincodes, by their key under `chaincode`
+/// in core.yaml. Also adds the registry to the user's own images in `config`.
 pub(super) fn build_images(
     cx: &Context<'_>,
     own: &Overrides,

@@ -23,13 +23,13 @@ pub(crate) fn cli(cx: &Context<'_>, plan: &NetworkLayout<'_>, org: &OrgDraft) ->
     }
     cx.check_log_spec(&own.log_spec);
     let name = names::cli(&org.name);
-    org.check_name_of(cx, "CLI pod", &name, names::STATEFUL_SET_LIMIT);
+    org.check_object_name(cx, "CLI pod", &name, names::STATEFUL_SET_LIMIT);
     let labels = names::labels(&cx.network, "fabric-cli", "cli", Some(&org.name));
     let base = pod::Base {
         hosts: Some(&plan.external.hosts),
         ..pod::Base::new(labels, image(cx, &own))
     };
-    let of_pod = cx.inputs.values.pod_of(&org.domain, "cli");
+    let of_pod = cx.inputs.values.org_pod(&org.domain, "cli");
     Some(CliPod {
         workload: pod::workload(cx, &name, &org.namespace, &of_pod, base),
         roots_secret: names::cli_roots(&name),
@@ -134,8 +134,9 @@ fn env(
     all
 }
 
-/// The address of every node of every org, and the root of its certificate. The kind comes before
-/// the name, so that no name leads to another variable of the pod.
+/// The shell script `endpoints.sh`, which exports each org's MSP ID and root certificate and each
+/// node's address. A variable's kind comes before the name, so that no name leads to another
+/// variable of the pod.
 fn endpoints(plan: &NetworkLayout<'_>, own: &OrgDraft) -> String {
     let orgs = &plan.roster.orgs;
     let of_orgs = VariableNames::of(orgs.iter().map(|org| org.name.as_str()));
@@ -197,7 +198,8 @@ fn word(name: &str) -> String {
     name.to_uppercase().replace('-', "_")
 }
 
-/// The address at which an orderer joins channels.
+/// The `host:port` of an orderer's admin listener, at which it is told to join channels; `None` if
+/// the node has none.
 fn admin_address(endpoint: &ClusterEndpoint) -> Option<String> {
     let admin = ServicePort::to(Listener::Admin, &endpoint.service_ports)?;
     Some(format!("{}:{admin}", endpoint.host))

@@ -25,14 +25,14 @@ pub(super) struct Common<'a> {
 
 /// The additional data for the variables of peers.
 pub(super) struct Peer<'a> {
-    /// Its `host:port`.
+    /// The peer's `host:port` in the cluster.
     pub address: &'a str,
     /// The `host:port` that other orgs dial.
     pub external: &'a str,
-    /// The host that gossip starts from.
+    /// The host of the org's bootstrap peer, from which gossip starts.
     pub bootstrap: &'a str,
-    /// The port of its Service for chaincodes.
-    pub chaincode: u16,
+    /// The port of the peer's Service to which chaincodes connect.
+    pub chaincode_port: u16,
     pub database: &'a StateDatabase,
     pub runtime: &'a ChaincodeRuntime,
 }
@@ -57,7 +57,7 @@ impl Env {
     }
 }
 
-/// A peer's variables.
+/// The environment variables that fabkube sets for a peer.
 pub(super) fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
     let Common { cx, draft, .. } = *common;
     let data = PATHS.peer_data;
@@ -71,7 +71,7 @@ pub(super) fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
         }
         Some(DockerHost::Pod(_) | DockerHost::Org) | None => {
             let host = cx.service_fqdn(&draft.name, &draft.namespace);
-            format!("{host}:{}", peer.chaincode)
+            format!("{host}:{}", peer.chaincode_port)
         }
     };
     env.set("CORE_PEER_ID", &draft.common_name);
@@ -118,7 +118,7 @@ pub(super) fn peer(common: &Common<'_>, peer: &Peer<'_>) -> Vec<EnvVar> {
     env.0
 }
 
-/// An orderer's variables.
+/// The environment variables that fabkube sets for an orderer.
 pub(super) fn orderer(common: &Common<'_>, ordering: &Ordering) -> Vec<EnvVar> {
     let certificate = tls_file("tls.crt");
     let key = tls_file("tls.key");
@@ -193,8 +193,9 @@ fn bootstrap(cx: &Context<'_>, ordering: &Ordering) -> Vec<EnvVar> {
     vec![EnvVar::plain(method, "file"), EnvVar::plain(file, block)]
 }
 
-/// The variables for mutual TLS. A node trusts the TLS CAs of its channels, but needs its own
-/// before it joins one. `own` can also ask for client certificates.
+/// The variables with which a node requires client certificates, if `mutualTls` or the user's `own`
+/// settings ask for that. Those that the user sets are left out. A node trusts the TLS CAs of its
+/// channels, but needs its own before it joins one.
 pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<EnvVar> {
     let ca = tls_file("ca.crt");
     let (required, roots, ca) = match role {
@@ -231,8 +232,9 @@ pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, own: &Overrides) -> Vec<E
     all
 }
 
-/// Bypasses a proxy that the platform injects, unless the user's `own` variables configure one. A
-/// list of the network's hosts would restart all nodes whenever an org joins.
+/// The variable `NO_PROXY=*`, which bypasses a proxy that the platform injects; `None` if the
+/// user's `own` variables configure a proxy. A list of the network's hosts would restart all nodes
+/// whenever an org joins.
 pub(super) fn no_proxy(own: &[EnvVar]) -> Option<EnvVar> {
     let mut names = own.iter().map(|variable| variable.name.to_uppercase());
     let is_configured = names.any(|name| name == "HTTPS_PROXY" || name == "NO_PROXY");

@@ -42,8 +42,9 @@ const SECTIONS: &[&str] = &[
     "version",
 ];
 
-/// Settings that users cannot change there, each with the help for those who try.
-const OWN: &[(&str, &str)] = &[
+/// The keys of fabric-ca-server-config.yaml that users cannot set, each with the help for those who
+/// try.
+const RESERVED_KEYS: &[(&str, &str)] = &[
     ("address", SERVED),
     (
         "bccsp",
@@ -101,7 +102,7 @@ pub(super) fn fabric_ca(
     let log_level = settings::choice(cx, &own.log_level, "Fabric CA log level");
     let user = user(cx, &own.user);
     let name = names::fabric_ca(&org.name);
-    org.check_name_of(cx, "Fabric CA", &name, names::STATEFUL_SET_LIMIT);
+    org.check_object_name(cx, "Fabric CA", &name, names::STATEFUL_SET_LIMIT);
     let labels = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
     let image = settings::image(cx, &own.image, cx.version.fabric_ca_tag());
     let base = pod::Base::new(labels, image);
@@ -110,7 +111,7 @@ pub(super) fn fabric_ca(
         (Listener::Https, port::FABRIC_CA),
         (Listener::Operations, port::OPERATIONS),
     ];
-    let of_pod = cx.inputs.values.pod_of(&org.domain, "ca");
+    let of_pod = cx.inputs.values.org_pod(&org.domain, "ca");
     let outside = exposure.and_then(|exposure| exposure.host.clone());
     let mut sans = sans(cx, &name, org);
     sans.extend(outside.clone().filter(|host| !sans.contains(host)));
@@ -151,13 +152,13 @@ fn sans(cx: &Context<'_>, name: &str, org: &OrgDraft) -> Vec<String> {
     ]
     .into_iter()
     .chain(in_cluster)
-    .chain(addresses::itself())
+    .chain(addresses::loopback_hosts())
     .collect()
 }
 
-/// The first user. The name must be valid for basic authentication and in the URL for
-/// `fabric-ca-client` (Go's `validUserinfo` in net/url, without `:` and `%`, which have a meaning
-/// there).
+/// Reads `ca.user`, the Fabric CA's first user. The name must be valid for basic authentication and
+/// in the URL for `fabric-ca-client` (Go's `validUserinfo` in net/url, without `:` and `%`, which
+/// have a meaning there).
 fn user(cx: &Context<'_>, user: &Spanned<String>) -> String {
     let invalid = user
         .chars()
@@ -170,10 +171,10 @@ fn user(cx: &Context<'_>, user: &Spanned<String>) -> String {
         let help = "use letters, digits, `-`, `_` and `.`";
         cx.report_at(Code::InvalidSetting, &user.place, message, help);
     }
-    settings::needed(cx, user, "ca.user")
+    settings::required(cx, user, "ca.user")
 }
 
-/// The server refuses a CA with such a key.
+/// Reports an org whose CAs would have Ed25519 keys, which the Fabric CA server refuses.
 fn check_key(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
     if org.ca.key_algorithm == KeyAlgorithm::Ed25519 {
         let message = format!(
@@ -187,7 +188,8 @@ fn check_key(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
     }
 }
 
-/// Checks the user's own settings for the file.
+/// Reports unknown and reserved keys in `ca.config`, the user's part of
+/// fabric-ca-server-config.yaml.
 fn check_config(cx: &Context<'_>, config: &FreeMap) {
     for (key, value) in config.iter() {
         let section = key.value.to_ascii_lowercase();
@@ -211,7 +213,7 @@ fn check_config(cx: &Context<'_>, config: &FreeMap) {
 }
 
 fn refuse_own(cx: &Context<'_>, path: &str, place: &Place) {
-    if let Some((_, remedy)) = OWN.iter().find(|(own, _)| *own == path) {
+    if let Some((_, remedy)) = RESERVED_KEYS.iter().find(|(own, _)| *own == path) {
         let message = format!("`{path}` of fabric-ca-server-config.yaml cannot be set here");
         cx.report_at(Code::ManagedSetting, place, message, *remedy);
     }

@@ -13,11 +13,12 @@ use crate::yaml::{Free, FreeMap, Value};
 pub(super) struct NodeConfig {
     /// The user's part of core.yaml or orderer.yaml.
     pub config: Value,
+    /// The environment variables that fabkube sets, without those that the user's file overrides.
     pub env: Vec<EnvVar>,
 }
 
-/// Checks the user's part of a node's file. Removes those variables of `env` that users may set in
-/// the file, if they do.
+/// Checks the user's part of core.yaml or orderer.yaml, and reports unknown and reserved keys.
+/// Returns it with `env`, minus the variables that it may override and does.
 pub(super) fn settings(
     cx: &Context<'_>,
     own: &FreeMap,
@@ -44,7 +45,7 @@ pub(super) fn settings(
 
 struct Checker<'a> {
     role: Role,
-    /// `None` if the keys of the version are not known.
+    /// The valid keys of the node's file; `None` if they are not known for this Fabric version.
     keys: Option<Keys>,
     env: Vec<EnvVar>,
     cx: &'a Context<'a>,
@@ -79,18 +80,19 @@ impl Checker<'_> {
 
     fn entry<'v>(&mut self, path: &mut Vec<&'v str>, place: &Place, value: &'v Free) {
         let variable = self.variable(path);
-        if own::yields(&variable) {
+        if own::is_overridable(&variable) {
             self.env.retain(|made| made.name != variable);
             return;
         }
-        let remedy = own::remedy(&variable, &self.env).or_else(|| own::from_secret(&variable));
+        let remedy =
+            own::remedy(&variable, &self.env).or_else(|| own::remedy_for_secret(&variable));
         if let Some(remedy) = remedy {
             let message = format!("`{}` of {} cannot be set here", path.join("."), self.file());
             self.cx
                 .report_at(Code::ManagedSetting, place, message, remedy);
             return;
         }
-        match (self.keys.as_ref().map(|keys| keys.fit(path)), value) {
+        match (self.keys.as_ref().map(|keys| keys.look_up(path)), value) {
             (Some(KeyMatch::Unknown), _) => self.unknown(path, place),
             (Some(KeyMatch::Section) | None, Free::Map(inner)) => self.map(path, inner),
             (Some(KeyMatch::Key) | None, _) | (Some(KeyMatch::Section), Free::Null) => {}

@@ -1,4 +1,5 @@
-//! The token with a node's signing key. Fabric does not read TLS keys from one.
+//! The hardware security module (HSM) token with a node's signing key. Fabric does not read TLS
+//! keys from one.
 
 use crate::diag::Code;
 use crate::input::given;
@@ -7,8 +8,8 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{EnvVar, Role};
 
-/// The variables for a node's token, if it has one. Fabric reads them only if core.yaml or
-/// orderer.yaml has their keys.
+/// The PKCS #11 variables for a node's HSM token; empty if `hsm` is not set. Reports incomplete
+/// settings. Fabric reads the variables only if core.yaml or orderer.yaml has their keys.
 pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar> {
     let HsmSettings {
         library,
@@ -43,9 +44,9 @@ pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar
     ]
 }
 
-/// The logging specification of a node with a token. Fabric logs the PIN with all other settings
-/// when it starts (`internal/peer/node/start.go`, `orderer/common/server/main.go`), and again at
-/// the level `debug` (`bccsp/pkcs11`).
+/// Extends the logging specification of a node with an HSM token, to keep the PIN out of the log.
+/// Fabric logs it with all other settings when it starts (`internal/peer/node/start.go`,
+/// `orderer/common/server/main.go`), and again at the level `debug` (`bccsp/pkcs11`).
 pub(super) fn log_spec(spec: &str, role: Role) -> String {
     let logger = match role {
         Role::Peer => "nodeCmd",

@@ -18,14 +18,15 @@ use crate::network::{
 };
 use crate::yaml::{Ordered, Spanned, VariantName};
 
-/// The labels of a node's time series, and the labels of its Service from which they come.
+/// Pairs of a label of a node's Service and the label of its time series that gets the value.
 const LABELS: [(&str, &str); 4] = [
     (PART_OF, "network"),
     ("org", "org"),
     (names::NODE_LABEL, "node"),
     (COMPONENT, "role"),
 ];
-/// Not `instance`, which Argo CD can replace on Services with the name of its application.
+/// The label with the network's name. `instance` is not used, because Argo CD can replace it on
+/// Services with the name of its application.
 const PART_OF: &str = "app.kubernetes.io/part-of";
 
 /// Grafana's limit for the uid of a dashboard.
@@ -70,7 +71,8 @@ fn check(cx: &Context<'_>) {
     }
 }
 
-/// The monitoring of the whole network.
+/// The network's PrometheusRule, dashboard and PromQL matchers. Reports contradictory `monitoring`
+/// settings.
 pub(crate) fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitoring {
     check(cx);
     let MonitoringSettings {
@@ -126,7 +128,8 @@ fn volumes(pods: &PodSet) -> MonitoredClaims {
     }
 }
 
-/// The monitoring of an org: its nodes with their Service, and its Fabric CA.
+/// The ServiceMonitor for an org's nodes, and the alert rules for them and its Fabric CA, as far as
+/// they are enabled.
 pub(crate) fn of_org(
     cx: &Context<'_>,
     org: &OrgDraft,
@@ -172,20 +175,21 @@ pub(crate) fn of_org(
     }
 }
 
-/// The ServiceMonitor of an org's Fabric CA. Its operations port always uses plain HTTP, even if
-/// those of nodes use TLS.
+/// The ServiceMonitor of an org's Fabric CA; `None` if ServiceMonitors are disabled. The CA's
+/// operations port always uses plain HTTP, even if those of nodes use TLS.
 pub(crate) fn of_fabric_ca(cx: &Context<'_>, org: &OrgDraft, name: &str) -> Option<ServiceMonitor> {
     let base = names::labels(&cx.network, "fabric-ca", names::CA, Some(&org.name));
     service_monitor(cx, name.to_owned(), None, base)
 }
 
-/// The ServiceMonitor of the operators, whose objects have the labels `base`.
+/// The ServiceMonitor of the operators, whose objects have the labels `base`; `None` if
+/// ServiceMonitors are disabled.
 pub(crate) fn of_operator(cx: &Context<'_>, base: Labels) -> Option<ServiceMonitor> {
     service_monitor(cx, names::operator(&cx.network), None, base)
 }
 
-/// The ServiceMonitor of an org's nodes or of its Fabric CA, if it is enabled. Their Services have
-/// the labels `base`.
+/// A ServiceMonitor for the Services with the labels `base`; `None` if ServiceMonitors are
+/// disabled.
 fn service_monitor(
     cx: &Context<'_>,
     name: String,
@@ -238,7 +242,7 @@ pub(crate) fn check_provider(
 
 /// The labels of an object, with the user's own.
 fn labels(cx: &Context<'_>, mut base: Labels, own: &Ordered<Spanned<String>>) -> Labels {
-    let own = pod::own_labels(cx, own, &base);
+    let own = pod::user_labels(cx, own, &base);
     base.extend(own);
     base
 }

@@ -26,6 +26,7 @@ pub(super) struct NodeBuilder<'a> {
     pub cx: &'a Context<'a>,
     pub plan: &'a NetworkLayout<'a>,
     pub org: &'a OrgDraft,
+    /// The Service for all nodes of the org; `None` if it has no nodes.
     pub service: Option<&'a SharedService>,
 }
 
@@ -38,6 +39,8 @@ struct Configuration {
 }
 
 impl NodeBuilder<'_> {
+    /// Builds a node from its draft and its settings in values.yaml, and reports invalid settings.
+    /// Records a peer's external CouchDB in `databases`.
     pub(super) fn node(
         &self,
         draft: &NodeDraft,
@@ -136,9 +139,9 @@ impl NodeBuilder<'_> {
         let external = outside.map(|address| address.to_string());
         let peer = environment::Peer {
             address: &endpoint.address,
-            external: external.as_deref().unwrap_or(&endpoint.discovered),
+            external: external.as_deref().unwrap_or(&endpoint.discovery_address),
             bootstrap: self.bootstrap(),
-            chaincode: ServicePort::to(Listener::Chaincode, &endpoint.service_ports)
+            chaincode_port: ServicePort::to(Listener::Chaincode, &endpoint.service_ports)
                 .unwrap_or(addresses::port::PEER_CHAINCODE),
             database,
             runtime,
@@ -202,7 +205,7 @@ impl NodeBuilder<'_> {
     /// The Secret with the genesis block that an orderer starts with.
     fn genesis(&self, role: Role) -> Option<&String> {
         match role {
-            Role::Orderer => Some(&self.plan.ordering.genesis.as_ref()?.name),
+            Role::Orderer => Some(&self.plan.ordering.genesis.as_ref()?.secret),
             Role::Peer => None,
         }
     }
@@ -268,8 +271,8 @@ impl NodeBuilder<'_> {
         }
     }
 
-    /// What a peer must have before it gets clients, as folders of Fabric's data (`ledgermgmt`,
-    /// `ccprovider`).
+    /// The folders of Fabric's data that a peer must have filled before it gets clients
+    /// (`ledgermgmt`, `ccprovider`). Empty for orderers, and for peers that join no channel.
     fn awaited(&self, role: Role) -> Vec<&'static str> {
         let channels = &self.plan.channels;
         let joins = channels
@@ -309,7 +312,7 @@ impl NodeBuilder<'_> {
             .flat_map(|service| self.cx.service_names(service, &self.org.namespace));
         for name in in_cluster
             .chain(dialled.iter().chain(by_clients).cloned())
-            .chain(addresses::itself())
+            .chain(addresses::loopback_hosts())
         {
             if !sans.contains(&name) {
                 sans.push(name);

@@ -24,7 +24,7 @@ pub(super) fn operations(cx: &Context<'_>, metrics: &MetricsSettings) -> Operati
     }
 }
 
-/// Checks the settings that all nodes share.
+/// Reports an `operations.tls.clientSecret` that is invalid or has no effect.
 pub(super) fn check(cx: &Context<'_>) {
     let tls = &cx.inputs.values.settings.operations.tls;
     let secret = &tls.client_secret;

@@ -8,13 +8,13 @@ use crate::network::resolve::chaincodes::docker;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::plan::NetworkLayout;
 use crate::network::resolve::reach::gateway;
-use crate::network::resolve::reach::ports::{self, Written};
+use crate::network::resolve::reach::ports::{self, ListenerAddress};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService, agent, names,
 };
 
-/// Every org of the roster.
+/// Builds every org of the roster with its nodes and other workloads, and reports invalid settings.
 pub(crate) fn build(cx: &Context<'_>, plan: &NetworkLayout<'_>) -> Vec<Org> {
     operations::check(cx);
     let mut databases = state_database::UsedCouchDbs::default();
@@ -104,11 +104,11 @@ fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Opt
         return None;
     }
     let name = org.service();
-    org.check_name_of(cx, "Service", &name, names::LABEL_LIMIT);
+    org.check_object_name(cx, "Service", &name, names::LABEL_LIMIT);
     let outside = exposure.and_then(|exposure| exposure.address(Listener::Grpc));
-    let outside: Vec<Written> = outside
+    let outside: Vec<ListenerAddress> = outside
         .iter()
-        .map(|at| Written::new(at, Listener::Grpc))
+        .map(|at| ListenerAddress::new(at, Listener::Grpc))
         .collect();
     let (_, ports) = ports::ports(vec![(Listener::Grpc, port::grpc(org.role()))], &outside);
     Some(SharedService {
@@ -120,8 +120,8 @@ fn service(cx: &Context<'_>, org: &OrgDraft, exposure: Option<&Exposure>) -> Opt
     })
 }
 
-/// An org's peers may be evicted one at a time. A single peer has no budget, so that its machine
-/// can be drained.
+/// The disruption budget that lets an org's peers be evicted one at a time. `None` for ordering
+/// orgs, and for a single peer, so that its machine can be drained.
 fn budget(cx: &Context<'_>, org: &OrgDraft) -> Option<Budget> {
     (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| Budget {
         name: names::nodes(&org.name, Role::Peer),

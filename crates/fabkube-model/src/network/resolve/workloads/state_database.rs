@@ -45,7 +45,8 @@ pub(super) fn state_database(
     }
 }
 
-/// CouchDB's settings. In an ini file, the last value of a key counts, so the user's come last.
+/// The text of CouchDB's ini file. The last value of a key counts, so the user's `couchdb.config`
+/// comes last. Reports entries that CouchDB would misread.
 pub(super) fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
     let mut ini = format!(
         "[chttpd]\nbind_address = 127.0.0.1\nport = {}\n",
@@ -80,7 +81,7 @@ pub(super) fn ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
         check_ini_text(cx, section, section, &["]", ";"]);
         for (key, value) in keys.iter() {
             check_ini_text(cx, key, key, &[" [", ";", " = "]);
-            if let Some(text) = value.single() {
+            if let Some(text) = value.scalar_text() {
                 // A block of YAML ends with a line break.
                 let text = text.trim_end_matches('\n');
                 check_ini_text(cx, key, text, &[" ;"]);
@@ -101,7 +102,7 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
     for (key, value) in chttpd.iter() {
         let spares_probes = chttpd
             .get("require_valid_user_except_for_up")
-            .and_then(|on| on.single());
+            .and_then(|on| on.scalar_text());
         let working: &[&str] = match key.as_str() {
             "port" => &[port.as_str()],
             "bind_address" => &["127.0.0.1", "0.0.0.0", "::", "any"],
@@ -109,7 +110,7 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
             _ => continue,
         };
         if let Some(text) = value
-            .single()
+            .scalar_text()
             .filter(|text| !working.contains(&text.as_str()))
         {
             let message = format!(
@@ -125,7 +126,7 @@ fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
 /// Reports text that CouchDB would misread: its ini files have no escapes (`parse_ini` in couchdb
 /// `src/config/src/config.erl`).
 fn check_ini_text(cx: &Context<'_>, key: &Spanned<String>, text: &str, special: &[&str]) {
-    // What is special after a space is also special at the start.
+    // Text that is special after a space is also special at the start.
     let written = format!(" {text}");
     let wrong = match special.iter().find(|part| written.contains(**part)) {
         Some(part) => format!("`{}`", part.trim()),
@@ -186,7 +187,7 @@ fn user(cx: &Context<'_>, given: &Spanned<String>) -> String {
         let help = "use letters, digits, `-`, `_` and `.`";
         cx.report_at(Code::InvalidSetting, &given.place, message, help);
     }
-    settings::needed(cx, given, "couchdb.user")
+    settings::required(cx, given, "couchdb.user")
 }
 
 fn external(
@@ -281,7 +282,8 @@ pub(super) struct UsedCouchDbs {
 }
 
 impl UsedCouchDbs {
-    /// Reports a CouchDB that another peer already uses.
+    /// Records that `peer` uses the external CouchDB at `address`, and reports it if another peer
+    /// already does.
     pub(super) fn claim(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
         let known = self
             .by

@@ -9,7 +9,8 @@ use super::{ImplicitRule, Policy, Principal, PrincipalRole, Rule};
 /// two.
 const MAX_DEPTH: usize = 32;
 
-/// `RULE SubPolicy`, with exactly one space.
+/// Parses the rule of an ImplicitMeta policy, such as `MAJORITY Admins`, with exactly one space.
+/// The error says what is wrong.
 pub(super) fn implicit_meta(text: &str) -> Result<Policy, String> {
     let words: Vec<&str> = text.split(' ').collect();
     let &[rule, sub_policy] = words.as_slice() else {
@@ -37,7 +38,8 @@ pub(super) fn implicit_meta(text: &str) -> Result<Policy, String> {
     })
 }
 
-/// A gate over principals and gates.
+/// Parses the rule of a Signature policy, such as `OR('Org1MSP.admin')`. The error says what is
+/// wrong.
 pub(super) fn signature(text: &str) -> Result<Rule, String> {
     let mut parser = Parser {
         tokens: tokens(text)?,
@@ -273,7 +275,8 @@ impl Parser {
     }
 }
 
-/// Fabric ignores decimals, and accepts one more than there are rules: such a rule never holds.
+/// Checks the number of an `OutOf` with `of` rules. Fabric ignores decimals, and accepts one more
+/// than there are rules: such a rule never holds.
 fn checked(wanted: f64, of: usize) -> Result<u32, String> {
     let wanted = wanted.trunc();
     if !(0.0..=of as f64 + 1.0).contains(&wanted) {
@@ -287,7 +290,7 @@ fn checked(wanted: f64, of: usize) -> Result<u32, String> {
     Ok(wanted as u32)
 }
 
-/// `MSP.role`; the MSP ID may hold dots, so the role is what follows the last one.
+/// Parses `MSP.role`. The MSP ID may contain dots, so the role is what follows the last one.
 fn principal(text: &str) -> Result<Principal, String> {
     let (msp_id, word) = text.rsplit_once('.').ok_or_else(|| {
         format!("invalid principal `{text}`: write, for example, `Org1MSP.member`")

@@ -11,7 +11,7 @@ use crate::network::{
 use crate::yaml::{FreeMap, Spanned};
 use std::collections::BTreeSet;
 
-/// Reports sources that Kubernetes would refuse.
+/// Reports traffic sources in `networkPolicies` that Kubernetes would refuse.
 pub(crate) fn check(cx: &Context<'_>) {
     let NetworkPolicySettings {
         enabled: _,
@@ -28,8 +28,8 @@ pub(crate) fn check(cx: &Context<'_>) {
     }
 }
 
-/// Warns of sources if network policies are disabled.
-pub(crate) fn warn(cx: &Context<'_>) {
+/// Warns if `networkPolicies` lists traffic sources but is not enabled.
+pub(crate) fn warn_if_disabled(cx: &Context<'_>) {
     let NetworkPolicySettings {
         enabled,
         clients,
@@ -56,7 +56,8 @@ pub(crate) struct Policies<'a> {
     namespaces: Vec<String>,
     orgs: &'a [Org],
     kafka: Option<&'a Kafka>,
-    /// The components that call nodes as fabkube does.
+    /// The component labels of the enabled agents, which call nodes: flows, the operator and
+    /// scheduled backups.
     agents: Vec<&'static str>,
 }
 
@@ -84,7 +85,8 @@ impl<'a> Policies<'a> {
         }
     }
 
-    /// The policies of one namespace.
+    /// The NetworkPolicies of one namespace. If network policies are disabled, only those that
+    /// protect a shared Docker are returned.
     pub(crate) fn of_namespace(&self, namespace: &Namespace) -> Vec<NetworkPolicy> {
         let orgs: Vec<&Org> = self
             .orgs
@@ -101,7 +103,7 @@ impl<'a> Policies<'a> {
         }
 
         if !namespace.has_only_jobs() {
-            policies.push(self.of_all());
+            policies.push(self.default_deny());
         }
         policies.extend(self.of_orderers(&orgs));
         for org in orgs.iter().filter(|org| org.has_peers()) {
@@ -128,8 +130,8 @@ impl<'a> Policies<'a> {
         policies
     }
 
-    /// Denies all connections to the network's pods that no other policy allows.
-    fn of_all(&self) -> NetworkPolicy {
+    /// The policy that denies all connections to the network's pods that no other policy allows.
+    fn default_deny(&self) -> NetworkPolicy {
         NetworkPolicy {
             name: names::default_deny(self.network),
             labels: names::labels(self.network, "fabric", "network", None),
@@ -138,7 +140,8 @@ impl<'a> Policies<'a> {
         }
     }
 
-    /// For all orderers of a namespace, whichever org they belong to.
+    /// The policy for all orderers of a namespace, whichever org they belong to; `None` if it has
+    /// none.
     fn of_orderers(&self, orgs: &[&Org]) -> Option<NetworkPolicy> {
         let nodes: Vec<&Node> = orgs
             .iter()
@@ -175,12 +178,12 @@ impl<'a> Policies<'a> {
         })
     }
 
-    /// For an org's peers.
+    /// The policy for an org's peers.
     fn of_peers(&self, org: &Org) -> NetworkPolicy {
         let selector = self.own(names::org_selector(&org.name, Role::Peer.as_str()));
         let chaincodes = match org.chaincode_runtime() {
             Some(ChaincodeRuntime::Docker(docker)) => match docker.host {
-                // They have the IP address of the pod in which their Docker runs.
+                // Chaincodes have the IP address of the pod in which their Docker runs.
                 DockerHost::Pod(_) => Some(self.of_org(org, Role::Peer.as_str())),
                 DockerHost::Org => Some(self.of_org(org, names::DOCKER)),
                 // Kubernetes always allows connections from a pod's own machine.
@@ -212,7 +215,8 @@ impl<'a> Policies<'a> {
         }
     }
 
-    /// For an org's chaincode servers: its peers dial them, and the Jobs check whether they run.
+    /// The policy for an org's chaincode servers: its peers dial them, and the Jobs check whether
+    /// they run.
     fn of_chaincodes(&self, org: &Org) -> NetworkPolicy {
         let selector = self.own(names::org_selector(&org.name, names::CHAINCODE));
         let ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
@@ -229,7 +233,8 @@ impl<'a> Policies<'a> {
         }
     }
 
-    /// For the operator's metrics.
+    /// The policy for the operator's metrics; `None` without an operator or without `monitoring`
+    /// sources.
     fn of_operator(&self) -> Option<NetworkPolicy> {
         let is_needed =
             self.agents.contains(&names::OPERATOR) && !self.settings.monitoring.is_empty();
@@ -248,7 +253,7 @@ impl<'a> Policies<'a> {
         [components, &self.agents].concat()
     }
 
-    /// For chaincode Jobs: they dial peers, and nobody dials them.
+    /// The policy for chaincode Jobs: they dial peers, and nobody dials them.
     fn of_jobs(&self) -> NetworkPolicy {
         NetworkPolicy {
             name: names::chaincodes(self.network),
@@ -258,13 +263,14 @@ impl<'a> Policies<'a> {
         }
     }
 
-    /// For the Docker that an org's peers share. It accepts commands from everyone who reaches it.
+    /// The policy for the Docker that an org's peers share. It admits only these peers, because
+    /// Docker accepts commands from everyone who reaches it.
     fn of_docker(&self, org: &Org, docker: &DockerServer) -> NetworkPolicy {
         let peers = self.of_org(org, Role::Peer.as_str());
         self.of_workload(docker, vec![from_pods(&[docker.port], vec![peers])])
     }
 
-    /// For an org's Fabric CA, which everyone who has or needs a certificate calls.
+    /// The policy for an org's Fabric CA, which everyone who has or needs a certificate calls.
     fn of_fabric_ca(&self, ca: &FabricCa) -> NetworkPolicy {
         let rules = [
             (Listener::Https, self.clients(&["cli"], &[])),
@@ -273,8 +279,8 @@ impl<'a> Policies<'a> {
         self.of_workload(ca, ingress(ca.ports.iter(), rules))
     }
 
-    /// Orderers and other brokers connect to brokers. Brokers and other servers connect to
-    /// ZooKeeper's servers.
+    /// The policies for Kafka's brokers, which admit orderers and other brokers, and for
+    /// ZooKeeper's servers, which admit brokers and other servers.
     fn of_kafka(&self, kafka: &Kafka) -> [NetworkPolicy; 2] {
         let brokers = &kafka.pods;
         let servers = &kafka.zookeeper.pods;

@@ -14,33 +14,33 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The Kafka cluster that the lists of brokers describe.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct KafkaLayout {
-    /// The StatefulSet.
+    /// The name of the brokers' StatefulSet.
     pub name: String,
-    /// The Service that gives each pod its name.
+    /// The name of the headless Service, which gives each pod its DNS name.
     pub headless: String,
     pub namespace: String,
     pub port: u16,
-    /// The host of each broker, after `<pod>.`.
+    /// The part of each broker's host name that follows `<pod>.`.
     pub domain: String,
-    /// How many brokers the lists name; `None` if they name one Service for all.
-    pub named: Option<usize>,
-    /// The Service for all brokers, if the lists name it.
+    /// How many brokers the channels list; `None` if they list one Service for all.
+    pub listed_brokers: Option<usize>,
+    /// The name of the Service for all brokers; `None` unless the channels list that Service.
     pub service: Option<String>,
-    /// A Service for each broker, if the lists name them as in Docker's networks: `kafka0`,
-    /// `kafka1`.
+    /// The name of a Service for each broker, if the channels list brokers as in Docker's networks
+    /// (`kafka0`, `kafka1`); otherwise empty.
     pub services: Vec<String>,
-    /// Where the first broker is written.
+    /// Where the first broker is written in configtx.yaml.
     pub place: Place,
 }
 
-/// The names of the network against which brokers are read.
+/// The network's cluster domain and namespaces, which decide what a broker's host means.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct NetworkNames<'a> {
     pub cluster_domain: &'a str,
-    /// Namespaces of the network.
+    /// The namespaces of all orgs.
     pub namespaces: &'a BTreeSet<&'a str>,
-    /// Namespaces with orderers. A broker without a namespace is looked up there.
-    pub of_orderers: &'a BTreeSet<&'a str>,
+    /// The namespaces with orderers. A broker without a namespace is looked up there.
+    pub orderer_namespaces: &'a BTreeSet<&'a str>,
 }
 
 /// A broker of this cluster.
@@ -55,8 +55,9 @@ struct LocalBroker {
     port: u16,
 }
 
-/// The Kafka cluster of all lists together; `None` if fabkube runs none, or if the lists are wrong.
-pub(super) fn asked(
+/// The Kafka cluster that the brokers of all channels describe; `None` if there are no brokers, if
+/// they are external, or if they are invalid, which is reported.
+pub(super) fn layout(
     cx: &Context<'_>,
     brokers: &[&Spanned<String>],
     around: NetworkNames<'_>,
@@ -88,7 +89,7 @@ pub(super) fn asked(
         namespace: broker.namespace.clone(),
         port: broker.port,
         domain,
-        named,
+        listed_brokers: named,
         service,
         services,
         place: first.place.clone(),
@@ -241,7 +242,7 @@ fn default_namespace<'a>(
     port: u16,
     around: NetworkNames<'a>,
 ) -> Result<&'a str, (String, String)> {
-    let known: Vec<&str> = around.of_orderers.iter().copied().collect();
+    let known: Vec<&str> = around.orderer_namespaces.iter().copied().collect();
     let reason = match known[..] {
         [only] => return Ok(only),
         [] => format!(
@@ -257,7 +258,8 @@ fn default_namespace<'a>(
     Err((reason, help))
 }
 
-/// `kafka-0`: the name of a StatefulSet and the number of a pod, as Kubernetes writes them.
+/// Splits a pod's name such as `kafka-0` into its StatefulSet and its number; `None` if the label
+/// has another form.
 fn numbered(label: &str) -> Option<(String, usize)> {
     let (set, number) = label.rsplit_once('-')?;
     let ordinal: usize = number
@@ -288,7 +290,7 @@ fn difference(one: &LocalBroker, other: &LocalBroker) -> Option<(String, String)
     Some((format!("have different {what}s"), help))
 }
 
-/// The number of brokers; `None` if a number is missing among their pods.
+/// The number of brokers; `None` if the numbers of their pods have a gap, which is reported.
 fn counted(cx: &Context<'_>, set: &str, here: &[(&Spanned<String>, LocalBroker)]) -> Option<usize> {
     let pods = here
         .iter()
@@ -333,7 +335,7 @@ fn note_unknown_namespace(
     let namespace = asked.namespace.as_str();
     let in_full =
         addresses::is_in(&asked.domain, "svc") || asked.domain.ends_with(around.cluster_domain);
-    if asked.named.is_some()
+    if asked.listed_brokers.is_some()
         && !in_full
         && namespace != "default"
         && !around.namespaces.contains(namespace)

@@ -15,10 +15,10 @@ fn read(brokers: &[&str]) -> Result<Option<KafkaLayout>, Vec<String>> {
     let around = NetworkNames {
         cluster_domain: "cluster.local",
         namespaces: &namespaces,
-        of_orderers: &of_orderers,
+        orderer_namespaces: &of_orderers,
     };
     let brokers: Vec<&Spanned<String>> = brokers.iter().collect();
-    let (asked, problems) = in_context(&sample::inputs(""), |cx| asked(cx, &brokers, around));
+    let (asked, problems) = in_context(&sample::inputs(""), |cx| layout(cx, &brokers, around));
     let messages: Vec<String> = problems
         .iter()
         .map(|problem| problem.message.clone())
@@ -37,7 +37,7 @@ fn fine(brokers: &[&str]) -> (String, String, String, u16, String, Option<usize>
         namespace,
         port,
         domain,
-        named,
+        listed_brokers: named,
         ..
     } = read(brokers).unwrap().unwrap();
     (name, headless, namespace, port, domain, named)
@@ -116,7 +116,7 @@ fn each_service_gets_one_broker() {
             .collect();
         assert_eq!(asked.services, services);
         assert_eq!(
-            (asked.name.as_str(), asked.named, asked.service),
+            (asked.name.as_str(), asked.listed_brokers, asked.service),
             ("kafka", Some(2), None)
         );
     }
@@ -193,9 +193,10 @@ fn bare_name_requires_orderers_in_one_namespace() {
         let around = NetworkNames {
             cluster_domain: "cluster.local",
             namespaces: &BTreeSet::new(),
-            of_orderers: &of_orderers,
+            orderer_namespaces: &of_orderers,
         };
-        let (asked, problems) = in_context(&sample::inputs(""), |cx| asked(cx, &[&broker], around));
+        let (asked, problems) =
+            in_context(&sample::inputs(""), |cx| layout(cx, &[&broker], around));
         assert_eq!(asked, None);
         assert!(problems.has_errors());
     }

@@ -11,7 +11,7 @@ use crate::yaml::{Spanned, VariantName};
 use crate::{advice, command};
 use std::net::IpAddr;
 
-/// Checks a port; 0 means that it is not set.
+/// Reads a port setting; `None` if it is 0, which means not set, or invalid, which is reported.
 pub(super) fn port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16> {
     let port = u16::try_from(setting.value);
     if port.is_err() {
@@ -73,7 +73,7 @@ pub(super) enum ByName {
     No,
 }
 
-/// `externalTrafficPolicy`, if it is set.
+/// Reads `externalTrafficPolicy`; `None` if it is not set, or unknown, which is reported.
 pub(super) fn traffic_policy(
     cx: &Context<'_>,
     setting: &Spanned<VariantName<TrafficPolicy>>,
@@ -84,7 +84,8 @@ pub(super) fn traffic_policy(
     settings::choice(cx, setting, "externalTrafficPolicy")
 }
 
-/// The name of a class, with or without a prefix.
+/// Reads the name of an IngressClass or a load balancer class, with or without a prefix; `None` if
+/// it is not set. Reports an invalid name.
 pub(super) fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> Option<String> {
     let check = |text: &str| match text.split_once('/') {
         Some((prefix, name)) => {
@@ -95,7 +96,7 @@ pub(super) fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> 
     name(cx, setting, what, check)
 }
 
-/// CIDRs: `192.0.2.0/24`.
+/// Reads `loadBalancerSourceRanges`, and reports entries that are not CIDRs such as `192.0.2.0/24`.
 pub(super) fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> {
     for range in list {
         let parts = range
@@ -111,7 +112,8 @@ pub(super) fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<S
     list.iter().map(|range| range.value.clone()).collect()
 }
 
-/// The Gateway of a TLSRoute; `place` is where the user asks for the route.
+/// Reads the Gateway that a TLSRoute attaches to, and reports a missing or invalid name. `place` is
+/// where the user asks for the route.
 pub(super) fn parent(
     cx: &Context<'_>,
     settings: &RouteParentSettings,

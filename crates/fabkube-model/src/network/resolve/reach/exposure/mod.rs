@@ -17,9 +17,9 @@ use target::ExposureTarget;
 /// Every node, gateway and Fabric CA that is reached from outside.
 #[derive(Debug)]
 pub(crate) struct Exposures {
-    /// Those of nodes first.
+    /// The exposure of each node, gateway and Fabric CA that has one, nodes first.
     all: BTreeMap<Owner, Exposure>,
-    /// The node ports that are new in this run.
+    /// The Kubernetes node ports that were chosen in this run, and are not in the lock file yet.
     pub allotted: Vec<AllottedPort>,
 }
 
@@ -40,7 +40,8 @@ enum Owner {
     FabricCa(OrgId),
 }
 
-/// External hosts that belong to exactly one node: the user's files may use them as its name.
+/// The external hosts that belong to exactly one node, each with that node. The user's files may
+/// use such a host as the node's name.
 pub(crate) fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)> {
     let mut owners: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
     for (org, node) in orgs
@@ -68,7 +69,8 @@ pub(crate) fn hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(NodeId, String)
 }
 
 impl Exposures {
-    /// Reads `expose` of every node, gateway and Fabric CA.
+    /// Reads `expose` of every node, gateway and Fabric CA, chooses their node ports, and reports
+    /// invalid settings and conflicting addresses.
     pub(crate) fn new(cx: &Context<'_>, orgs: &[OrgDraft], ordering: &Ordering) -> Self {
         let values = &cx.inputs.values;
         let mut found: Vec<(Owner, ExposureTarget, Exposure)> = Vec::new();
@@ -124,14 +126,18 @@ impl Exposures {
         exposures
     }
 
+    /// The exposure of a node; `None` if it is not exposed outside the cluster.
     pub(crate) fn node(&self, id: NodeId) -> Option<&Exposure> {
         self.all.get(&Owner::Node(id))
     }
 
+    /// The exposure of an org's gateway, the Service for all its peers; `None` if it is not
+    /// exposed.
     pub(crate) fn gateway(&self, id: OrgId) -> Option<&Exposure> {
         self.all.get(&Owner::Service(id))
     }
 
+    /// The exposure of an org's Fabric CA; `None` if the org has none, or it is not exposed.
     pub(crate) fn fabric_ca(&self, id: OrgId) -> Option<&Exposure> {
         self.all.get(&Owner::FabricCa(id))
     }

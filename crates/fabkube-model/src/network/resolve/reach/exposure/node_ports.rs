@@ -13,24 +13,27 @@ use std::ops::RangeInclusive;
 /// The default range of node ports (kubernetes `pkg/kubeapiserver/options`).
 const USUAL_NODE_PORTS: RangeInclusive<u16> = 30000..=32767;
 
-/// A port that is needed.
+/// A request for a node port, for one listener of a node, gateway or Fabric CA.
 #[derive(Clone, Debug)]
 pub(super) struct WantedPort {
-    /// The folder of the node, or of the gateway's org, in cryptogen's tree.
+    /// The folder in cryptogen's tree of the node, or of the org of the gateway or Fabric CA. The
+    /// lock file lists node ports under it.
     pub folder: String,
     pub listener: Listener,
-    /// The name of the Service.
+    /// The name of the Service that exposes the port.
     pub name: String,
+    /// The `nodePort` that the user set; `None` lets fabkube choose.
     pub declared: Option<u16>,
     /// Where the port is declared, else the place of its node or org.
     pub place: Place,
 }
 
-/// Ports by folder and the word of the listener.
+/// Node ports, by their owner's folder in cryptogen's tree and the name of the listener.
 pub(super) type Ports<'a> = BTreeMap<(&'a str, &'static str), u16>;
 
-/// Returns a port for each, and lists the new ones. Ports in `known`, from the lock file, are never
-/// given to another node.
+/// Assigns a node port to each request: the declared one, the one in the lock file (`known`), or
+/// the first that is free in `range` and in `known`. Returns all ports and the newly chosen ones.
+/// Reports duplicates, and a range that is invalid or exhausted.
 pub(super) fn allot<'a>(
     cx: &Context<'_>,
     wanted: &'a [WantedPort],
@@ -137,7 +140,7 @@ fn unusual(port: u16, place: &Place) -> Problem {
     )
 }
 
-/// `30000-32767`; an empty range if it is invalid.
+/// Parses a port range such as `30000-32767`. Reports an invalid one, and returns an empty range.
 fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> RangeInclusive<u16> {
     let ends = range
         .split_once('-')

@@ -9,7 +9,7 @@ use crate::network::{ExposedBy, Exposure, HostPort, RouteParent, addresses};
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
-/// Reports hosts and addresses that belong to another node.
+/// Reports external hosts and addresses that already belong to another node.
 pub(super) fn check(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     check_names(cx, exposures, orgs);
     check_addresses(cx, exposures);
@@ -28,7 +28,7 @@ struct NameOwner<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Own,
-    /// From the user's `SANS`, which may be shared.
+    /// A name from the user's `SANS`, which several nodes may share.
     San,
 }
 
@@ -77,8 +77,8 @@ fn add<'a>(all: &mut Names<'a>, name: &str, held: NameOwner<'a>) {
     }
 }
 
-/// A declared host is added to the certificate of one node, or of all peers behind a gateway. A
-/// certificate with the name of another node could impersonate that node.
+/// Reports an external host that is a name of another node. The host is added to the certificate of
+/// one node, or of all peers behind a gateway, which could then impersonate that other node.
 fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     let names = LazyCell::new(|| names_of(cx, orgs));
     for (owner, exposure) in &exposures.all {
@@ -123,7 +123,7 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     }
 }
 
-/// An address cannot lead to two nodes.
+/// Reports two exposures with the same external host and port.
 fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
     let mut known: BTreeMap<HostPort, (&Exposure, Option<u16>)> = BTreeMap::new();
     for (exposure, port) in exposures
@@ -149,7 +149,8 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
     }
 }
 
-/// A controller selects nodes only by their host, not by the port.
+/// Reports two exposures with the same host at one Ingress controller or Gateway, which selects
+/// nodes only by their host, not by the port.
 fn check_controllers(cx: &Context<'_>, exposures: &Exposures) {
     let mut known: BTreeMap<(String, String), &Exposure> = BTreeMap::new();
     for exposure in exposures.all.values() {

@@ -26,17 +26,19 @@ const HTTPS: u16 = 443;
 /// `docs/user-guide/nginx-configuration/annotations.md`).
 const PASSTHROUGH: (&str, &str) = ("nginx.ingress.kubernetes.io/ssl-passthrough", "true");
 
-/// The same for the Route that OpenShift creates for an Ingress.
+/// The annotation that makes OpenShift forward TLS in the Route that it creates for an Ingress.
 const PASSTHROUGH_OPENSHIFT: (&str, &str) = ("route.openshift.io/termination", "passthrough");
 
-/// A node, or the gateway or Fabric CA of an org.
+/// Something that can be exposed outside the cluster: a node, or the gateway or Fabric CA of an
+/// org.
 pub(super) struct ExposureTarget {
-    /// Its folder in cryptogen's tree.
+    /// The folder of the node or org in cryptogen's tree, under which the lock file lists its node
+    /// ports.
     pub folder: String,
-    /// The name of its Service in the cluster.
+    /// The name of the target's Service in the cluster.
     service: String,
     namespace: String,
-    /// A host that is always in its certificate.
+    /// A host that is always in the target's certificate; `None` for a gateway.
     common_name: Option<String>,
     labels: Labels,
     selector: Labels,
@@ -48,7 +50,8 @@ pub(super) struct ExposureTarget {
 }
 
 impl ExposureTarget {
-    /// Exposes gRPC and the cluster port, never administration or operations.
+    /// The target for a node. It exposes gRPC and the cluster port, never administration or
+    /// operations.
     pub(super) fn node(
         cx: &Context<'_>,
         org: &OrgDraft,
@@ -80,6 +83,7 @@ impl ExposureTarget {
         }
     }
 
+    /// The target for an org's gateway: the Service for all its ready peers.
     pub(super) fn gateway(cx: &Context<'_>, org: &OrgDraft) -> Self {
         Self {
             folder: org.folder(),
@@ -98,7 +102,7 @@ impl ExposureTarget {
     pub(super) fn fabric_ca(cx: &Context<'_>, org: &OrgDraft) -> Self {
         let service = names::fabric_ca(&org.name);
         Self {
-            // The listener tells its node port from that of the gateway.
+            // The gateway has the same folder, but the listener keeps their node ports apart.
             folder: org.folder(),
             namespace: org.namespace.clone(),
             common_name: Some(org.ca.common_name.clone()),
@@ -147,7 +151,8 @@ impl ExposureTarget {
         })
     }
 
-    /// Its exposure, if any. Node ports, and ports that follow from them, are still 0.
+    /// Builds the target's exposure from its `expose` settings; `None` if it is not exposed. Node
+    /// ports, and the ports that follow from them, are filled in later.
     pub(super) fn exposure(
         &self,
         cx: &Context<'_>,
@@ -209,7 +214,8 @@ impl ExposureTarget {
         })
     }
 
-    /// The node ports that it needs. A declared `nodePort` is for the main listener.
+    /// The node ports that an exposure needs; empty unless its type is `nodePort`. A declared
+    /// `nodePort` is for the main listener.
     pub(super) fn wanted_ports(
         &self,
         cx: &Context<'_>,
@@ -260,7 +266,8 @@ impl ExposureTarget {
         })
     }
 
-    /// A declared `port` is for the main listener. Port 0 is replaced by the node port later.
+    /// The exposed port of each listener. A declared `port` is for the main listener. Port 0 is
+    /// replaced by the node port later.
     fn ports(&self, cx: &Context<'_>, by: &ExposedBy, declared: &Spanned<i64>) -> Vec<ExposedPort> {
         let declared = checks::port(cx, declared);
         let listeners = match by {
@@ -286,7 +293,7 @@ impl ExposureTarget {
         exposed.collect()
     }
 
-    /// The external host, with its place.
+    /// The target's external host; `None` if it is missing or invalid, which is reported.
     fn host(
         &self,
         cx: &Context<'_>,
@@ -322,8 +329,8 @@ impl ExposureTarget {
     }
 }
 
-/// The external host in the settings. Without one, a node that is selected by TLS host name uses
-/// its common name.
+/// The external host in `expose`: `host`, or else `<service>.<domain>`, or else the common name if
+/// the type is `ingress` or `tlsRoute`. `None` if none of these applies.
 pub(super) fn declared_host(
     settings: &ExposureSettings,
     service: &str,
