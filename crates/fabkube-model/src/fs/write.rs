@@ -42,7 +42,7 @@ impl FileMode {
 /// Where a file is written before it gets its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Staging {
-    /// In the folder of the final file.
+    /// The temporary file is written in the same folder as the final file.
     Beside,
     /// In the scratch folder of a store, so that a killed run leaves nothing incomplete anywhere
     /// else.
