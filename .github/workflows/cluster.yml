@@ -36,6 +36,11 @@ jobs:
         run: |
           .github/download-fabric 3.1.5 "$RUNNER_TEMP/fabric"
           echo "FABKUBE_FABRIC_BIN=$RUNNER_TEMP/fabric/bin" >>"$GITHUB_ENV"
+      - name: Download Fabric CA
+        if: contains(inputs.command, 'long')
+        run: |
+          .github/download-fabric-ca "$RUNNER_TEMP/ca"
+          echo "FABKUBE_FABRIC_CA_BIN=$RUNNER_TEMP/ca/bin" >>"$GITHUB_ENV"
       - name: Install Argo CD, Helm and rclone
         if: contains(inputs.command, 'long')
         run: |

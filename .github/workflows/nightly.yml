@@ -57,8 +57,7 @@ jobs:
       - name: Download Fabric CA and fabric-builder-k8s
         working-directory: ${{ runner.temp }}
         run: |
-          mkdir ca
-          curl -fsSL --retry 3 https://github.com/hyperledger/fabric-ca/releases/download/v1.5.21/hyperledger-fabric-ca-linux-amd64-1.5.21.tar.gz | tar -xz -C ca
+          "$GITHUB_WORKSPACE/.github/download-fabric-ca" ca
           docker cp "$(docker create ghcr.io/hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer:0.15.2):/opt/hyperledger/k8s_builder" builder
       - name: Allow user namespaces, which give each node its own hosts file
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0

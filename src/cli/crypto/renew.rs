@@ -7,6 +7,7 @@ use crate::cli::report;
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{
     CertificateHolder, NewAuthorities, NewAuthority, NewKeys, OldNames, RenewalSelection, Renewed,
+    ReplacedKeys,
 };
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Period;
@@ -18,7 +19,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     chosen: Chosen,
     /// Also replace the keys of `--node` and `--org`, and revoke the old ones; or replace a `--ca`,
-    /// and all keys that it has certified
+    /// and all keys that it has certified. Without the CA's key, adopt new keys from that CA
     #[arg(long, conflicts_with_all = ["expiring", "missing_sans", "node_ous"])]
     new_key: bool,
     /// Remove outdated host names from the renewed certificates (default: keep them)
@@ -145,11 +146,16 @@ fn replace_keys(project: &ProjectArgs, choice: NewKeys<'_>) -> anyhow::Result<()
     let all = project.reported(|problems| {
         commands::replace_keys(&project.project(None), choice, problems, &Bar::new())
     })?;
-    for revoked in &all {
-        report::line(format!("generated new keys for `{}`", revoked.holder));
+    for ReplacedKeys {
+        is_adopted,
+        revoked,
+    } in &all
+    {
+        let verb = if *is_adopted { "adopted" } else { "generated" };
+        report::line(format!("{verb} new keys for `{}`", revoked.holder));
         revoke::line(revoked).iter().for_each(report::line);
     }
-    revoke::report_next_steps(project);
+    revoke::report_next_steps(project, all.iter().map(|one| &one.revoked));
     Ok(())
 }
 

@@ -22,10 +22,13 @@ impl Args {
             commands::revoke(&project.project(None), &self.names, problems, &Bar::new())
         })?;
         for revoked in &all {
-            let known = || format!("`{}` is already revoked", one_line(&revoked.holder));
+            let known = || {
+                let holder = one_line(&revoked.holder);
+                format!("the certificates of `{holder}` are already revoked")
+            };
             report::line(line(revoked).unwrap_or_else(known));
         }
-        report_next_steps(project);
+        report_next_steps(project, &all);
         Ok(())
     }
 }
@@ -43,9 +46,20 @@ pub(super) fn line(revoked: &Revoked) -> Option<String> {
 }
 
 /// Prints the steps that follow a revocation: `apply`, and then a new backup.
-pub(super) fn report_next_steps(project: &ProjectArgs) {
+pub(super) fn report_next_steps<'a>(
+    project: &ProjectArgs,
+    all: impl IntoIterator<Item = &'a Revoked>,
+) {
+    let at_ca = if all.into_iter().any(|revoked| revoked.awaits_ca) {
+        "their CA has revoked them, and "
+    } else {
+        ""
+    };
     project.reporter.next(&[
-        advice!("the old keys work until you run {}", command::apply()),
+        advice!(
+            "the old keys work until {at_ca}you run {}",
+            command::apply()
+        ),
         advice!(
             "then run {}, because older backups still accept them",
             command::on_cluster("backup create")

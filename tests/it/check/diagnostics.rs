@@ -12,6 +12,9 @@ use std::path::{Path, PathBuf};
 const ELSEWHERE: &[(Code, &str)] = &[
     (Code::UnknownFollowedMember, "needs an imported block"),
     (Code::DisputedOrderer, "needs the blocks of two channels"),
+    (Code::CanEnrollAgain, "needs a certificate from another CA"),
+    (Code::CannotAdopt, "needs a certificate from another CA"),
+    (Code::ReplacedKey, "needs a copy of a replaced key"),
     (
         Code::KeysInReplaced,
         "needs a checkout of an earlier network",

@@ -6,5 +6,6 @@ mod chains;
 mod cryptogen;
 mod new_cas;
 mod node_ous;
+mod own_ca;
 mod revoke;
 mod seal;

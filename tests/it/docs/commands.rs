@@ -39,6 +39,7 @@ pages! {
         migrate "docs/migrate.md"
         monitoring "docs/monitoring.md"
         operator "docs/operator.md"
+        own_ca "docs/own-ca.md"
         parties "docs/parties.md"
         production "docs/production.md"
         sealing "docs/sealing.md"

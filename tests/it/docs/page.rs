@@ -117,7 +117,8 @@ fn console(block: &[&str]) -> Vec<Action> {
     actions
 }
 
-/// A shell that keeps its folder and variables between steps. It has a temporary home folder.
+/// A shell that keeps its folder, variables and functions between steps. It has a temporary home
+/// folder.
 pub struct Terminal {
     /// The current folder, which follows `cd`.
     pub dir: PathBuf,
@@ -186,7 +187,7 @@ impl Terminal {
         let output = File::create(scratch.join("output")).unwrap();
         let script = format!(
             "source \"$SCRATCH/variables\"\n\
-             trap 'export -p >\"$SCRATCH/variables\"; pwd >\"$SCRATCH/dir\"' EXIT\n\
+             trap '{{ export -p; declare -f; }} >\"$SCRATCH/variables\"; pwd >\"$SCRATCH/dir\"' EXIT\n\
              set -aeo pipefail\n\
              {script}"
         );

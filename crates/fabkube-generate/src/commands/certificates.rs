@@ -103,13 +103,14 @@ pub fn renew(
     Ok(renewed)
 }
 
-/// Replaces keys, revokes the old ones, and updates the lock file.
+/// Replaces keys, revokes the old ones, and updates the lock file. Without a CA's key, adopts the
+/// new keys that this CA has certified.
 pub fn replace_keys(
     project: &Project,
     choice: crypto::NewKeys<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<crypto::Revoked>, Stop> {
+) -> Result<Vec<crypto::ReplacedKeys>, Stop> {
     let save = |lock: &Lock| lock.save(&project.lock_file());
     changing(project, problems, progress, |request, problems| {
         choice.replace(request, problems, save)

@@ -52,7 +52,7 @@ impl WantedUser<'_> {
             ));
         };
         let of_org = public.org(org.id);
-        let mut users: Vec<_> = org.users.iter().zip(&of_org.users).collect();
+        let mut users: Vec<_> = of_org.users_of(org).collect();
         users.retain(|(user, _)| self.user.is_none_or(|name| user.is_called(name)));
         users.sort_by_key(|(_, identity)| of_org.revocations.has(&identity.certificate));
         let Some((user, _)) = users.first() else {
@@ -60,7 +60,7 @@ impl WantedUser<'_> {
             return Err(wrong_option(
                 "--user",
                 message,
-                org.users.iter().map(|user| &user.common_name),
+                of_org.users_of(org).map(|(user, _)| &user.common_name),
             ));
         };
 

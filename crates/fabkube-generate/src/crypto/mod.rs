@@ -18,7 +18,8 @@ pub(crate) use msp::ou_config::{OuConfig, OuIdentifier, RoleOus};
 pub use msp::revocations::Revocations;
 pub(crate) use msp::trust::{ChannelMsp, Trusted};
 pub use rotate::{
-    CertificateHolder, NewAuthorities, NewAuthority, NewKeys, RenewalSelection, Renewed, Revoked,
+    CertificateHolder, NewAuthorities, NewAuthority, NewKeys, RenewalSelection, Renewed,
+    ReplacedKeys, Revoked,
 };
 pub(crate) use rotate::{
     newer_of_holder, newer_renewal, renew, retire_admincerts, revoke, take_renewed,
@@ -36,6 +37,7 @@ pub use store::match_keys::open_keys;
 pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
 pub(crate) use store::material::{
     Material, MemberCerts, MemberKeys, OrgCerts, OwnCertificates, PublicMaterial, TlsCerts,
+    UserCerts, UserKeys,
 };
 pub(crate) use store::provenance::{lacks_service_sans, own_tls_certificate};
 pub(crate) use store::provision::provision;

@@ -11,6 +11,7 @@ use crate::reconcile::backup::{self, BackupIndex};
 use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDbLocation, Desired};
+use fabkube_model::network::names;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
@@ -95,6 +96,14 @@ impl BackupSession {
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
+        for ca in fabric_cas(&targets) {
+            user.note(&format!(
+                "warning: the Fabric CA `{ca}` has forgotten whom it has revoked since {}, so these \
+                 users can enroll again; for each of them, run `fabric-ca-client revoke -e NAME \
+                 --gencrl` there, and deploy its list (`fabkube explain fabric-ca`)",
+                index.time()
+            ));
+        }
 
         if fit.accepts_old_keys
             && let Some(mut files) = files
@@ -139,6 +148,13 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
     }
 }
 
+/// The names of the Fabric CAs whose databases a restore replaces.
+fn fabric_cas<'a>(targets: &'a [backup::RestoreTarget<'_>]) -> impl Iterator<Item = &'a str> {
+    let sets = targets.iter().map(|target| target.set);
+    sets.filter(|set| set.component == names::CA)
+        .map(|set| set.key.name.as_str())
+}
+
 /// The text of the question before a restore: whose data it replaces, and which blocks are lost.
 fn loss(desired: &Desired, index: &BackupIndex, targets: &[backup::RestoreTarget<'_>]) -> String {
     let nodes = first_few(4, targets.iter().map(|target| &target.set.key.name));
@@ -149,6 +165,9 @@ fn loss(desired: &Desired, index: &BackupIndex, targets: &[backup::RestoreTarget
         .filter(|node| targets.iter().any(|target| target.set.key == node.key));
     if restored.any(|node| node.couchdb == Some(CouchDbLocation::External)) {
         text += ", empty their external CouchDB";
+    }
+    if fabric_cas(targets).next().is_some() {
+        text += ", undo the later registrations and revocations of Fabric CAs";
     }
     if !backup::restores_orderers(targets) || index.channels.is_empty() {
         return text;

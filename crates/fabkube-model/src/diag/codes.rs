@@ -379,6 +379,9 @@ codes! {
     FK1079 Note BlockDiffers
     FK1080 Error UnusableBlock
     FK1081 Warning InputFileGone
+    FK1082 Warning CanEnrollAgain
+    FK1083 Error ReplacedKey
+    FK1084 Error CannotAdopt
 }
 
 impl fmt::Display for Code {

@@ -1,7 +1,10 @@
 //! `fabkube.lock`: public data about generated keys and blocks, which users commit to git. It
 //! contains fingerprints and no secrets. `crypto` and `channel` compare it with the stores.
 
+mod holders;
 mod merge;
+
+pub use holders::{CertificateLock, HolderLock};
 
 use crate::diag::{Code, Place, Problem, Problems, Stop, start_again_or};
 use crate::fs::{self, Dir, FileMode, NamedPath};
@@ -234,7 +237,12 @@ pub struct OrgLock {
     /// identify consenters by these keys, too.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub signers: BTreeMap<String, String>,
-    /// The fingerprints of former keys of the org's orderers, which genesis blocks can still name.
+    /// The keys of all nodes and users, by common name. Empty for an org whose CAs fabkube or
+    /// cryptogen has generated, because fabkube then keeps and revokes old certificates itself.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub holders: BTreeMap<String, HolderLock>,
+    /// The fingerprints of former keys of the org's orderers and `holders`. They are never accepted
+    /// again, but genesis blocks can still name them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub replaced: Vec<String>,
 }

@@ -235,6 +235,10 @@ pub struct User {
     pub common_name: String,
     /// Whether this is the user `Admin`, as whom fabkube acts.
     pub admin: bool,
+    /// Whether a node asks this user for a TLS client certificate: with mutual TLS, or, for
+    /// `Admin`, at the admin port of an orderer or at an operations port with TLS.
+    #[serde(skip)]
+    pub needs_tls: bool,
     pub key_algorithm: KeyAlgorithm,
     /// The user's settings from values.yaml; `None` if values.yaml does not define the user.
     #[serde(skip)]

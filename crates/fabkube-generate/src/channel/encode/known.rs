@@ -3,7 +3,7 @@
 use super::input::Encoding;
 use crate::channel::config::policy::endorsement;
 use crate::channel::config::trial::{Identity, IdentityKind, TrialInputs};
-use crate::crypto::MemberCerts;
+use crate::crypto::Certificate;
 use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role, defined};
 use std::collections::BTreeMap;
 
@@ -25,33 +25,31 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
             continue;
         }
         let public = encoding.public.org(org.id);
-        let identity = |kind: IdentityKind, public: &MemberCerts| Identity {
+        let identity = |kind: IdentityKind, certificate: &Certificate| Identity {
             msp_id: org.msp_id.clone(),
             kind: kind.into(),
-            certificate: public.certificate.pem.clone(),
+            certificate: certificate.pem.clone(),
         };
         for (node, public) in org.nodes.iter().zip(&public.nodes) {
             identities.push(match node.role {
-                Role::Peer => identity(IdentityKind::Peer, public),
-                Role::Orderer => identity(IdentityKind::Orderer, public),
+                Role::Peer => identity(IdentityKind::Peer, &public.certificate),
+                Role::Orderer => identity(IdentityKind::Orderer, &public.certificate),
             });
         }
-        let (admins, mut clients): (Vec<_>, Vec<_>) = org
-            .users
-            .iter()
-            .zip(&public.users)
+        let (admins, mut clients): (Vec<_>, Vec<_>) = public
+            .users_of(org)
             .filter(|(_, user)| !public.revocations.has(&user.certificate))
             .partition(|(user, _)| user.administers());
         clients.truncate(MOST_CLIENTS);
         identities.extend(
             admins
                 .iter()
-                .map(|(_, user)| identity(IdentityKind::Admin, user)),
+                .map(|(_, user)| identity(IdentityKind::Admin, &user.certificate)),
         );
         identities.extend(
             clients
                 .iter()
-                .map(|(_, user)| identity(IdentityKind::Client, user)),
+                .map(|(_, user)| identity(IdentityKind::Client, &user.certificate)),
         );
     }
 

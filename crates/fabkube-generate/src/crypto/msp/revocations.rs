@@ -60,6 +60,11 @@ impl Revocations {
         authorities.is_some_and(|authorities| certificate.is_issued_by_one_of(authorities))
     }
 
+    /// Whether a CA of the MSP has revoked this serial number, which is in hex.
+    pub(crate) fn has_serial(&self, serial: &str) -> bool {
+        hex::decode(serial).is_ok_and(|serial| self.serials.contains_key(&serial))
+    }
+
     /// Whether `name`, a text from [`Self::names`], has the serial number of this certificate. The
     /// CA is not compared.
     pub fn is_name_of(name: &str, certificate: &Certificate) -> bool {

@@ -1,6 +1,8 @@
-//! Renews certificates for existing keys; `new_keys` replaces keys, `new_authority` replaces CAs,
-//! and `revoke` revokes keys. Only these replace files of the store.
+//! Renews certificates for existing keys; `new_keys` replaces keys, `adopt` accepts those that a
+//! company's own CA has certified, `new_authority` replaces CAs, and `revoke` revokes keys. Only
+//! these replace files of the store.
 
+mod adopt;
 mod authority;
 mod checks;
 mod new_authority;
@@ -10,9 +12,10 @@ mod replace;
 mod revoke;
 
 use super::msp::ou_config::OuConfig;
-use super::store::check::{lock_file, missing_names};
+use super::store::check::{lock_file, missing_names, needed_names};
 use super::store::layout;
 use super::store::missing::Obstacle;
+use super::store::own_ca::{CertificateOrder, KeysToCertify};
 use super::store::reader::{self, Pair, StoredMember, StoredOrg};
 use super::store::request::KeyRequest;
 use super::x509::bundle;
@@ -27,7 +30,7 @@ use fabkube_model::store::Store;
 use fabkube_model::words::and_more;
 use fabkube_model::{advice, command};
 pub use new_authority::{NewAuthorities, NewAuthority};
-pub use new_keys::NewKeys;
+pub use new_keys::{NewKeys, ReplacedKeys};
 use rayon::prelude::*;
 use replace::Replacement;
 pub(crate) use replace::{newer_of_holder, newer_renewal, retire_admincerts, take_renewed};
@@ -36,12 +39,6 @@ pub(crate) use revoke::revoke;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
-
-/// The remedy for a CA whose key is not here.
-const REISSUE_ELSEWHERE: &str = "run this command on the machine that has the CA's key; or have \
-                                 the CA reissue the certificate without changing its key \
-                                 (`fabric-ca-client reenroll --csr.keyrequest.reusekey`), and copy \
-                                 it into the `crypto-config` folder";
 
 /// The certificates to renew: those that any of the fields except `old_names` selects.
 #[derive(Clone, Debug)]
@@ -183,6 +180,7 @@ struct RenewalTask<'a> {
     org: &'a Org,
     found: &'a StoredOrg,
     member: Member<'a>,
+    files: &'a StoredMember,
     usage: Usage,
     /// The OU of the role to add to the subject; `None` if the subject stays the same.
     role: Option<&'static str>,
@@ -210,9 +208,19 @@ impl<'a> Renewal<'a> {
             let Some(first) = chosen.first() else {
                 continue;
             };
-            let issuer = match issuer(org, found, usage, renewed.as_ref(), REISSUE_ELSEWHERE) {
+            let issuer = match issuer(org, found, usage, renewed.as_ref()) {
                 Ok(issuer) => Arc::new(issuer),
                 Err(Obstacle { reason, help }) => {
+                    let order = CertificateOrder {
+                        store: self.request.store,
+                        org,
+                        found,
+                        usage,
+                        keys: KeysToCertify::Present,
+                        old_names: self.choice.old_names,
+                    };
+                    let members = chosen.iter().map(|job| (job.member, job.files));
+                    let help = help.unwrap_or_else(|| order.help(members));
                     let name = first.member.common_name();
                     let others = and_more(chosen.len(), 1);
                     let message = format!("`{name}`{others} cannot be renewed: {reason}");
@@ -248,12 +256,13 @@ impl<'a> Renewal<'a> {
             let lacks_role = gets_roles && old.role().is_none();
             if member.pairs().contains(&usage)
                 && !is_revoked(found, files)
-                && (lacks_role || self.is_chosen(member, files, usage))
+                && (lacks_role || self.is_chosen(found, member, files, usage))
             {
                 jobs.push(RenewalTask {
                     org,
                     found,
                     member,
+                    files,
                     usage,
                     role: lacks_role.then(|| member.role(org.node_ous)),
                     old,
@@ -270,8 +279,8 @@ impl<'a> Renewal<'a> {
             if !is_revoked(found, files) {
                 continue;
             }
-            let is_chosen = self.is_chosen(member, files, Usage::Identity)
-                || self.is_chosen(member, files, Usage::Tls);
+            let is_chosen = self.is_chosen(found, member, files, Usage::Identity)
+                || self.is_chosen(found, member, files, Usage::Tls);
             if self.is_named(member) || (member.is_essential() && is_chosen) {
                 let name = member.common_name();
                 let message =
@@ -295,15 +304,24 @@ impl<'a> Renewal<'a> {
             && !OuConfig::read_unchecked(found.msp.config.as_ref()).has_node_ous()
     }
 
-    fn is_chosen(&self, member: Member<'_>, found: &StoredMember, usage: Usage) -> bool {
-        let Some(certificate) = found.pair(usage).certificate() else {
+    fn is_chosen(
+        &self,
+        found: &StoredOrg,
+        member: Member<'_>,
+        files: &StoredMember,
+        usage: Usage,
+    ) -> bool {
+        let Some(certificate) = files.pair(usage).certificate() else {
             return false;
         };
         let left = certificate.not_after - self.now;
         let is_expiring = self.choice.expiring.is_some_and(|span| left <= span);
-        let lacks_names = self.choice.missing_sans
-            && usage == Usage::Tls
-            && !missing_names(member, certificate).is_empty();
+        // Nobody should have to ask a CA for names that the network does not use.
+        let missing = match found.authority(usage).key() {
+            Some(_) => missing_names(member, certificate),
+            None => needed_names(member, certificate),
+        };
+        let lacks_names = self.choice.missing_sans && usage == Usage::Tls && !missing.is_empty();
         is_expiring || lacks_names || self.is_named(member)
     }
 
@@ -380,14 +398,12 @@ fn issued_by_another(old: &Certificate, path: &Path) -> Problem {
         )
 }
 
-/// Opens a CA of an org, with its `renewed` certificate if this run gives it one. `remedy` is for a
-/// CA whose key is elsewhere.
+/// Opens a CA of an org, with its `renewed` certificate if this run gives it one.
 fn issuer(
     org: &Org,
     found: &StoredOrg,
     usage: Usage,
     renewed: Option<&Certificate>,
-    remedy: &str,
 ) -> Result<Issuer, Obstacle> {
     match &found.authority(usage).pair {
         Pair::WithKey(certificate, key) => match renewed.unwrap_or(certificate) {
@@ -398,13 +414,14 @@ fn issuer(
                     command::fabkube(format!("crypto renew --ca {}", usage.ca_name(org)))
                 ),
             )),
-            certificate => {
-                Issuer::open(certificate, key).map_err(|reason| Obstacle::new(reason, remedy))
-            }
+            certificate => Issuer::open(certificate, key).map_err(Obstacle::elsewhere),
         },
-        Pair::Missing => Err(Obstacle::new("the CA's certificate was not found", remedy)),
+        Pair::Missing => Err(Obstacle::new(
+            "the CA's certificate was not found",
+            "restore the org's folders `ca`, `tlsca` and `msp` from git or from a backup",
+        )),
         Pair::Certificate(_) | Pair::Broken => {
-            Err(Obstacle::new("the CA's private key was not found", remedy))
+            Err(Obstacle::elsewhere("the CA's private key was not found"))
         }
     }
 }

@@ -297,6 +297,10 @@ impl<'a> Succession<'a> {
                 Usage::Tls => &mut known.tlsca,
             };
             pinned.clone_from(&issuer.certificate.key_fingerprint);
+            if former.usage == Usage::Identity {
+                // Channels drop the old CA, so its certificates need no revocation.
+                known.holders.clear();
+            }
             issuers.push((former.usage, issuer));
         }
         if let Pair::WithKey(certificate, key) = &found.tlsca.pair.pair

@@ -1,17 +1,22 @@
 //! Replaces the keys of nodes and users, and revokes the old ones. After an interruption, the old
-//! certificate is still in place and revoked, so checks ask for the same command again.
+//! certificate is still in place and revoked, so checks ask for the same command again. Without a
+//! CA's key, the new keys have to be in the store already, and the CA has to revoke the old ones.
 
+use super::adopt::Adoption;
 use super::checks::unknown;
 use super::pairs::{Holder, NewPair};
 use super::revoke::{Revocation, Revoked, open, possible_forgery};
-use crate::crypto::store::check::lock_file;
-use crate::crypto::store::reader::{self, Issued, StoredOrg};
+use crate::crypto::store::check::{lock_file, old_keys};
+use crate::crypto::store::layout;
+use crate::crypto::store::missing::expected_pairs;
+use crate::crypto::store::reader::{self, Issued, Pair, StoredOrg};
 use crate::crypto::store::request::KeyRequest;
+use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::OldNames;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::lock::Lock;
+use fabkube_model::lock::{self, Lock, OrgLock};
 use fabkube_model::network::Org;
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
@@ -24,6 +29,14 @@ pub struct NewKeys<'a> {
     /// The names of the orgs in which all nodes and `Admin` get new keys.
     pub orgs: &'a [String],
     pub old_names: OldNames,
+}
+
+/// The result of giving one node or user new keys.
+#[derive(Debug)]
+pub struct ReplacedKeys {
+    /// Whether the keys were in the store already, with certificates from a company's own CA.
+    pub is_adopted: bool,
+    pub revoked: Revoked,
 }
 
 /// The new keys of one member, which are not written yet.
@@ -42,14 +55,26 @@ impl NewKeys<'_> {
         request: &KeyRequest<'_>,
         problems: &mut Problems,
         save: impl FnOnce(&Lock) -> Result<(), Stop>,
-    ) -> Result<Vec<Revoked>, Stop> {
+    ) -> Result<Vec<ReplacedKeys>, Stop> {
         let KeyRequest { network, store, .. } = *request;
         let found = reader::read(network, store, problems)?;
         lock_file::check(request, &found, problems)?;
         // This command is the remedy for a consenter's key that is lost or has changed, and for
-        // a shared key.
-        problems
-            .retain(|problem| !matches!(problem.code, Code::ChangedConsenterKey | Code::SharedKey));
+        // a shared or replaced key. It reports old certificates again when it has saved the new.
+        let shared: Vec<_> = problems
+            .iter()
+            .filter(|problem| problem.code == Code::SharedKey)
+            .cloned()
+            .collect();
+        problems.retain(|problem| {
+            !matches!(
+                problem.code,
+                Code::ChangedConsenterKey
+                    | Code::SharedKey
+                    | Code::ReplacedKey
+                    | Code::OldKeyNotRevoked
+            )
+        });
         for name in self.names {
             let mut members = network.orgs.iter().flat_map(Member::all);
             if !members.any(|member| member.is_called(name)) {
@@ -76,7 +101,7 @@ impl NewKeys<'_> {
             if orgs.contains(&org.id) {
                 problems.extend(keys_of_fabric_ca(org));
             }
-            if let Some(issuing) = Issuing::open(store, org, found, self.old_names, problems)? {
+            if let Some(issuing) = Issuing::open(request, org, found, self.old_names, problems)? {
                 for (member, found) in chosen {
                     let holder = Holder { org, member, found };
                     problems.extend(in_hsm(member).or_else(|| holder.refuse_new_key(network)));
@@ -84,22 +109,43 @@ impl NewKeys<'_> {
                 }
             }
         }
-        problems.stop_on_errors()?;
-
-        let mut lock = request.lock.clone();
-        for replacement in &all {
-            replacement
-                .holder
-                .record_in_lock(&replacement.pairs, &mut lock);
+        // A generated key is never shared, but an adopted one can be.
+        let mut pairs = all.iter().flat_map(|replacement| &replacement.pairs);
+        if pairs.any(|pair| pair.key.is_none()) {
+            problems.extend(shared);
         }
-        save(&lock)?;
-        let revoked = all
-            .iter()
-            .map(|replacement| replacement.write(store))
-            .collect();
-        store.sync_to_disk()?;
-        revoked
+        problems.stop_on_errors()?;
+        write(request, &all, problems, save)
     }
+}
+
+/// Saves the lock file, then writes the new keys, and warns of old ones that a CA still has to
+/// revoke.
+fn write(
+    request: &KeyRequest<'_>,
+    all: &[Replacement<'_>],
+    problems: &mut Problems,
+    save: impl FnOnce(&Lock) -> Result<(), Stop>,
+) -> Result<Vec<ReplacedKeys>, Stop> {
+    let KeyRequest { network, store, .. } = *request;
+    let mut lock = request.lock.clone();
+    for replacement in all {
+        replacement.record_in_lock(&mut lock);
+    }
+    save(&lock)?;
+    let replaced: Result<_, _> = all.iter().map(|one| one.write(store)).collect();
+    store.sync_to_disk()?;
+    let replaced = replaced?;
+
+    for org in &network.orgs {
+        if let Some(known) = lock.orgs.get(&lock::key(&org.dir()))
+            && !known.holders.is_empty()
+        {
+            let found = reader::read_org(org, store)?.found;
+            problems.extend(old_keys::unrevoked(store, org, &found, known));
+        }
+    }
+    Ok(replaced)
 }
 
 /// The problem that the keys in a Fabric CA's Secret are not replaced, although whoever has read
@@ -130,47 +176,162 @@ fn in_hsm(member: Member<'_>) -> Option<Problem> {
     node.hsm.then(|| problem.help(help))
 }
 
-/// An org whose CAs are open.
+/// An org whose members get new keys.
 struct Issuing<'a> {
+    request: &'a KeyRequest<'a>,
     found: &'a StoredOrg,
+    known: OrgLock,
     issued: Issued,
-    signing: Issuer,
-    tls: Issuer,
+    /// The CAs that can issue here. New keys for any other usage have to be adopted.
+    issuers: Vec<(Usage, Issuer)>,
     old_names: OldNames,
 }
 
 impl<'a> Issuing<'a> {
-    /// Opens both CAs of an org; `None` if one of them cannot sign, which is reported.
+    /// Opens the CAs of an org whose keys are here; `None` if one of them is unusable, which is
+    /// reported.
     fn open(
-        store: &Store,
+        request: &'a KeyRequest<'a>,
         org: &Org,
         found: &'a StoredOrg,
         old_names: OldNames,
         problems: &mut Problems,
     ) -> Result<Option<Self>, Stop> {
-        let issuers = Usage::BOTH
-            .map(|usage| open(store, org, found, usage).map_err(|problem| problems.push(problem)));
-        let [Ok(signing), Ok(tls)] = issuers else {
-            return Ok(None);
-        };
+        let mut issuers = Vec::new();
+        for usage in Usage::BOTH {
+            if matches!(found.authority(usage).pair, Pair::Certificate(_)) {
+                continue;
+            }
+            match open(request.store, org, found, usage) {
+                Ok(issuer) => issuers.push((usage, issuer)),
+                Err(problem) => {
+                    problems.push(problem);
+                    return Ok(None);
+                }
+            }
+        }
+        let known = request.lock.orgs.get(&lock::key(&org.dir()));
         Ok(Some(Self {
+            request,
             found,
-            issued: Issued::read(store, org)?,
-            signing,
-            tls,
+            known: known.cloned().unwrap_or_default(),
+            issued: Issued::read(request.store, org)?,
+            issuers,
             old_names,
         }))
     }
 
+    fn issuer(&self, usage: Usage) -> Option<&Issuer> {
+        let mut issuers = self.issuers.iter();
+        issuers.find_map(|(other, issuer)| (*other == usage).then_some(issuer))
+    }
+
+    /// Generates or adopts the new keys of a member; `None` after an error, which is reported.
     fn replacement(
         &self,
         holder: Holder<'a>,
         problems: &mut Problems,
     ) -> Result<Option<Replacement<'a>>, Stop> {
-        let Holder { org, member, .. } = holder;
-        let name = member.common_name();
-        let old = self.issued.with_same_keys(self.issued.of_holder(name));
-        if old.is_empty() && member.pairs().contains(&Usage::Identity) {
+        let Holder { org, member, found } = holder;
+        let adoption = Adoption {
+            request: self.request,
+            holder,
+            found: self.found,
+            known: &self.known,
+            issued: &self.issued,
+            old_names: self.old_names,
+        };
+        let (mut generated, mut pairs, mut unchanged) = (Vec::new(), Vec::new(), Vec::new());
+        for usage in expected_pairs(org, self.found, member, found) {
+            if let Some(issuer) = self.issuer(usage) {
+                let ca = Some(&issuer.certificate);
+                generated.push(holder.new_pair(usage, issuer, ca, self.old_names)?);
+            } else if let Some(pair) = adoption.new_pair(usage) {
+                pairs.push(pair);
+            } else {
+                unchanged.push(usage);
+            }
+        }
+        if generated.is_empty() && pairs.is_empty() {
+            problems.push(self.needs_keys_from_ca(&adoption, &unchanged));
+            return Ok(None);
+        }
+        if !pairs.is_empty() {
+            problems.extend(adoption.refusals(&pairs));
+        }
+        // A TLS key that the lock file lacks may be new too.
+        unchanged
+            .retain(|&usage| usage == Usage::Identity || pairs.is_empty() || adoption.knows(usage));
+        problems.extend(unchanged.iter().map(|&usage| self.stays(&adoption, usage)));
+
+        pairs.extend(generated);
+        pairs.sort_by_key(|pair| pair.usage == Usage::Identity);
+        let revocation = self.revocation(&adoption, &pairs, problems);
+        let revocation = revocation.map_err(|problem| problems.push(problem)).ok();
+        Ok(revocation.map(|revocation| Replacement {
+            holder,
+            pairs,
+            revocation,
+        }))
+    }
+
+    /// The error that a member has no new key to adopt.
+    fn needs_keys_from_ca(&self, adoption: &Adoption<'_>, usages: &[Usage]) -> Problem {
+        let Holder { org, member, .. } = adoption.holder;
+        let message = format!(
+            "`{}` needs new keys from its CA, whose private key was not found",
+            member.common_name()
+        );
+        let usages = if usages.is_empty() {
+            &[Usage::Identity]
+        } else {
+            usages
+        };
+        let place = self.request.store.place(&layout::member_dir(org, member));
+        Problem::new(Code::CaCannotIssue, message)
+            .at(&place)
+            .help(adoption.order(usages))
+    }
+
+    /// The warning that one key of a member stays, while the other one is replaced.
+    fn stays(&self, adoption: &Adoption<'_>, usage: Usage) -> Problem {
+        let Holder { member, found, .. } = adoption.holder;
+        let kind = match usage {
+            Usage::Identity => "signing",
+            Usage::Tls => "TLS",
+        };
+        let message = format!(
+            "the {kind} key of `{}` is not replaced",
+            member.common_name()
+        );
+        Problem::new(Code::OldKeyNotRevoked, message)
+            .at(&self.request.store.place(&found.pair(usage).path))
+            .help(advice!(
+                "if it has leaked too, {}",
+                adoption.order(&[usage])
+            ))
+    }
+
+    /// The revocation of the signing certificates that `pairs` make obsolete.
+    fn revocation(
+        &self,
+        adoption: &Adoption<'_>,
+        pairs: &[NewPair],
+        problems: &mut Problems,
+    ) -> Result<Revocation<'a>, Problem> {
+        let store = self.request.store;
+        let name = adoption.holder.member.common_name();
+        let org = self.request.network.org(adoption.holder.org.id);
+        let Some(signing) = pairs.iter().find(|pair| pair.usage == Usage::Identity) else {
+            return Ok(Revocation::left_to_ca(org, self.found, name, Vec::new()));
+        };
+        let is_adopted = signing.key.is_none();
+        let old = if is_adopted {
+            adoption.old_certificates()
+        } else {
+            self.issued.with_same_keys(self.issued.of_holder(name))
+        };
+        if old.is_empty() && !self.known.holders.contains_key(name) {
             let message = format!("no old certificate of `{name}` was found, so none is revoked");
             let help = advice!(
                 "if somebody else may have the old key, revoke its certificate: {}",
@@ -178,36 +339,62 @@ impl<'a> Issuing<'a> {
             );
             problems.report_at(Code::OldKeyNotRevoked, &org.place, message, help);
         }
+        if is_adopted {
+            return Ok(Revocation::left_to_ca(org, self.found, name, old));
+        }
         problems.extend(possible_forgery(org, self.found, name));
-        let revocation = Revocation::new(org, self.found, name, old, &self.signing);
-        let Ok(revocation) = revocation.map_err(|problem| problems.push(problem)) else {
-            return Ok(None);
-        };
-        let pairs = member.pairs().iter().rev().map(|&usage| {
-            let issuer = match usage {
-                Usage::Identity => &self.signing,
-                Usage::Tls => &self.tls,
-            };
-            holder.new_pair(usage, issuer, Some(&issuer.certificate), self.old_names)
-        });
-        Ok(Some(Replacement {
-            holder,
-            pairs: pairs.collect::<Result<_, _>>()?,
-            revocation,
-        }))
+        let revocation = Revocation::new(store, org, self.found, name, old)?;
+        problems.extend(revocation.can_enroll_again(store));
+        Ok(revocation)
     }
 }
 
 impl Replacement<'_> {
-    fn write(&self, store: &Store) -> Result<Revoked, Stop> {
-        let usages: Vec<_> = self.pairs.iter().map(|pair| pair.usage).collect();
-        self.holder.keep(store, &usages)?;
+    /// The adopted signing certificate; `None` if the signing key is generated, or stays.
+    fn adopted_identity(&self) -> Option<&Certificate> {
+        let mut adopted = self.pairs.iter().filter(|pair| pair.key.is_none());
+        let pair = adopted.find(|pair| pair.usage == Usage::Identity)?;
+        Some(&pair.certificate)
+    }
+
+    /// Records the new keys in the lock file. After an adoption, it also gets the old signing
+    /// certificates, so that checks can warn until the CA has revoked them.
+    fn record_in_lock(&self, lock: &mut Lock) {
+        if self.adopted_identity().is_some() {
+            let Holder { org, member, .. } = self.holder;
+            let known = lock.orgs.entry(lock::key(&org.dir())).or_default();
+            let name = member.common_name().to_owned();
+            let holder = known.holders.entry(name).or_default();
+            for old in &self.revocation.certificates {
+                holder.add(old.for_lock());
+                if !known.replaced.contains(&old.key_fingerprint) {
+                    known.replaced.push(old.key_fingerprint.clone());
+                }
+            }
+        }
+        self.holder.record_in_lock(&self.pairs, lock);
+    }
+
+    fn write(&self, store: &Store) -> Result<ReplacedKeys, Stop> {
+        let generated = self.pairs.iter().filter(|pair| pair.key.is_some());
+        let usages: Vec<_> = generated.map(|pair| pair.usage).collect();
+        if !usages.is_empty() {
+            self.holder.keep(store, &usages)?;
+        }
+        if self.adopted_identity().is_some() {
+            self.holder
+                .keep_former(store, &self.revocation.certificates)?;
+        }
         store.sync_to_disk()?;
         let identity = self.pairs.iter().find(|pair| pair.usage == Usage::Identity);
         let successor = identity.map(|pair| &pair.certificate);
-        let revoked = self.revocation.write(store, successor)?;
+        let mut revoked = self.revocation.write(store, successor)?;
+        revoked.awaits_ca |= self.adopted_identity().is_some();
         store.sync_to_disk()?;
         self.holder.write(store, &self.pairs)?;
-        Ok(revoked)
+        Ok(ReplacedKeys {
+            is_adopted: usages.is_empty(),
+            revoked,
+        })
     }
 }

@@ -2,7 +2,7 @@
 
 use super::replace::keep_in;
 use crate::crypto::msp::folder::{PemFile, files_with_keys};
-use crate::crypto::store::reader::{Pair, StoredMember};
+use crate::crypto::store::reader::{Pair, StoredMember, retired};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
@@ -27,8 +27,8 @@ pub(super) struct Holder<'a> {
 /// A new key and its certificate, which are not written yet.
 pub(super) struct NewPair {
     pub usage: Usage,
-    /// The new private key; `None` if the old key is in an HSM, and stays.
-    key: Option<PrivateKey>,
+    /// The new private key; `None` if it needs no writing, because it is adopted or in an HSM.
+    pub key: Option<PrivateKey>,
     pub certificate: Certificate,
 }
 
@@ -124,7 +124,7 @@ impl Holder<'_> {
         })
     }
 
-    /// Puts the new keys of orderers and of the administrator into the lock file.
+    /// Puts the new keys into the lock file, if it has the old ones or the member is an orderer.
     pub(super) fn record_in_lock(self, pairs: &[NewPair], lock: &mut Lock) {
         let known = lock.orgs.entry(lock::key(&self.org.dir())).or_default();
         for pair in pairs {
@@ -138,13 +138,26 @@ impl Holder<'_> {
                     let recorded = keys
                         .get_mut(&node.common_name)
                         .map(|key| std::mem::replace(key, new.clone()));
-                    known
-                        .replaced
-                        .extend(recorded.or(self.found.pair(usage).fingerprint()));
+                    let old = recorded.or(self.found.pair(usage).fingerprint());
+                    known.replaced.extend(old.filter(|old| old != new));
                 }
                 (Member::User(user), Usage::Identity) if user.admin => known.admin.clone_from(new),
                 _ => {}
             }
+        }
+
+        let certificate = |usage: Usage| {
+            let new = pairs.iter().find(|pair| pair.usage == usage);
+            new.map_or(self.found.pair(usage).certificate(), |pair| {
+                Some(&pair.certificate)
+            })
+        };
+        let name = self.member.common_name();
+        if known.holders.contains_key(name)
+            && let Some(signing) = certificate(Usage::Identity)
+        {
+            let tls = certificate(Usage::Tls).map(|tls| tls.key_fingerprint.as_str());
+            known.record_holder(name, signing.for_lock(), tls);
         }
     }
 
@@ -168,6 +181,27 @@ impl Holder<'_> {
             if let Pair::WithKey(_, key) = &self.found.pair(usage).pair {
                 spare_keys::put(store, &path, key.pem().as_bytes())?;
             }
+        }
+        Ok(())
+    }
+
+    /// Copies the former signing certificates that only `admincerts` still has to folders
+    /// `renewed-…`. Their keys then move there too, so that an administrator's old key can announce
+    /// the new one.
+    pub(super) fn keep_former(self, store: &Store, former: &[Certificate]) -> Result<(), Stop> {
+        let dir = layout::member_dir(self.org, self.member);
+        let mut kept = Vec::new();
+        for folder in retired::kept_dirs(store, &dir)? {
+            let pair = retired::pair(store, self.org, self.member, Usage::Identity, &folder)?;
+            kept.extend(pair.and_then(|pair| pair.fingerprint()));
+        }
+        let name = layout::certificate_name(self.member.common_name());
+        for old in former
+            .iter()
+            .filter(|old| !kept.contains(&old.key_fingerprint))
+        {
+            let files = [(Path::new("msp/signcerts").join(&name), &old.pem)];
+            keep_in(store, &dir, &files, issue::now().date())?;
         }
         Ok(())
     }

@@ -7,14 +7,16 @@ use crate::crypto::msp::folder::PemFile;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::layout;
 use crate::crypto::store::missing::Obstacle;
+use crate::crypto::store::own_ca::{RevocationTarget, revocation_steps, unless_key_is_elsewhere};
 use crate::crypto::store::reader::{self, Issued, StoredOrg};
 use crate::crypto::store::request::KeyRequest;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{Member, Usage};
+use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, FileMode};
-use fabkube_model::network::Org;
+use fabkube_model::network::{Network, Org};
 use fabkube_model::store::{Store, dated};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
@@ -30,6 +32,8 @@ pub struct Revoked {
     pub certificates: usize,
     /// The path of the new revocation list; `None` if this run has revoked no certificate.
     pub list: Option<PathBuf>,
+    /// Whether the holder keeps its rights until its CA has revoked it too.
+    pub awaits_ca: bool,
 }
 
 /// A revocation that is not written yet.
@@ -45,48 +49,78 @@ pub(super) struct Revocation<'a> {
 }
 
 impl<'a> Revocation<'a> {
-    /// Signs a revocation list for the certificates that are not revoked yet. Fails if a CA of the
-    /// MSP other than `issuer` has issued one of them.
+    /// Signs a revocation list for the certificates that are not revoked yet. Fails if one of them
+    /// is from a CA whose key is not here.
     pub(super) fn new(
+        store: &Store,
         org: &'a Org,
         found: &'a StoredOrg,
         holder: &str,
         certificates: Vec<Certificate>,
-        issuer: &Issuer,
     ) -> Result<Self, Problem> {
+        let mut revocation = Self::left_to_ca(org, found, holder, certificates);
         let known = Revocations::of(&found.msp);
-        let new: Vec<_> = certificates
-            .iter()
-            .filter(|certificate| {
-                !known.has(certificate) && found.msp.has_issued(certificate, Usage::Identity)
-            })
-            .collect();
+        let mut new: Vec<_> = revocation.certificates.iter().collect();
+        new.retain(|one| !known.has(one) && found.msp.has_issued(one, Usage::Identity));
+        if new.is_empty() {
+            return Ok(revocation);
+        }
+
         let refusal = |reason: &str| {
             let message = format!("`{holder}` cannot be revoked here: {reason}");
             Problem::new(Code::CannotRevoke, message).at(&org.place)
         };
-        if new
-            .iter()
-            .any(|certificate| !certificate.is_issued_by(&issuer.certificate))
-        {
-            return Err(refusal("another CA has issued it").help(
-                "let that CA revoke it, and copy its revocation list into the organization's \
-                 `msp/crls`",
-            ));
-        }
-        let list = if new.is_empty() {
-            None
-        } else {
-            let pem = issuer.revoke(&new, issue::now());
-            Some((new.len(), pem.map_err(|stop| refusal(&stop.to_string()))?))
+        let at_ca = || {
+            advice!(
+                "have the CA revoke it: {}",
+                steps_for_identities(store, org, &new)
+            )
         };
-        Ok(Self {
-            list,
+        let issuer = issuer(org, found, Usage::Identity, None).map_err(|obstacle| {
+            let mut help = unless_key_is_elsewhere(org, found, Usage::Identity);
+            help += at_ca();
+            refusal(&obstacle.reason).help(obstacle.help.unwrap_or(help))
+        })?;
+        if !new.iter().all(|one| one.is_issued_by(&issuer.certificate)) {
+            return Err(refusal("another CA has issued it").help(at_ca()));
+        }
+        let pem = issuer.revoke(&new, issue::now());
+        revocation.list = Some((new.len(), pem.map_err(|stop| refusal(&stop.to_string()))?));
+        Ok(revocation)
+    }
+
+    /// A revocation without a list, which only takes the certificates out of `admincerts`.
+    pub(super) fn left_to_ca(
+        org: &'a Org,
+        found: &'a StoredOrg,
+        holder: &str,
+        certificates: Vec<Certificate>,
+    ) -> Self {
+        Self {
             org,
             found,
             holder: holder.to_owned(),
             certificates,
-        })
+            list: None,
+        }
+    }
+
+    /// The warning that a Fabric CA would give the holder a new certificate. It ignores the lists in
+    /// channels, and accepts each certificate that its own database does not list as revoked
+    /// (fabric-ca `lib/serverrequestcontext.go`, `verifyX509Token`). `None` if no Fabric CA has
+    /// issued any of the certificates.
+    pub(super) fn can_enroll_again(&self, store: &Store) -> Option<Problem> {
+        let mut enrolled: Vec<_> = self.certificates.iter().collect();
+        enrolled.retain(|one| one.may_be_from_fabric_ca());
+        if enrolled.is_empty() {
+            return None;
+        }
+        let message = format!(
+            "`{}` can get a new certificate from its Fabric CA, unless it is revoked there too",
+            self.holder
+        );
+        let problem = Problem::new(Code::CanEnrollAgain, message).at(&self.org.place);
+        Some(problem.help(steps_for_identities(store, self.org, &enrolled)))
     }
 
     /// Writes the list, and takes the certificates out of `admincerts`, where `successor` replaces
@@ -100,6 +134,10 @@ impl<'a> Revocation<'a> {
             holder: self.holder.clone(),
             certificates: 0,
             list: None,
+            awaits_ca: self
+                .certificates
+                .iter()
+                .any(Certificate::may_be_from_fabric_ca),
         };
         if let Some((number, list)) = &self.list {
             let path = self.free_path(store)?;
@@ -182,6 +220,19 @@ pub(super) fn possible_forgery(org: &Org, found: &StoredOrg, holder: &str) -> Op
     )
 }
 
+/// The steps that revoke the enrollment IDs of some certificates at a Fabric CA, one line per ID.
+fn steps_for_identities(store: &Store, org: &Org, certificates: &[&Certificate]) -> Advice {
+    let ids: BTreeSet<_> = certificates.iter().map(|one| &one.common_name).collect();
+    let mut steps = Advice::default();
+    for (index, id) in ids.into_iter().enumerate() {
+        if index > 0 {
+            steps += "\n";
+        }
+        steps += revocation_steps(store, org, RevocationTarget::Identity(id));
+    }
+    steps
+}
+
 /// Opens a CA that has to sign, or says why it cannot.
 pub(super) fn open(
     store: &Store,
@@ -190,12 +241,12 @@ pub(super) fn open(
     usage: Usage,
 ) -> Result<Issuer, Problem> {
     let remedy = "run this command where the CA's key is, or is unsealed (`fabkube explain leak`)";
-    issuer(org, found, usage, None, remedy).map_err(|Obstacle { reason, help }| {
+    issuer(org, found, usage, None).map_err(|Obstacle { reason, help }| {
         let message = format!("`{}` cannot sign: {reason}", usage.ca_name(org));
         let place = store.place(&found.authority(usage).path);
         Problem::new(Code::CaCannotIssue, message)
             .at(&place)
-            .help(help)
+            .help(help.unwrap_or_else(|| remedy.into()))
     })
 }
 
@@ -238,8 +289,7 @@ pub(crate) fn revoke(
             is_known = true;
             let certificates = issued.with_same_keys(certificates);
             let revocation = check(org, found, &certificates)
-                .and_then(|()| open(store, org, found, Usage::Identity))
-                .and_then(|issuer| Revocation::new(org, found, holder, certificates, &issuer));
+                .and_then(|()| Revocation::new(store, org, found, holder, certificates));
             match revocation {
                 Ok(revocation) => revocations.push(revocation),
                 Err(problem) => problems.push(problem),
@@ -248,7 +298,7 @@ pub(crate) fn revoke(
         if !is_known {
             problems.push(match given {
                 Some(_) => foreign_certificate(Path::new(name)),
-                None => unknown(name),
+                None => unknown_holder(name, network),
             });
         }
     }
@@ -258,7 +308,25 @@ pub(crate) fn revoke(
         .map(|revocation| revocation.write(store, None))
         .collect();
     store.sync_to_disk()?;
+    for revocation in &revocations {
+        problems.extend(revocation.can_enroll_again(store));
+    }
     revoked
+}
+
+/// The problem of a name without a certificate in the store. The users of a Fabric CA have none.
+fn unknown_holder(name: &str, network: &Network) -> Problem {
+    let mut problem = unknown(name);
+    if network.orgs.iter().any(|org| org.fabric_ca.is_some())
+        && let Some(help) = &mut problem.help
+    {
+        *help += format!(
+            "\nfor a user of a Fabric CA, run `fabric-ca-client revoke -e {} --gencrl`, and deploy \
+             its list (`fabkube explain fabric-ca`)",
+            command::quoted(name)
+        );
+    }
+    problem
 }
 
 fn foreign_certificate(file: &Path) -> Problem {

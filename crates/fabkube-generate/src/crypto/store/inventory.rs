@@ -1,5 +1,6 @@
 //! Lists the certificates that a network needs, for `crypto list` and `crypto verify`.
 
+use super::missing::expected_pairs;
 use super::reader::{self, StoredOrg, StoredPair};
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
@@ -93,14 +94,14 @@ pub(crate) fn entries(org: &Org, found: &StoredOrg, store: &Store) -> Vec<Certif
         let pair = found.authority(usage);
         entries.push(entry(EntryRole::Ca, usage, usage.ca_name(org), pair));
     }
-    for (member, found) in found.members_of(org) {
-        let identity = found.identity.certificate();
+    for (member, stored) in found.members_of(org) {
+        let identity = stored.identity.certificate();
         let is_revoked = identity.is_some_and(|certificate| revocations.has(certificate));
-        for &usage in member.pairs() {
+        for usage in expected_pairs(org, found, member, stored) {
             let name = member.common_name().to_owned();
             entries.push(CertificateEntry {
                 is_revoked,
-                ..entry(role(member), usage, name, found.pair(usage))
+                ..entry(role(member), usage, name, stored.pair(usage))
             });
         }
     }

@@ -3,6 +3,7 @@
 pub(super) mod request;
 pub(super) mod layout;
 pub(super) mod reader;
+pub(super) mod own_ca;
 pub(super) mod missing;
 pub(super) mod check;
 pub(super) mod spare_keys;

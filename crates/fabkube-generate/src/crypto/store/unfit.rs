@@ -7,6 +7,7 @@
 use super::check::{Check, orphans};
 use super::layout;
 use super::missing::Missing;
+use super::own_ca::is_generated;
 use super::reader::{self, StoredMember, StoredOrg};
 use super::request::KeyRequest;
 use super::sealed::backup_key::backup_key;
@@ -129,14 +130,6 @@ fn authorities(found: &StoredOrg) -> impl Iterator<Item = (Usage, &Certificate)>
     Usage::BOTH
         .into_iter()
         .filter_map(|usage| Some((usage, found.authority(usage).certificate()?)))
-}
-
-/// Whether a CA looks like those of fabkube and cryptogen. Other roots rarely have extended key
-/// usages.
-fn is_generated(org: &Org, ca: &Certificate) -> bool {
-    ca.subject == ca.issuer
-        && ca.extended_usage.is_some()
-        && ca.subject_text.contains(&format!("O={}", org.domain))
 }
 
 fn key_differs(certificate: &Certificate, wanted: KeyAlgorithm) -> bool {

@@ -20,10 +20,13 @@ fn without_node_ous_administrators_are_listed() {
         (vec![admin.to_owned()], vec![admin.to_owned()])
     );
     assert_eq!(
-        names(&org.users[0].msp),
+        names(&org.users[0].as_ref().unwrap().msp),
         ["User1@org1.example.com-cert.pem"]
     );
-    assert_eq!(org.msp.admincerts[0].bytes, org.users[1].certificate.pem);
+    assert_eq!(
+        org.msp.admincerts[0].bytes,
+        org.users[1].as_ref().unwrap().certificate.pem
+    );
     assert!(org.msp.config.is_none() && org.nodes[0].msp.config.is_none());
 }
 
@@ -169,6 +172,7 @@ fn store_from_another_tool_is_read_unchanged() {
 
     // The CA's key is never here, so missing certificates cannot be issued.
     let user = fabkube_model::network::User {
+        needs_tls: false,
         common_name: "User2@org1.example.com".into(),
         ..case.network.orgs[1].users[0].clone()
     };

@@ -84,6 +84,16 @@ impl<'a> Member<'a> {
         }
     }
 
+    /// Whether the network needs the member's certificate for this usage. It needs none of a user
+    /// who is no administrator and has no Secret.
+    pub(crate) fn needs(self, usage: Usage) -> bool {
+        match (self, usage) {
+            (Member::User(user), Usage::Identity) => user.administers() || self.has_secret(),
+            (Member::User(user), Usage::Tls) => user.needs_tls,
+            _ => self.pairs().contains(&usage),
+        }
+    }
+
     /// Whether the member is a node with its signing key in an HSM.
     pub(crate) fn has_hsm(self) -> bool {
         matches!(self, Member::Node(node) if node.hsm)

@@ -271,15 +271,16 @@ impl<'a> ScopeBuilder<'a> {
             .collect();
         let mut variables = vec![
             ("org", self.org_variable(org)),
-            ("msp", variable(self.msp(&public.msp, None))),
+            (
+                "msp",
+                variable(self.msp(&public.msp, secrets::MspOwner::Org)),
+            ),
             ("nodes", variable(nodes)),
             ("certificates", variable(self.certificates(org, public))),
             ("applications", variable(applications)),
         ];
-        if let Some(admin) = org.users.iter().position(|user| user.admin) {
-            let identity =
-                self.identity(&public.users[admin], self.material.user_keys(org.id, admin));
-            variables.push(("admin", variable(identity)));
+        if let Some((admin, keys)) = self.material.admin(org) {
+            variables.push(("admin", variable(self.user_identity(admin, keys))));
         }
         if org.connection_profile.is_some() {
             let (json, yaml) = match self.masking {
@@ -315,19 +316,18 @@ impl<'a> ScopeBuilder<'a> {
         let public = self.material.public();
         let user = &org.users[index];
         let namespace = user.secret_namespace()?;
-        let own = &public.org(org.id).users[index];
-        let keys = self.material.user_keys(org.id, index);
+        let (own, keys) = self.material.user(org.id, index)?;
         let address = profile::gateway_address(self.network, org, public).unwrap_or_default();
         let mut data = json!({
             "address": self.public_text("address", &address),
             "msp-id": self.public_text("msp-id", &org.msp_id),
             "ca.crt": self.public_file(&public.org(org.id).tls_roots()),
             "cert.pem": self.public_file(&own.certificate.pem),
-            "key.pem": self.placeholder(keys.identity.as_ref()?),
+            "key.pem": self.placeholder(&keys.identity),
         });
         if self.network.has_mutual_tls {
-            data["tls.crt"] = self.public_file(&own.tls.certificate.pem).into();
-            data["tls.key"] = self.placeholder(&keys.tls).into();
+            data["tls.crt"] = self.public_file(&own.tls.as_ref()?.pem).into();
+            data["tls.key"] = self.placeholder(keys.tls.as_ref()?).into();
         }
         let name = names::user_secret(&org.name, user.short_name());
         Some(json!({ "name": name, "namespace": namespace, "data": data }))
@@ -358,7 +358,7 @@ impl<'a> ScopeBuilder<'a> {
         let org = self.network.org(node.id.org());
         let public = self.material.public().node(node.id);
         let keys = self.material.node_keys(node.id);
-        let mut identity = self.identity(public, keys);
+        let mut identity = self.node_identity(public, keys);
         let mut variables = vec![
             ("org", self.org_variable(org)),
             (kind.folder(), variable(node)),

@@ -1,6 +1,7 @@
 //! The scopes of an org's Fabric CA, CLI pod, Docker and chaincodes, and of a namespace.
 
 use super::ScopeBuilder;
+use super::secrets::MspOwner;
 use crate::chaincode::PackageIds;
 use crate::channel::Artifacts;
 use crate::crypto::{self, Usage};
@@ -56,6 +57,12 @@ impl ScopeBuilder<'_> {
             ]);
             roots.insert(file.to_owned(), orderer.roots.pem.to_vec());
         }
+        // Fabric's `peer` fails if it is told to present a certificate that does not exist.
+        let admin = self.material.public().org(org.id).admin(org);
+        if admin.is_some_and(|admin| admin.tls.is_none()) {
+            cli.env
+                .retain(|variable| !variable.name.starts_with("CORE_PEER_TLS_CLIENT"));
+        }
 
         let own = vec![
             ("org", self.org_variable(org)),
@@ -69,13 +76,12 @@ impl ScopeBuilder<'_> {
     /// The volume items with which a pod mounts the MSP of an org's administrator, as
     /// `{msp: {items}}`. The list is empty if the org has no administrator.
     pub(super) fn administrator(&self, org: &Org) -> Value {
-        let Some(admin) = org.users.iter().position(|user| user.admin) else {
+        let Some((admin, keys)) = self.material.admin(org) else {
             return json!({ "msp": { "items": [] } });
         };
-        let msp = &self.material.public().org(org.id).users[admin].msp;
-        let keys = self.material.user_keys(org.id, admin);
         // Only the paths are used, so the key is not supplied to this scope.
-        let items = self.detached().msp(msp, Some(keys)).items;
+        let owner = MspOwner::Holder(Some(&keys.identity));
+        let items = self.detached().msp(&admin.msp, owner).items;
         json!({ "msp": { "items": items } })
     }
 

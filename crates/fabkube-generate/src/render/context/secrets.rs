@@ -1,9 +1,12 @@
 //! Certificates and keys as the data of Secrets, and checksums of them.
 
 use super::{Masking, ScopeBuilder};
-use crate::crypto::{MemberCerts, MemberKeys, MspFolder, PemFile, Secret, TlsCerts};
+use crate::crypto::{
+    MemberCerts, MemberKeys, MspFolder, PemFile, Secret, TlsCerts, UserCerts, UserKeys,
+};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use fabric_proto::pem;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
@@ -41,13 +44,49 @@ pub(super) struct Identity {
     pub checksum: String,
 }
 
+/// The files of a TLS Secret.
+struct TlsFiles<'a> {
+    /// The certificates that the holder presents, as PEM; empty for a user who has none.
+    chain: Vec<u8>,
+    key: Option<&'a Secret>,
+    ca: &'a [u8],
+}
+
+impl<'a> TlsFiles<'a> {
+    fn of_server(public: &'a TlsCerts, key: &'a Secret) -> Self {
+        Self {
+            chain: public.served_chain(),
+            key: Some(key),
+            ca: &public.ca,
+        }
+    }
+}
+
+/// The owner of an MSP folder.
+#[derive(Clone, Copy)]
+pub(super) enum MspOwner<'a> {
+    /// An org, whose MSP only verifies: it has no private key and no certificate of its own.
+    Org,
+    /// A node or a user, with its signing key; `None` if that is in an HSM.
+    Holder(Option<&'a Secret>),
+}
+
 impl ScopeBuilder<'_> {
     /// A TLS key pair in the format of Kubernetes' TLS Secrets.
     pub(super) fn tls(&self, public: &TlsCerts, key: &Secret) -> SecretVolume {
+        self.tls_volume(&TlsFiles::of_server(public, key))
+    }
+
+    fn tls_volume(&self, files: &TlsFiles<'_>) -> SecretVolume {
+        // Kubernetes requires both entries in a TLS Secret, but they can be empty.
+        let key = match files.key {
+            Some(key) => self.placeholder(key),
+            None => self.public_text("tls.key", ""),
+        };
         let data = [
-            ("tls.crt", self.public_file(&public.served_chain())),
-            ("tls.key", self.placeholder(key)),
-            ("ca.crt", self.public_file(&public.ca)),
+            ("tls.crt", self.public_file(&files.chain)),
+            ("tls.key", key),
+            ("ca.crt", self.public_file(files.ca)),
         ];
         SecretVolume {
             data: data.map(|(key, value)| (key.to_owned(), value)).into(),
@@ -55,21 +94,35 @@ impl ScopeBuilder<'_> {
         }
     }
 
-    /// The contents of the MSP Secret and the TLS Secret of a node or a user, with their checksum.
-    pub(super) fn identity(&self, public: &MemberCerts, keys: &MemberKeys) -> Identity {
-        let msp = self.msp(&public.msp, Some(keys));
-        let tls = self.tls(&public.tls, &keys.tls);
-        let public_files = public
-            .msp
+    /// The contents of the MSP Secret and the TLS Secret of a node, with their checksum.
+    pub(super) fn node_identity(&self, public: &MemberCerts, keys: &MemberKeys) -> Identity {
+        let tls = TlsFiles::of_server(&public.tls, &keys.tls);
+        self.identity(&public.msp, keys.identity.as_ref(), tls)
+    }
+
+    /// The contents of the MSP Secret and the TLS Secret of a user, with their checksum.
+    pub(super) fn user_identity(&self, public: &UserCerts, keys: &UserKeys) -> Identity {
+        let tls = TlsFiles {
+            chain: pem::join(public.tls.iter().map(|tls| tls.pem.as_slice())),
+            key: keys.tls.as_ref(),
+            ca: &public.tls_ca,
+        };
+        self.identity(&public.msp, Some(&keys.identity), tls)
+    }
+
+    /// The Secrets of a holder whose signing key is `key`; `None` for a key in an HSM.
+    fn identity(&self, folder: &MspFolder, key: Option<&Secret>, files: TlsFiles<'_>) -> Identity {
+        let msp = self.msp(folder, MspOwner::Holder(key));
+        let tls = self.tls_volume(&files);
+        let public_files = folder
             .files()
             .into_iter()
             .flat_map(|(path, bytes)| [path.into_bytes(), bytes.to_vec()]);
-        let identity = keys.identity.iter().map(|key| key.digest().into());
-        let parts = public_files.chain(identity).chain([
-            public.tls.served_chain(),
-            public.tls.ca.clone(),
-            keys.tls.digest().as_bytes().to_vec(),
-        ]);
+        let digest = |key: &Secret| key.digest().as_bytes().to_vec();
+        let parts = public_files
+            .chain(key.map(digest))
+            .chain([files.chain, files.ca.to_vec()])
+            .chain(files.key.map(digest));
         Identity {
             msp,
             tls,
@@ -90,12 +143,11 @@ impl ScopeBuilder<'_> {
         }
     }
 
-    /// An MSP folder as a Secret with one key per file. Mounting restores the folders. A verifying
-    /// MSP has no private key and no certificate of its own.
-    pub(super) fn msp(&self, msp: &MspFolder, keys: Option<&MemberKeys>) -> SecretVolume {
+    /// An MSP folder as a Secret with one key per file. Mounting restores the folders.
+    pub(super) fn msp(&self, msp: &MspFolder, owner: MspOwner<'_>) -> SecretVolume {
         let mut content = SecretVolume::default();
         for (folder, pem_files) in msp.folders() {
-            if folder == "signcerts" && keys.is_none() || folder == "crls" {
+            if folder == "signcerts" && matches!(owner, MspOwner::Org) || folder == "crls" {
                 continue;
             }
             for (i, PemFile { name, bytes, .. }) in pem_files.iter().enumerate() {
@@ -107,7 +159,7 @@ impl ScopeBuilder<'_> {
             let name = "config.yaml".to_owned();
             content.add(name.clone(), name, self.public_file(config));
         }
-        if let Some(key) = keys.and_then(|keys| keys.identity.as_ref()) {
+        if let MspOwner::Holder(Some(key)) = owner {
             let path = "keystore/key.pem".to_owned();
             content.add("key.pem".to_owned(), path, self.placeholder(key));
         }

@@ -1,6 +1,7 @@
 //! Compares the `crypto-config` folder with the lock file, and with the keys that stored blocks
 //! name.
 
+use super::old_keys;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{Pair, StoredOrg};
 use crate::crypto::store::request::{ConsenterKeyKind, KeyRequest, OrgInBlock};
@@ -140,6 +141,8 @@ fn check_org(
     }
     problems.extend(changed_consenters(store, org, found, known));
     problems.extend(changed_admin(store, org, found, known));
+    problems.extend(old_keys::returned(store, org, found, known));
+    problems.extend(old_keys::unrevoked(store, org, found, known));
     true
 }
 
@@ -204,36 +207,38 @@ fn changed_consenters(
     known: &OrgLock,
 ) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let of_consenters = [
-        (ConsenterKeyKind::Tls, Usage::Tls, &known.consenters),
-        (ConsenterKeyKind::Signing, Usage::Identity, &known.signers),
-    ];
-    for (key, usage, remembered) in of_consenters {
-        for (name, remembered) in remembered {
-            let mut members = org.nodes.iter().zip(&found.members);
-            let Some((_, member)) = members.find(|(node, _)| &node.common_name == name) else {
-                continue;
-            };
-            let pair = member.pair(usage);
+    for (node, member) in org.nodes.iter().zip(&found.members) {
+        let name = &node.common_name;
+        let Some(tls) = known.consenters.get(name) else {
+            continue;
+        };
+        let of_holder = known.holders.get(name).map(|holder| &holder.key);
+        let signing = known.signers.get(name).or(of_holder);
+        let keys = [
+            (ConsenterKeyKind::Tls, &member.tls, Some(tls)),
+            (ConsenterKeyKind::Signing, &member.identity, signing),
+        ];
+        // One command mends both keys, so only the first is reported.
+        let changed = keys.into_iter().find_map(|(key, pair, remembered)| {
+            let remembered = remembered?;
             let what = match pair.fingerprint() {
-                Some(here) if &here == remembered => continue,
+                // `old_keys::returned` reports a replaced key.
+                Some(here) if &here == remembered || known.replaced.contains(&here) => return None,
                 Some(_) => "differs from the one in `fabkube.lock`",
-                None if pair.is_broken() => continue,
+                None if pair.is_broken() => return None,
                 None => "is recorded in `fabkube.lock`, but was not found",
             };
-            problems.push(
-                Problem::new(
-                    Code::ChangedConsenterKey,
-                    format!("the {} of the consenter `{name}` {what}", key.as_str()),
-                )
-                .at(&store.place(&pair.path))
-                .help(start_again_or(advice!(
-                    "restore the certificate and its key from a backup, because the channel \
-                     identifies the orderer by them; if they are lost or have leaked, run {}",
-                    command::fabkube(format!("crypto renew --new-key --node {name}"))
-                ))),
-            );
-        }
+            let message = format!("the {} of the consenter `{name}` {what}", key.as_str());
+            Some(Problem::new(Code::ChangedConsenterKey, message).at(&store.place(&pair.path)))
+        });
+        problems.extend(changed.map(|problem| {
+            problem.help(start_again_or(advice!(
+                "restore the certificate and its key from a backup, because the channel \
+                 identifies the orderer by them; if they are lost or have leaked, or if your own \
+                 CA has certified a new key, run {}",
+                command::fabkube(format!("crypto renew --new-key --node {name}"))
+            )))
+        }));
     }
     problems
 }
@@ -245,7 +250,9 @@ fn changed_admin(store: &Store, org: &Org, found: &StoredOrg, known: &OrgLock) -
         .find(|(member, _)| member.is_admin())?;
     let pair = &found.identity;
     let is_same = pair.fingerprint().as_ref() == Some(&known.admin);
-    if known.admin.is_empty() || pair.is_broken() || is_same {
+    // `old_keys::unrevoked` reports the certificates of recorded holders.
+    let is_holder = known.holders.contains_key(admin.common_name());
+    if known.admin.is_empty() || pair.is_broken() || is_same || is_holder {
         return None;
     }
     let message = format!(
@@ -289,7 +296,7 @@ fn check_consenters_in_blocks(
 
     let mut gone: Vec<_> = request.consenter_keys.iter().collect();
     gone.retain(|consenter| !here.contains(&consenter.fingerprint));
-    let is_reported = problems.has(Code::ChangedConsenterKey);
+    let is_reported = problems.has(Code::ChangedConsenterKey) || problems.has(Code::ReplacedKey);
     if gone.is_empty() || is_reported {
         return Ok(());
     }

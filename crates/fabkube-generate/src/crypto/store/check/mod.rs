@@ -4,6 +4,7 @@ pub(crate) mod lock_file;
 pub(crate) mod gitignore;
 pub(crate) mod counted_twice;
 pub(crate) mod orphans;
+pub(crate) mod old_keys;
 mod fabric_ca;
 mod folder;
 mod identity;
@@ -13,7 +14,7 @@ mod pair;
 mod revoked;
 
 use super::layout;
-use super::missing::{FileSource, Missing, PublicFile};
+use super::missing::{FileSource, Missing, PublicFile, expected_pairs};
 use super::reader::{StoredMember, StoredOrg, StoredPair};
 use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::msp::chains::Authorities;
@@ -29,7 +30,7 @@ use fabkube_model::store::Store;
 use fabkube_model::words::and_more;
 use fabkube_model::{advice, command};
 use folder::{Folder, MspFinding};
-pub(crate) use names::missing_names;
+pub(crate) use names::{missing_names, needed_names};
 pub use others::check_of_others;
 pub(crate) use pair::merge_missing_keys;
 use pair::reissue_help;
@@ -272,7 +273,16 @@ impl<'a> Check<'a> {
             .collect()
     }
 
-    fn member(&self, index: usize, member: Member<'_>, found: &StoredMember) -> Vec<Problem> {
+    /// The problems of one member, whose index in [`Member::all`] is `index`.
+    pub(crate) fn member(
+        &self,
+        index: usize,
+        member: Member<'_>,
+        found: &StoredMember,
+    ) -> Vec<Problem> {
+        if expected_pairs(self.org, self.found, member, found).is_empty() {
+            return Vec::new();
+        }
         let to_come = self
             .missing
             .members

@@ -40,12 +40,7 @@ impl Check<'_> {
     /// The problem of a TLS certificate that lacks names by which its holder is dialled.
     pub(super) fn missing_sans(&self, member: Member<'_>, pair: &StoredPair) -> Option<Problem> {
         let certificate = pair.certificate()?;
-        let mut missing = missing_names(member, certificate);
-        // Nodes that are dialled by the hosts in the user's files need no Service names: clients
-        // dial each peer separately.
-        if matches!(member, Member::Node(node) if !is_service(&node.host)) {
-            missing.retain(|name| !is_service(name));
-        }
+        let missing = needed_names(member, certificate);
         if missing.is_empty() {
             return None;
         }
@@ -108,5 +103,15 @@ pub(crate) fn missing_names<'m>(member: Member<'m>, certificate: &Certificate) -
         .filter(|name| !certificate.is_valid_for_host(name))
         .collect();
     missing.dedup();
+    missing
+}
+
+/// The [`missing_names`] that a member cannot do without. Nodes that are dialled by the hosts in the
+/// user's files need no Service names, because clients dial each peer separately.
+pub(crate) fn needed_names<'m>(member: Member<'m>, certificate: &Certificate) -> Vec<&'m str> {
+    let mut missing = missing_names(member, certificate);
+    if matches!(member, Member::Node(node) if !is_service(&node.host)) {
+        missing.retain(|name| !is_service(name));
+    }
     missing
 }

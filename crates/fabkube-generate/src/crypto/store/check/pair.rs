@@ -165,8 +165,8 @@ impl Check<'_> {
 /// The remedy for a wrong certificate whose key is right.
 pub(super) fn reissue_help(member: Member<'_>) -> Advice {
     advice!(
-        "run {} on the machine that has the CA's key, to reissue the certificate without changing \
-         its key",
+        "run {}, which reissues the certificate without changing its key, or says what your own CA \
+         has to issue",
         command::fabkube(format!("crypto renew --node {}", member.common_name()))
     )
 }

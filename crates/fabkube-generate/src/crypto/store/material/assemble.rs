@@ -2,6 +2,7 @@
 
 use super::{
     FabricCaKeys, Material, MemberCerts, MemberKeys, OrgCerts, OrgKeys, PublicMaterial, TlsCerts,
+    UserCerts, UserKeys,
 };
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::ca_rotation;
@@ -13,6 +14,7 @@ use crate::crypto::x509::key::PrivateKey;
 use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::secret::Secret;
 use fabkube_model::diag::Stop;
+use fabkube_model::lock::{self, Lock};
 use fabkube_model::network::Org;
 use rayon::prelude::*;
 
@@ -25,7 +27,9 @@ pub(crate) fn assemble(
 ) -> Result<Material, Stop> {
     ca_rotation::rewind(request, &mut found)?;
     let orgs = request.network.orgs.par_iter().zip(found);
-    let orgs: Vec<_> = orgs.map(|(org, found)| of_org(org, found)).collect();
+    let orgs: Vec<_> = orgs
+        .map(|(org, found)| of_org(org, found, request.lock))
+        .collect();
     let (orgs, keys) = orgs.into_iter().collect::<Result<_, Stop>>()?;
     let schedule = request.network.agents.backups.schedule.as_ref();
     let backup = schedule.map(|_| backup_key::secret(request, &mut made));
@@ -37,13 +41,15 @@ pub(crate) fn assemble(
     })
 }
 
-fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgCerts, OrgKeys), Stop> {
+fn of_org(org: &Org, found: StoredOrg, lock: &Lock) -> Result<(OrgCerts, OrgKeys), Stop> {
     let authorities = Usage::BOTH.map(|authority| found.authorities(authority));
     // In the order of [`Member::all`].
     let mut members = found.members.into_iter();
 
-    let (mut nodes, mut node_keys) = identities(members.by_ref().take(org.nodes.len()))?;
-    let (users, user_keys) = identities(members.by_ref().take(org.users.len()))?;
+    let nodes = members.by_ref().take(org.nodes.len()).map(node);
+    let (mut nodes, mut node_keys): (Vec<_>, Vec<_>) = nodes.collect::<Result<_, Stop>>()?;
+    let users = members.by_ref().take(org.users.len());
+    let (users, user_keys) = users.map(|found| user(found).unzip()).unzip();
     let fabric_ca = match org.fabric_ca {
         Some(_) => members.next().map(server).transpose()?,
         None => None,
@@ -76,10 +82,17 @@ fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgCerts, OrgKeys), Stop> {
     }
 
     let names = org.nodes.iter().map(|node| &node.common_name);
-    let revoked = names.filter(|name| !found.revoked.of_holder(name).is_empty());
+    let revocations = Revocations::of(&found.msp);
+    let known = lock.orgs.get(&lock::key(&org.dir()));
+    let revoked = names.filter(|name| {
+        let holder = known.and_then(|known| known.holders.get(*name));
+        let mut recorded = holder.into_iter().flat_map(|holder| &holder.certificates);
+        !found.revoked.of_holder(name).is_empty()
+            || recorded.any(|old| revocations.has_serial(&old.serial))
+    });
     let public = OrgCerts {
-        revocations: Revocations::of(&found.msp),
         revoked_nodes: revoked.cloned().collect(),
+        revocations,
         msp: found.msp,
         ca,
         tlsca,
@@ -104,13 +117,21 @@ fn of_org(org: &Org, found: StoredOrg) -> Result<(OrgCerts, OrgKeys), Stop> {
     Ok((public, keys))
 }
 
-fn identities(
-    members: impl Iterator<Item = StoredMember>,
-) -> Result<(Vec<MemberCerts>, Vec<MemberKeys>), Stop> {
-    members.map(member).collect()
+/// The material of a user; `None` without a signing certificate.
+fn user(found: StoredMember) -> Option<(UserCerts, UserKeys)> {
+    let (certificate, identity) = certificate_and_key(found.identity, "identity key").ok()?;
+    let (tls, tls_key) = certificate_and_key(found.tls, "tls key").ok().unzip();
+    let public = UserCerts {
+        msp: found.msp,
+        certificate,
+        tls,
+        tls_ca: found.tls_ca.unwrap_or_default(),
+    };
+    let tls = tls_key;
+    Some((public, UserKeys { identity, tls }))
 }
 
-fn member(found: StoredMember) -> Result<(MemberCerts, MemberKeys), Stop> {
+fn node(found: StoredMember) -> Result<(MemberCerts, MemberKeys), Stop> {
     let (certificate, identity) = certificate_and_key(found.identity, "identity key")?;
     let (tls_certificate, tls) = certificate_and_key(found.tls, "tls key")?;
     let public = MemberCerts {

@@ -5,17 +5,18 @@ pub(crate) mod assemble;
 pub(crate) mod tls_chains;
 
 use super::layout;
+use super::own_ca::records_holders;
 use super::reader::retired::RetiredCa;
 use super::sealed::backup_key::BackupSecret;
 use crate::crypto::msp::chains::upwards;
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::{Member, Usage};
+use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::reissue::with_name_of_issuer;
 use crate::crypto::x509::secret::Secret;
-use fabkube_model::lock::{self, Lock};
-use fabkube_model::network::{Network, NodeId, Org, OrgId};
+use fabkube_model::lock::{self, Lock, OrgLock};
+use fabkube_model::network::{Network, NodeId, Org, OrgId, User};
 use fabric_proto::pem;
 use std::collections::BTreeMap;
 
@@ -52,8 +53,9 @@ pub struct OrgCerts {
     pub tlsca: Certificate,
     /// The certificates of each node, in the order of `Org::nodes`.
     pub nodes: Vec<MemberCerts>,
-    /// The certificates of each user, in the order of `Org::users`.
-    pub users: Vec<MemberCerts>,
+    /// The certificates of each user, in the order of `Org::users`. `None` for a user whom the
+    /// network does not need, and whom the company's own CA has not certified.
+    pub users: Vec<Option<UserCerts>>,
     /// All signing CAs, and all TLS CAs: the one that issues, the others in its folder, and those
     /// in the org's MSP.
     pub authorities: [Vec<Certificate>; 2],
@@ -66,13 +68,25 @@ pub struct OrgCerts {
     pub chaincodes: Vec<TlsCerts>,
 }
 
-/// The public material of a node or a user.
+/// The public material of a node.
 #[derive(Debug)]
 pub struct MemberCerts {
     pub msp: MspFolder,
-    /// The signing certificate of the node or user.
+    /// The signing certificate of the node.
     pub certificate: Certificate,
     pub tls: TlsCerts,
+}
+
+/// The public material of a user.
+#[derive(Debug)]
+pub struct UserCerts {
+    pub msp: MspFolder,
+    /// The signing certificate of the user.
+    pub certificate: Certificate,
+    /// The TLS client certificate. It can be `None` only if no node asks the user for one.
+    pub tls: Option<Certificate>,
+    /// The content of `tls/ca.crt`, the TLS CA's certificate; empty if the file is missing.
+    pub tls_ca: Vec<u8>,
 }
 
 /// A TLS certificate with its chain and its CA, but without its private key.
@@ -80,7 +94,7 @@ pub struct MemberCerts {
 pub struct TlsCerts {
     pub certificate: Certificate,
     /// The certificates in which replaced TLS CAs certify their successors, as PEM. Empty if no TLS
-    /// CA was replaced, and for users and chaincode servers.
+    /// CA was replaced, and for chaincode servers.
     pub chain: String,
     /// The content of `tls/ca.crt`, the TLS CA's certificate; empty if the file is missing.
     pub ca: Vec<u8>,
@@ -93,12 +107,20 @@ impl TlsCerts {
     }
 }
 
-/// The private keys of a node or a user, as PEM.
+/// The private keys of a node, as PEM.
 #[derive(Debug)]
 pub struct MemberKeys {
     /// The signing key; `None` if it is in an HSM.
     pub identity: Option<Secret>,
     pub tls: Secret,
+}
+
+/// The private keys of a user, as PEM.
+#[derive(Debug)]
+pub struct UserKeys {
+    pub identity: Secret,
+    /// The key of [`UserCerts::tls`].
+    pub tls: Option<Secret>,
 }
 
 /// The private keys of a Fabric CA, as PEM: those of the org's CAs, and its own.
@@ -113,7 +135,7 @@ pub struct FabricCaKeys {
 #[derive(Debug)]
 pub(crate) struct OrgKeys {
     pub nodes: Vec<MemberKeys>,
-    pub users: Vec<MemberKeys>,
+    pub users: Vec<Option<UserKeys>>,
     /// The keys of the org's Fabric CA; `None` if it has none. Nothing else gets the keys of the
     /// CAs.
     pub fabric_ca: Option<FabricCaKeys>,
@@ -144,11 +166,10 @@ pub struct OwnCertificates<'a>(BTreeMap<&'a [u8], &'a Certificate>);
 
 impl<'a> OwnCertificates<'a> {
     pub fn new(public: &'a PublicMaterial) -> Self {
-        let holders = public
-            .orgs
-            .iter()
-            .flat_map(|org| org.nodes.iter().chain(&org.users));
-        let all = holders.flat_map(|holder| [&holder.certificate, &holder.tls.certificate]);
+        let all = public.orgs.iter().flat_map(|org| {
+            let usages = Usage::BOTH.into_iter();
+            usages.flat_map(|usage| org.of_members(usage))
+        });
         Self(
             all.map(|certificate| (&*certificate.pem, certificate))
                 .collect(),
@@ -174,7 +195,7 @@ pub struct HeldCertificate<'a> {
 impl OrgCerts {
     /// The certificates that the org cannot run without: those of its CAs, its nodes, its
     /// administrators and its Fabric CA.
-    pub fn certificates(&self, org: &Org) -> Vec<HeldCertificate<'_>> {
+    pub fn certificates<'a>(&'a self, org: &'a Org) -> Vec<HeldCertificate<'a>> {
         let mut all = Vec::new();
         let mut add = |holder: &str, usage, certificate| {
             all.push(HeldCertificate {
@@ -185,10 +206,14 @@ impl OrgCerts {
         };
         add(&Usage::Identity.ca_name(org), Usage::Identity, &self.ca);
         add(&Usage::Tls.ca_name(org), Usage::Tls, &self.tlsca);
-        for (member, public) in Member::all(org).zip(self.nodes.iter().chain(&self.users)) {
-            if member.is_essential() {
-                add(member.common_name(), Usage::Identity, &public.certificate);
-                add(member.common_name(), Usage::Tls, &public.tls.certificate);
+        for (node, public) in org.nodes.iter().zip(&self.nodes) {
+            add(&node.common_name, Usage::Identity, &public.certificate);
+            add(&node.common_name, Usage::Tls, &public.tls.certificate);
+        }
+        for (user, public) in self.users_of(org).filter(|(user, _)| user.admin) {
+            add(&user.common_name, Usage::Identity, &public.certificate);
+            if let Some(tls) = &public.tls {
+                add(&user.common_name, Usage::Tls, tls);
             }
         }
         if let (Some(ca), Some(tls)) = (&org.fabric_ca, &self.fabric_ca) {
@@ -197,19 +222,38 @@ impl OrgCerts {
         all
     }
 
+    /// The users of the org who have a certificate, with their public material.
+    pub fn users_of<'a>(&'a self, org: &'a Org) -> impl Iterator<Item = (&'a User, &'a UserCerts)> {
+        let all = org.users.iter().zip(&self.users);
+        all.filter_map(|(user, public)| Some((user, public.as_ref()?)))
+    }
+
+    /// The signing certificates or the TLS certificates of all nodes and users.
+    fn of_members(&self, usage: Usage) -> impl Iterator<Item = &Certificate> {
+        let nodes = self.nodes.iter().map(move |node| match usage {
+            Usage::Identity => &node.certificate,
+            Usage::Tls => &node.tls.certificate,
+        });
+        let users = self.users.iter().flatten();
+        nodes.chain(users.filter_map(move |user| match usage {
+            Usage::Identity => Some(&user.certificate),
+            Usage::Tls => user.tls.as_ref(),
+        }))
+    }
+
     /// The certificates that the admin port of the org's orderers trusts, as PEM: the TLS
     /// certificates of its administrators. TLS ignores revocations, so if the port trusted the
     /// org's TLS CA, any leaked key could remove channels.
     pub fn administrators_for_tls(&self, org: &Org) -> Vec<u8> {
-        let users = org.users.iter().zip(&self.users);
-        let admins = users.filter(|(user, identity)| {
+        let admins = self.users_of(org).filter(|(user, identity)| {
             user.admin || user.administers() && !self.revocations.has(&identity.certificate)
         });
-        let blocks = admins.flat_map(|(_, identity)| {
+        let certificates = admins.filter_map(|(_, identity)| identity.tls.as_ref());
+        let blocks = certificates.flat_map(|tls| {
             // Servers announce the names of what they trust, and clients in Go present a
             // certificate only if its issuer is among them.
-            let hint = with_name_of_issuer(&identity.tls.certificate).map(|hint| hint.block());
-            [identity.tls.certificate.block()].into_iter().chain(hint)
+            let hint = with_name_of_issuer(tls).map(|hint| hint.block());
+            [tls.block()].into_iter().chain(hint)
         });
         blocks.collect::<String>().into_bytes()
     }
@@ -224,9 +268,9 @@ impl OrgCerts {
     }
 
     /// The certificates of the org's `Admin`; `None` if it has no such user.
-    pub fn admin(&self, org: &Org) -> Option<&MemberCerts> {
-        self.users
-            .get(org.users.iter().position(|user| user.admin)?)
+    pub fn admin(&self, org: &Org) -> Option<&UserCerts> {
+        let index = org.users.iter().position(|user| user.admin)?;
+        self.users.get(index)?.as_ref()
     }
 
     /// The org's signing CA and the CAs above it, one PEM block each.
@@ -261,13 +305,28 @@ impl OrgCerts {
             return pinned.to_owned();
         }
         let issuer = all.iter().find(|issuer| {
-            let mut members = self.nodes.iter().chain(&self.users);
-            members.any(|member| match authority {
-                Usage::Identity => member.certificate.is_issued_by(issuer),
-                Usage::Tls => member.tls.certificate.is_issued_by(issuer),
-            })
+            self.of_members(authority)
+                .any(|certificate| certificate.is_issued_by(issuer))
         });
         issuer.unwrap_or(own).key_fingerprint.clone()
+    }
+
+    /// Records the present keys and signing certificates of all nodes and users.
+    fn record_holders(&self, org: &Org, known: &mut OrgLock) {
+        for (node, public) in org.nodes.iter().zip(&self.nodes) {
+            let tls = public.tls.certificate.key_fingerprint.as_str();
+            known.record_holder(&node.common_name, public.certificate.for_lock(), Some(tls));
+        }
+        for (user, public) in self.users_of(org) {
+            let tls = public.tls.as_ref().map(|tls| tls.key_fingerprint.as_str());
+            // An old key of a user is only a warning, and must not displace the new one.
+            let mut keys = tls
+                .into_iter()
+                .chain([&*public.certificate.key_fingerprint]);
+            if !keys.any(|key| known.replaced.iter().any(|old| old == key)) {
+                known.record_holder(&user.common_name, public.certificate.for_lock(), tls);
+            }
+        }
     }
 }
 
@@ -280,9 +339,16 @@ impl Material {
         &self.keys[id.org().index()].nodes[id.index()]
     }
 
-    /// The private keys of the user at this index in `Org::users`.
-    pub fn user_keys(&self, org: OrgId, user: usize) -> &MemberKeys {
-        &self.keys[org.index()].users[user]
+    /// The certificates and private keys of the user at this index in `Org::users`; `None` if the
+    /// user has no certificate.
+    pub fn user(&self, org: OrgId, index: usize) -> Option<(&UserCerts, &UserKeys)> {
+        let public = self.public.org(org).users[index].as_ref();
+        public.zip(self.keys[org.index()].users[index].as_ref())
+    }
+
+    /// The certificates and private keys of an org's `Admin`; `None` if it has no such user.
+    pub fn admin(&self, org: &Org) -> Option<(&UserCerts, &UserKeys)> {
+        self.user(org.id, org.users.iter().position(|user| user.admin)?)
     }
 
     /// The keys of an org's chaincode servers, in the order of [`OrgCerts::chaincodes`].
@@ -331,6 +397,9 @@ impl Material {
             known.tlsca = public.ca_fingerprint(Usage::Tls, &known.tlsca);
             if let Some(admin) = public.admin(org) {
                 known.admin.clone_from(&admin.certificate.key_fingerprint);
+            }
+            if records_holders(org, [&public.ca, &public.tlsca], known) {
+                public.record_holders(org, known);
             }
             for keys in [&mut known.consenters, &mut known.signers] {
                 keys.retain(|name, _| org.nodes.iter().any(|node| &node.common_name == name));

@@ -3,10 +3,12 @@
 pub(crate) mod msp_files;
 
 use super::layout;
-use super::reader::{self, Pair, StoredOrg};
+use super::own_ca::{CertificateOrder, KeysToCertify, is_generated};
+use super::reader::{self, Pair, StoredMember, StoredOrg};
 use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
+use crate::crypto::x509::reissue::OldNames;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, start_again_or};
 use fabkube_model::network::Org;
@@ -54,6 +56,30 @@ pub(crate) enum FileSource {
     Member(usize),
 }
 
+/// The usages for which a member has a certificate, or has to get one. A certificate that nothing
+/// needs is expected only if fabkube can generate it, so the result can be empty for a user.
+pub(crate) fn expected_pairs(
+    org: &Org,
+    found: &StoredOrg,
+    member: Member<'_>,
+    stored: &StoredMember,
+) -> Vec<Usage> {
+    let is_new = stored.identity.lacks_certificate();
+    let is_expected = |usage: &Usage| {
+        let ca = found.authority(*usage);
+        // The key of a generated CA may only be sealed, so a new user needs it like any member.
+        let can_generate = ca.key().is_some()
+            || ca
+                .certificate()
+                .is_none_or(|ca| is_new && is_generated(org, ca));
+        member.needs(*usage) || !stored.pair(*usage).lacks_certificate() || can_generate
+    };
+    if matches!(member, Member::User(_)) && !is_expected(&Usage::Identity) {
+        return Vec::new();
+    }
+    member.pairs().iter().copied().filter(is_expected).collect()
+}
+
 impl Missing {
     pub(crate) fn of(org: &Org, found: &StoredOrg) -> Self {
         let authorities = Usage::BOTH
@@ -62,14 +88,15 @@ impl Missing {
             .collect();
         let shape = MspFiles::of(org, found);
         let mut members = Vec::new();
-        for (index, (member, found)) in found.members_of(org).enumerate() {
-            let pairs: Vec<Usage> = member
-                .pairs_on_disk()
-                .iter()
-                .copied()
-                .filter(|usage| found.pair(*usage).lacks_certificate())
-                .collect();
-            let files = shape.files(org, index, member, found);
+        for (index, (member, stored)) in found.members_of(org).enumerate() {
+            let mut pairs = expected_pairs(org, found, member, stored);
+            if pairs.is_empty() {
+                continue;
+            }
+            pairs.retain(|usage| {
+                member.pairs_on_disk().contains(usage) && stored.pair(*usage).lacks_certificate()
+            });
+            let files = shape.files(org, index, member, stored);
             if !pairs.is_empty() || !files.is_empty() {
                 members.push(MissingOfMember {
                     index,
@@ -172,19 +199,28 @@ impl Missing {
                 problems.report_at_both(Code::CaCannotIssue, places, message, help);
                 continue;
             }
-            let members: Vec<Member<'_>> = Member::all(org).collect();
-            let wanted: Vec<Member<'_>> = self
+            let members: Vec<_> = found.members_of(org).collect();
+            let wanted: Vec<_> = self
                 .members
                 .iter()
                 .filter(|missing| missing.pairs.contains(&authority))
                 .map(|missing| members[missing.index])
                 .collect();
-            let Some(first) = wanted.first() else {
+            let Some((first, _)) = wanted.first() else {
                 continue;
             };
             let Some(Obstacle { reason, help }) = obstacle(request, found, authority) else {
                 continue;
             };
+            let order = CertificateOrder {
+                store: request.store,
+                org,
+                found,
+                usage: authority,
+                keys: KeysToCertify::New,
+                old_names: OldNames::Kept,
+            };
+            let help = help.unwrap_or_else(|| order.help(wanted.iter().copied()));
             let others = and_more(wanted.len(), 1);
             let message = format!(
                 "`{}`{others} needs a certificate, but the CA in the org's folder cannot issue \
@@ -193,7 +229,7 @@ impl Missing {
             );
             let missing = wanted
                 .iter()
-                .map(|member| layout::certificate(org, *member, authority))
+                .map(|(member, _)| layout::certificate(org, *member, authority))
                 .map(|path| request.store.place(&path));
             let problem = Problem::new(Code::CaCannotIssue, message).at(&place);
             problems.push(problem.at_all(missing).help(help));
@@ -249,14 +285,23 @@ impl Missing {
 /// The reason why a CA cannot issue, and the remedy.
 pub(crate) struct Obstacle {
     pub reason: String,
-    pub help: Advice,
+    /// The remedy; `None` if it is to ask the CA itself, which depends on what the caller needs.
+    pub help: Option<Advice>,
 }
 
 impl Obstacle {
     pub(crate) fn new(reason: impl Into<String>, help: impl Into<Advice>) -> Self {
         Self {
             reason: reason.into(),
-            help: help.into(),
+            help: Some(help.into()),
+        }
+    }
+
+    /// The obstacle of a CA that fabkube cannot use, but that can still issue and revoke by itself.
+    pub(crate) fn elsewhere(reason: impl Into<String>) -> Self {
+        Self {
+            reason: reason.into(),
+            help: None,
         }
     }
 }
@@ -279,25 +324,12 @@ fn obstacle(request: &KeyRequest<'_>, found: &StoredOrg, authority: Usage) -> Op
                     "the CA's private key is encrypted",
                     reader::decryption_help(&encrypted),
                 ),
-                None => Obstacle::new(
-                    "the CA's private key was not found",
-                    advice!(
-                        "run {} if the keys are sealed `--to` you; or put the CA's key next to \
-                         its certificate; or run {} on the machine that has it, and copy the new \
-                         certificate and its private key to this one",
-                        command::fabkube("crypto unseal -i KEY"),
-                        command::fabkube("crypto generate")
-                    ),
-                ),
+                None => Obstacle::elsewhere("the CA's private key was not found"),
             },
         ),
-        Pair::WithKey(certificate, key) => {
-            let help = "issue the certificate with the tool that created the CA, and copy it and \
-                        its key into the `crypto-config` folder";
-            Issuer::open(certificate, key)
-                .err()
-                .map(|reason| Obstacle::new(reason, help))
-        }
+        Pair::WithKey(certificate, key) => Issuer::open(certificate, key)
+            .err()
+            .map(Obstacle::elsewhere),
         Pair::Missing | Pair::Broken => None,
     }
 }

@@ -84,6 +84,13 @@ impl Issued {
             .any(|(_, certificate)| certificate.key_fingerprint == key)
     }
 
+    /// The certificates for the key with this fingerprint.
+    pub(crate) fn of_key(&self, key: &str) -> Vec<Certificate> {
+        let all = self.0.iter().map(|(_, certificate)| certificate);
+        let own = all.filter(|certificate| certificate.key_fingerprint == key);
+        own.cloned().collect()
+    }
+
     /// The certificates with this common name, or in the folder of the node or user with this name.
     /// The user's files need not name the holder any more.
     pub(crate) fn of_holder(&self, name: &str) -> Vec<Certificate> {

@@ -4,6 +4,7 @@ pub(crate) mod signature;
 pub(super) mod extensions;
 mod parse;
 
+use fabkube_model::lock::CertificateLock;
 use fabric_proto::pem;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -226,6 +227,23 @@ impl Certificate {
     pub(crate) fn role(&self) -> Option<&str> {
         let mut units = self.units.iter().map(String::as_str);
         units.find(|unit| ["client", "peer", "admin", "orderer"].contains(unit))
+    }
+
+    /// Whether a Fabric CA may have issued this certificate. It adds the attribute
+    /// `hf.EnrollmentID` unless the holder asks for other attributes, and its serial numbers have 20
+    /// bytes, where those of fabkube and cryptogen have 16.
+    pub(crate) fn may_be_from_fabric_ca(&self) -> bool {
+        self.attributes.contains_key("hf.EnrollmentID") || self.serial.len() > 16
+    }
+
+    /// What the lock file records of a signing certificate.
+    pub(crate) fn for_lock(&self) -> CertificateLock {
+        CertificateLock {
+            common_name: self.common_name.clone(),
+            serial: hex::encode(&self.serial),
+            key: self.key_fingerprint.clone(),
+            expires: self.not_after.date().to_string(),
+        }
     }
 
     /// The subject alternative names as text: DNS names first, then IP addresses.

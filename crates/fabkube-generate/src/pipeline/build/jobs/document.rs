@@ -136,7 +136,7 @@ impl<'a> Document<'a> {
             claims: claims(&content.public.desired, namespace),
             consenter_keys: consenter_keys(&content.public.desired, namespace),
             orgs: orgs
-                .map(|org| (&*org.name, org_entry(network, org, content)))
+                .map(|org| (&*org.name, org_entry(generated, org, content)))
                 .collect(),
             channels: Vec::new(),
         }
@@ -220,9 +220,11 @@ fn nodes<'a>(network: &'a Network, namespace: &str, objects: &'a [Object]) -> Ve
         .collect()
 }
 
-fn org_entry<'a>(network: &Network, org: &'a Org, content: &'a BundleContent) -> OrgEntry<'a> {
+fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent) -> OrgEntry<'a> {
     let folder = admin_folder(org);
-    let has_tls = network.tls == Tls::On;
+    let has_tls = generated.network.tls == Tls::On;
+    let admin = generated.material.public().org(org.id).admin(org);
+    let has_client_tls = has_tls && admin.is_some_and(|admin| admin.tls.is_some());
     let peers = org.nodes.iter().filter(|node| node.role == Role::Peer);
     let packages = content
         .packages
@@ -241,14 +243,14 @@ fn org_entry<'a>(network: &Network, org: &'a Org, content: &'a BundleContent) ->
             format!("CORE_PEER_LOCALMSPID={}", org.msp_id),
             format!("CORE_PEER_MSPCONFIGPATH={folder}/msp"),
             format!("CORE_PEER_TLS_ENABLED={has_tls}"),
-            format!("CORE_PEER_TLS_CLIENTAUTHREQUIRED={has_tls}"),
+            format!("CORE_PEER_TLS_CLIENTAUTHREQUIRED={has_client_tls}"),
             format!("CORE_PEER_TLS_ROOTCERT_FILE={folder}/tls/ca.crt"),
             format!("CORE_PEER_TLS_CLIENTCERT_FILE={folder}/tls/tls.crt"),
             format!("CORE_PEER_TLS_CLIENTKEY_FILE={folder}/tls/tls.key"),
         ],
         tls_options: vec![
             format!("--tls={has_tls}"),
-            format!("--clientauth={has_tls}"),
+            format!("--clientauth={has_client_tls}"),
             format!("--certfile={folder}/tls/tls.crt"),
             format!("--keyfile={folder}/tls/tls.key"),
         ],

@@ -134,7 +134,7 @@ impl<'a> ScriptFiles<'a> {
     fn has_ed25519_keys(&self, job: &Agent) -> bool {
         job.admins.iter().any(|org| {
             let public = self.generated.material.public().org(*org);
-            let users = public.users.iter().map(|user| &user.certificate);
+            let users = public.users.iter().flatten().map(|user| &user.certificate);
             users
                 .chain([&public.ca])
                 .any(|certificate| certificate.key_kind == KeyKind::Ed25519)

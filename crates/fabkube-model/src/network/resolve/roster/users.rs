@@ -18,6 +18,8 @@ impl OrgExpander<'_> {
         let user = |name: &str, key_algorithm| User {
             common_name: format!("{name}@{domain}"),
             admin: false,
+            // `workloads::orgs` sets this, because it depends on the org's nodes.
+            needs_tls: false,
             key_algorithm,
             named: None,
         };

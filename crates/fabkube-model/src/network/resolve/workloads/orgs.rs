@@ -11,7 +11,8 @@ use crate::network::resolve::reach::gateway;
 use crate::network::resolve::reach::ports::{self, ListenerAddress};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService, agent, names,
+    AdminSecrets, Budget, Exposure, Listener, Node, Org, OrgKind, Role, SharedService, User, agent,
+    names,
 };
 
 /// Builds every org of the roster with its nodes and other workloads, and reports invalid settings.
@@ -56,7 +57,7 @@ fn org(
         msp_id: draft.msp_id.clone(),
         node_ous: draft.node_ous,
         ca: draft.ca.clone(),
-        users: draft.users.clone(),
+        users: users(cx, draft, &nodes),
         bootstrap: draft.bootstrap,
         place: draft.place.clone(),
         labels: names::labels(&cx.network, "fabric", "org", Some(&draft.name)),
@@ -77,6 +78,19 @@ fn org(
         admin_secrets: admin_secrets(cx, plan, &org),
         ..org
     }
+}
+
+/// The users of an org, each with [`User::needs_tls`].
+fn users(cx: &Context<'_>, draft: &OrgDraft, nodes: &[Node]) -> Vec<User> {
+    let has_admin_ports = cx.version.features().channel_participation;
+    let asks_admin = nodes.iter().any(|node| {
+        node.operations.tls.is_some() || (node.role == Role::Orderer && has_admin_ports)
+    });
+    let mut users = draft.users.clone();
+    for user in &mut users {
+        user.needs_tls = cx.has_mutual_tls() || (user.admin && asks_admin);
+    }
+    users
 }
 
 fn admin_secrets(cx: &Context<'_>, plan: &NetworkLayout<'_>, org: &Org) -> AdminSecrets {

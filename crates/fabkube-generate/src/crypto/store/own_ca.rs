@@ -1,0 +1,157 @@
+//! What to ask of a CA that issues and revokes without fabkube, such as a company's own CA or a
+//! Fabric CA. fabkube never connects to one, so it tells the user exactly what it needs.
+
+use super::layout;
+use super::reader::{StoredMember, StoredOrg};
+use crate::crypto::x509::certificate::Certificate;
+use crate::crypto::x509::profile::{CertProfile, Member, Usage};
+use crate::crypto::x509::reissue::OldNames;
+use fabkube_model::advice::Advice;
+use fabkube_model::command::{quoted, quoted_path};
+use fabkube_model::lock::OrgLock;
+use fabkube_model::network::Org;
+use fabkube_model::store::Store;
+use fabkube_model::{advice, command};
+
+/// Whether a CA looks like those of fabkube and cryptogen. Other roots rarely have extended key
+/// usages.
+pub(crate) fn is_generated(org: &Org, ca: &Certificate) -> bool {
+    ca.subject == ca.issuer
+        && ca.extended_usage.is_some()
+        && ca.subject_text.contains(&format!("O={}", org.domain))
+}
+
+/// Whether the lock file records the keys of all nodes and users of an org with these two CAs. This
+/// depends on no private key, so that all clones write the same lock file.
+pub(crate) fn records_holders(org: &Org, authorities: [&Certificate; 2], known: &OrgLock) -> bool {
+    !known.holders.is_empty() || !authorities.iter().all(|ca| is_generated(org, ca))
+}
+
+/// The keys that a CA has to certify.
+#[derive(Clone, Copy)]
+pub(crate) enum KeysToCertify {
+    New,
+    /// The keys of the present certificates, which are renewed.
+    Present,
+}
+
+/// A request to one CA of an org, whose private key is not in the store.
+#[derive(Clone, Copy)]
+pub(crate) struct CertificateOrder<'a> {
+    pub store: &'a Store,
+    pub org: &'a Org,
+    pub found: &'a StoredOrg,
+    pub usage: Usage,
+    pub keys: KeysToCertify,
+    pub old_names: OldNames,
+}
+
+impl CertificateOrder<'_> {
+    /// The help that lists the certificates of these members, one per line, with roles, hosts and
+    /// the files to save them in.
+    pub(crate) fn help<'m>(
+        &self,
+        members: impl IntoIterator<Item = (Member<'m>, &'m StoredMember)>,
+    ) -> Advice {
+        let (keys, subcommand) = match self.keys {
+            KeysToCertify::New => ("new keys", "enroll"),
+            KeysToCertify::Present => ("their present keys", "reenroll --csr.keyrequest.reusekey"),
+        };
+        let (kind, options) = match self.usage {
+            Usage::Identity => ("signing", ""),
+            Usage::Tls => ("TLS", " --enrollment.profile tls --csr.hosts HOSTS"),
+        };
+        let mut help = unless_key_is_elsewhere(self.org, self.found, self.usage);
+        help += format!(
+            "have the CA issue these {kind} certificates for {keys}, for example with \
+             `fabric-ca-client {subcommand}{options}` (`fabkube explain own-ca`):"
+        );
+        for (member, files) in members {
+            help += format!("\n- {}", self.line(member, files));
+        }
+        help
+    }
+
+    fn line(&self, member: Member<'_>, files: &StoredMember) -> String {
+        let Self { org, usage, .. } = *self;
+        let pair = files.pair(usage);
+        let profile = CertProfile::of_member(org, member, usage);
+        let mut line = format!("`{}`", member.common_name());
+        if org.node_ous.has_roles(org.kind) {
+            line += &format!(", role `{}`", member.role(org.node_ous));
+        }
+        for (name, value) in &profile.attributes {
+            line += &format!(", attribute `{name}={value}`");
+        }
+
+        let mut hosts = profile.sans;
+        if usage == Usage::Tls
+            && self.old_names == OldNames::Kept
+            && let Some(old) = pair.certificate()
+        {
+            let mut others = old.sans();
+            others.retain(|name| !hosts.contains(name));
+            hosts.extend(others);
+        }
+        if !hosts.is_empty() {
+            line += &format!(", hosts `{}`", hosts.join(","));
+        }
+
+        line += &format!(": save it as `{}`", self.store.path(&pair.path).display());
+        if matches!(self.keys, KeysToCertify::New) {
+            let key = self.store.path(&layout::key(org, member, usage));
+            line += &format!(", and its key as `{}`", key.display());
+        }
+        line
+    }
+}
+
+/// The beginning of a help for a CA whose key is missing: how to get the key, if fabkube has
+/// generated the CA. Empty for a company's CA, whose key usually stays where it is.
+pub(crate) fn unless_key_is_elsewhere(org: &Org, found: &StoredOrg, usage: Usage) -> Advice {
+    let ca = found.authority(usage).certificate();
+    if ca.is_some_and(|ca| !is_generated(org, ca)) {
+        return Advice::default();
+    }
+    advice!(
+        "run {} if the keys are sealed `--to` you, or put the CA's key next to its certificate, or \
+         do this on the machine that has the key\notherwise, ",
+        command::fabkube("crypto unseal -i KEY")
+    )
+}
+
+/// The certificates that a Fabric CA has to revoke.
+#[derive(Clone, Copy)]
+pub(crate) enum RevocationTarget<'a> {
+    /// All certificates with this enrollment ID. The ID can then never enroll again.
+    Identity(&'a str),
+    /// Only the certificate with this serial number in hex, from the same CA as `sibling`.
+    Serial {
+        serial: &'a str,
+        sibling: &'a Certificate,
+    },
+}
+
+/// The steps that revoke certificates at a Fabric CA, and that bring its revocation list to the
+/// channels. The list gets a name of its own, because a restored CA may have forgotten what an
+/// earlier list has.
+pub(crate) fn revocation_steps(store: &Store, org: &Org, target: RevocationTarget<'_>) -> Advice {
+    let selection = match target {
+        RevocationTarget::Identity(id) => format!("-e {}", quoted(id)),
+        RevocationTarget::Serial { serial, sibling } => {
+            let issuer = hex::encode(sibling.authority_key_id.as_deref().unwrap_or_default());
+            format!("-s {} -a {issuer}", quoted(serial))
+        }
+    };
+    let lists = quoted_path(store.path(&layout::org_msp(org).join("crls")).display());
+    let guide = match org.fabric_ca {
+        Some(_) => "fabric-ca",
+        None => "own-ca",
+    };
+    advice!(
+        "as registrar of the Fabric CA, run `fabric-ca-client revoke {selection} --gencrl`; copy \
+         the registrar's `msp/crls/crl.pem` into `{lists}` under a new name, and run {} (`fabkube \
+         explain {guide}`)",
+        command::apply()
+    )
+}

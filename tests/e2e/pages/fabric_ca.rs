@@ -1,0 +1,80 @@
+//! docs/fabric-ca.md, with a thief who enrolls again with a leaked key.
+
+use super::project::script;
+use super::{Page, Project};
+use crate::needs;
+use crate::network::{lock_ports, within};
+use crate::page::Step;
+
+const USER1: &str = "crypto-config/peerOrganizations/org1.example.com/users/User1@org1.example.com";
+
+#[test]
+#[ignore = "needs a cluster and FABKUBE_FABRIC_CA_BIN"]
+fn long_a_revoked_user_stays_out() {
+    let bin = needs::path("FABKUBE_FABRIC_CA_BIN");
+    let mut page = Page::open("fabric-ca");
+    let mut project = Project::init("fabric-ca", "--orderers 1 --peers 1");
+    project.sh(&format!("PATH='{}':$PATH", bin.display()));
+    project.follow(&page.section("1. Switch on the CA servers"));
+    project.wait();
+
+    let [connect, log_in] = page.steps("2. Log in as registrar");
+    let enroll = page.section("3. Register and enroll a user");
+    connected(&mut project, &connect, |project| {
+        project.follow([&log_in]);
+        project.follow(&enroll);
+        project.sh("cp -a $home/appuser $home/thief; fabric-ca-client reenroll -H $home/thief");
+    });
+    let [user, thief] = ["appuser", "thief"].map(|name| msp_of(&mut project, name));
+    assert!(project.accepts(&user));
+    project.sh("fabkube backup create before");
+
+    // The channels can refuse a certificate while the CA is down.
+    project.set("ca: {image: {tag: missing}}");
+    project.sh("fabkube render | kubectl apply -f -");
+    let warning = project.sh("fabkube crypto revoke $home/appuser/msp/signcerts/cert.pem");
+    assert!(warning.contains("fabric-ca-client revoke -e appuser"));
+    project.try_sh("fabkube apply --timeout 2m").unwrap_err();
+    assert!(!project.accepts(&user));
+    assert!(project.accepts(&thief));
+    project.edit("values.yaml", |values| {
+        values["ca"].as_object_mut().unwrap().remove("image");
+    });
+    project.sh("fabkube apply");
+
+    let revoke = page.section("Revoke a user");
+    connected(&mut project, &connect, |project| {
+        project.follow(&revoke);
+        let again = project.try_sh("fabric-ca-client reenroll -H $home/thief");
+        assert!(again.unwrap_err().contains("Authentication failure"));
+    });
+    assert!(!project.accepts(&thief));
+
+    let restored = project.sh("fabkube backup restore before");
+    assert!(
+        restored.contains("fabric-ca-client revoke -e"),
+        "{restored}"
+    );
+    project.wait();
+    assert!(!project.accepts(&thief));
+    project.finish();
+}
+
+/// Does `work` while the page's step `connect` forwards the port of the CA.
+fn connected(project: &mut Project, connect: &Step, work: impl FnOnce(&mut Project)) {
+    let _ports = lock_ports();
+    project.sh(&format!("{}\nforwarder=$!", script(connect)));
+    within(60, || {
+        project.try_sh("fabric-ca-client getcainfo -H $home/probe")
+    });
+    work(project);
+    project.sh("pkill -P $forwarder; sleep 3");
+}
+
+/// Makes a complete MSP folder from one that the CA's client has written, and returns its path.
+fn msp_of(project: &mut Project, name: &str) -> String {
+    project.sh(&format!(
+        "cp -a {USER1}/msp ~/{name}; rm -r ~/{name}/signcerts ~/{name}/keystore
+        cp -a $home/{name}/msp/signcerts $home/{name}/msp/keystore ~/{name}; printf %s ~/{name}"
+    ))
+}
