@@ -296,3 +296,14 @@ fn administrators_can_sign_in_the_run_that_generates_their_keys() {
     assert!(!project.join("crypto-config").exists());
     assert_eq!(prepared.deployment.administrators.len(), 3);
 }
+
+#[test]
+fn only_the_revocations_of_users_can_go_ahead_of_restarts() {
+    let project = Project::sample_with_stores();
+    project.ok("crypto revoke User1@org1.example.com");
+    project.ok("crypto renew --new-key --org Org1");
+    let options =
+        deploy::DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
+    let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
+    assert_eq!(prepared.input.project.revoked_users["Org1MSP"].len(), 1);
+}

@@ -4,7 +4,7 @@ use super::build::partner_namespaces;
 use super::{Desired, Key};
 use crate::crypto::{EntryRole, Wallet};
 use fabkube_model::network::{Network, Storage, backup, names};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
 /// The facts of a project that no bundle carries. They serve to apply manifests, to report the
@@ -15,6 +15,8 @@ pub struct ProjectFacts {
     pub volumes: Vec<DesiredVolume>,
     /// The validity period of each of the project's certificates.
     pub certificates: Vec<CertificateValidity>,
+    /// The [`Wallet::revoked_users`] of each org, by MSP ID.
+    pub revoked_users: BTreeMap<String, BTreeSet<String>>,
     /// The namespaces that the files name only for redirections to partners.
     pub partner_namespaces: BTreeSet<String>,
     /// The administrators' Secrets, if `render` may print them for Jobs.
@@ -59,10 +61,14 @@ impl ProjectFacts {
                 expires: entry.certificate.as_ref()?.not_after,
             })
         });
+        let orgs = network.orgs.iter().zip(wallets);
 
         Self {
             volumes: volumes(network),
             certificates: certificates.collect(),
+            revoked_users: orgs
+                .map(|(org, wallet)| (org.msp_id.clone(), wallet.revoked_users.clone()))
+                .collect(),
             partner_namespaces: partner_namespaces(network),
             job_secrets: job_secrets(network),
             backup_claim: match &network.agents.backups.store {

@@ -316,7 +316,7 @@ impl World {
                 )],
                 true,
             ),
-            Edit::State(_) => panic!("unexpected {edit:?}"),
+            Edit::State(_) | Edit::Revoke { .. } => panic!("unexpected {edit:?}"),
         };
         let consenters = keys.iter().filter(|key| key.is_consenter());
         assert!(consenters.count() <= 1, "changes several consenters");

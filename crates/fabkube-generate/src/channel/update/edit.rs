@@ -6,18 +6,27 @@ use super::signing::valid_signer;
 use super::wanted::WantedConfig;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
+use crate::channel::config::orgs::msp_of;
 use crate::channel::config::trial::Places;
+use crate::crypto::Revocations;
 use fabkube_model::diag::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
+use fabric_proto::msp::{MSP_FABRIC, MspConfig};
 use prost::Message;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The part of a channel's configuration that one update changes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Edit {
     /// Sets these settings to what the files say.
     Settings(Vec<SettingKey>),
+    /// Adds to an MSP those revocation lists of the files that have only these serial numbers, in
+    /// hex.
+    Revoke {
+        msp: SettingKey,
+        serials: BTreeSet<String>,
+    },
     /// Removes the consenter whose TLS key has this fingerprint, even if the files have it.
     RemoveConsenter(String),
     /// Enters or leaves maintenance mode.
@@ -42,6 +51,15 @@ impl RunningConfig {
                 let mut list = consenters(&self.group);
                 list.retain(|consenter| tls_key(consenter) != *replaced.get(key).unwrap_or(key));
                 replace_consenters(&mut group, list);
+                group
+            }
+            Edit::Revoke { msp, serials } => {
+                let target = wanted.clone().target(self, problems)?;
+                let mut group = self.group.clone();
+                if let Some((from, to)) = target.group.at(&msp.group).zip(group.at_mut(&msp.group))
+                {
+                    copy_revocations(serials, from, to);
+                }
                 group
             }
             Edit::Settings(keys) => {
@@ -69,6 +87,27 @@ impl RunningConfig {
         let update = self.update(wanted, edit, &mut Problems::new()).ok()??;
         valid_signer(&update, signature, self).map(|signer| signer.msp_id)
     }
+}
+
+/// Adds the revocation lists that have only these `serials` from the MSP in one org's group to the
+/// MSP in another.
+fn copy_revocations(serials: &BTreeSet<String>, from: &ConfigGroup, to: &mut ConfigGroup) {
+    let (Some(source), Some(mut msp), Some(value)) =
+        (msp_of(from), msp_of(to), to.values.get_mut("MSP"))
+    else {
+        return;
+    };
+    for list in source.revocation_list {
+        if Revocations::serials_in(&list).is_subset(serials) && !msp.revocation_list.contains(&list)
+        {
+            msp.revocation_list.push(list);
+        }
+    }
+    let config = MspConfig {
+        r#type: MSP_FABRIC,
+        config: msp.encode_to_vec(),
+    };
+    value.value = config.encode_to_vec();
 }
 
 /// A copy of `current` in which the settings `keys` are as in `target`. Those that `target` lacks

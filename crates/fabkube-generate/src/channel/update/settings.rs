@@ -216,6 +216,12 @@ impl Setting {
             .eq(old.facts.iter().filter(is_other))
     }
 
+    /// Whether this MSP revokes the certificate with this serial number, in hex.
+    pub fn revokes(&self, serial: &str) -> bool {
+        let prefix = format!("{REVOKED}{serial} ");
+        self.facts.keys().any(|fact| fact.starts_with(&prefix))
+    }
+
     /// The fact with this name; empty if there is none.
     pub fn fact(&self, name: &str) -> &str {
         self.facts.get(name).map_or("", String::as_str)

@@ -6,7 +6,7 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::profile::Usage;
 use crate::crypto::x509::revocation_list::RevocationList;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The certificates that an MSP has revoked, in all its revocation lists together.
 #[derive(Clone, Debug, Default)]
@@ -52,6 +52,12 @@ impl Revocations {
             crls,
             ..MspFolder::default()
         })
+    }
+
+    /// The serial numbers in a revocation list, in hex. Empty if the list is invalid.
+    pub(crate) fn serials_in(list: &[u8]) -> BTreeSet<String> {
+        let serials = RevocationList::parse(list).map(|list| list.serials);
+        serials.iter().flatten().map(hex::encode).collect()
     }
 
     /// Whether a certificate is revoked.

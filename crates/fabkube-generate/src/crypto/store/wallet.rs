@@ -34,6 +34,9 @@ pub struct Wallet {
     pub retired_cas: Vec<RetiredCa>,
     /// The certificates that the lists in the org's MSP revoke.
     pub revocations: Revocations,
+    /// The serial numbers, in hex, in those revocation lists that concern neither a node nor the
+    /// org's administrator. Empty from [`Wallet::public`].
+    pub revoked_users: BTreeSet<String>,
     /// An entry for each certificate of the org's CAs and members. Empty from [`Wallet::public`].
     pub certificates: Vec<CertificateEntry>,
     /// The users who have a certificate and its key, by common name.
@@ -63,8 +66,14 @@ pub fn wallets(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<Vec<
             }
         }
         let authorities = Usage::BOTH.map(|usage| found.authorities(usage));
+        let of_users = found.revoked.serials_of_users(org);
+        let lists = found.msp.crls.iter();
+        let revoked_users = lists
+            .map(|list| Revocations::serials_in(&list.bytes))
+            .filter(|serials| serials.is_subset(&of_users));
         Wallet {
             revocations: Revocations::of(&found.msp),
+            revoked_users: revoked_users.flatten().collect(),
             certificates: inventory::entries(org, found, store),
             users,
             ..Wallet::of_authorities(&authorities, &found.retired_cas)

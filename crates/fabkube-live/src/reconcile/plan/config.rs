@@ -30,7 +30,11 @@ impl<'a> Planner<'a> {
             out.plan.obstacles.push(changed_by_others(view, &theirs));
         }
         to_apply.retain(|difference| !self.replaces_unmanaged_key(view, difference));
-        let steps = self.updates(view, self.groups(view, &to_apply, lost), lost, out);
+        let mut steps: Vec<_> = to_apply
+            .iter()
+            .filter_map(|difference| self.revoke_users(view, difference, out))
+            .collect();
+        steps.extend(self.updates(view, self.groups(view, &to_apply, lost), lost, out));
 
         if comparison.state == ConsensusState::Maintenance && out.record.migration.is_none() {
             let name = view.name();
@@ -191,6 +195,39 @@ impl<'a> Planner<'a> {
         }
         (difference.key.is_value("Capabilities") || difference.key.is_value("MSP"))
             && nodes.any(|node| self.is_outdated(node) || self.may_use_old_key(node, view))
+    }
+
+    /// The update that revokes only the users of an MSP whose other revocations must wait for its
+    /// nodes. That can take long, for example if their Secrets are stale.
+    fn revoke_users(
+        &self,
+        view: &View<'a>,
+        difference: &Difference<'a>,
+        out: &mut Draft<'a>,
+    ) -> Option<Step> {
+        let msp_id = difference.revoking_msp_id()?;
+        let (old, new) = difference.running.zip(difference.wanted)?;
+        let serials = self.input.project.revoked_users.get(msp_id)?;
+        let is_due = serials
+            .iter()
+            .any(|serial| new.revokes(serial) && !old.revokes(serial));
+        if !is_due
+            || !difference.only_adds()
+            || !self.can_sign(difference.guard)
+            || !self.awaits_restarts(view, difference)
+        {
+            return None;
+        }
+
+        // The digest of the result is unknown, and must not look like somebody else's change.
+        out.record.keep(None, difference.key.to_string());
+        let edit = Edit::Revoke {
+            msp: difference.key.clone(),
+            serials: serials.clone(),
+        };
+        let mut step = self.signed(view, edit, [difference.guard].into_iter());
+        step.title = format!("revoke users of {msp_id}");
+        Some(step)
     }
 
     /// One update with all these differences.

@@ -73,6 +73,15 @@ impl<'a> Difference<'a> {
         (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
     }
 
+    /// Whether the files keep all facts of the running setting, and so overwrite nothing.
+    pub(super) fn only_adds(&self) -> bool {
+        self.running.zip(self.wanted).is_some_and(|(old, new)| {
+            old.facts
+                .iter()
+                .all(|(name, fact)| new.facts.get(name) == Some(fact))
+        })
+    }
+
     /// The project's org whose MSP this is, with the root CAs that it has and those that it gets.
     fn roots<'o>(
         &self,
@@ -108,13 +117,7 @@ impl<'a> Difference<'a> {
             }
         }
         let mut harms: Vec<_> = harms.into_iter().map(Harm::Setting).collect();
-        // A longer list overwrites nothing.
-        let is_extended = self.running.zip(self.wanted).is_some_and(|(old, new)| {
-            old.facts
-                .iter()
-                .all(|(name, fact)| new.facts.get(name) == Some(fact))
-        });
-        if harms.is_empty() && !is_extended {
+        if harms.is_empty() && !self.only_adds() {
             harms.extend(overwrites(self.origin, &key));
         }
 

@@ -180,8 +180,8 @@ impl<'a> Planner<'a> {
                 orgs.find(|org| org.msp_id == request.msp_id && org.secret.namespace == *owner)?;
                 Some(vec![&view.comparison?.running.get(&key)?.guard])
             }
-            // Each agent with orderers has this step itself.
-            Edit::State(_) => None,
+            // Each agent with orderers changes the state itself, and none revokes only users.
+            Edit::State(_) | Edit::Revoke { .. } => None,
         }
     }
 }

@@ -3,6 +3,7 @@
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::msp::revocations::Revocations;
+use crate::crypto::store::layout::USERS;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::diag::Stop;
@@ -99,6 +100,20 @@ impl Issued {
             (is_in_own_folder && is_in(path, "signcerts")) || certificate.common_name == name
         });
         own.map(|(_, certificate)| certificate.clone()).collect()
+    }
+
+    /// The serial numbers, in hex, of the certificates in the folders of users other than the org's
+    /// administrator.
+    pub(crate) fn serials_of_users(&self, org: &Org) -> BTreeSet<String> {
+        let admin = org.admin().map(|admin| self.of_holder(&admin.common_name));
+        let users = self.0.iter().filter(|(path, certificate)| {
+            let is_admin = admin
+                .iter()
+                .flatten()
+                .any(|own| own.is_same_as(certificate));
+            path.starts_with(USERS) && is_in(path, "signcerts") && !is_admin
+        });
+        users.map(|(_, one)| hex::encode(&one.serial)).collect()
     }
 
     /// These certificates, and all others for their keys, each once.
