@@ -98,6 +98,7 @@ fn wait_for_others(plan: &Plan, waiting: &[WaitingProposal], args: &ProjectArgs)
 
 /// Prints why the network does not equal the files, and returns the error for the exit code.
 fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyhow::Error {
+    let reason = one_line(&fabkube_live::engine::summary(&ending).1.unwrap_or_default());
     match ending {
         Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
         Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
@@ -112,14 +113,28 @@ fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyh
             }
             Stop::Reported.into()
         }
+        Ending::Ineffective(step) if step.action.kind().changes_object() => {
+            let mut help = advice!(
+                "pause that program, and apply again; or let it deploy your current files, and run {}",
+                command::on_cluster("apply --skip-manifests")
+            );
+            if matches!(&step.action, Action::Apply(object) if object.kind == "Secret") {
+                help += advice!(
+                    "; if it reads a secret store, write the output of {} there",
+                    command::fabkube("render --secrets store")
+                );
+            }
+            Advised(advice!("{reason}\n  help: {}", help)).into()
+        }
         Ending::Failed { .. } | Ending::Ineffective(_) => Advised(advice!(
-            "a step keeps failing: {}\n  \
+            "a step keeps failing: {reason}\n  \
              help: {} shows what works; correct the cause, and apply again",
-            one_line(&fabkube_live::engine::summary(&ending).1.unwrap_or_default()),
             command::status()
         ))
         .into(),
         Ending::Others(plan) => wait_for_others(&plan, &[], args),
+        // More time would not remove an obstacle.
+        Ending::TimedOut(plan, _) if !plan.obstacles.is_empty() => refuse(args, &plan.obstacles),
         Ending::TimedOut(plan, findings) => {
             for finding in &findings {
                 report::error(status::problem(finding, &args.reporter));

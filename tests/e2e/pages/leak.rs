@@ -1,5 +1,6 @@
 //! docs/leak.md. With fewer than three orderers, none could get a new key.
 
+use super::sections::skip;
 use super::{Page, Project};
 
 const USERS: &str = "crypto-config/peerOrganizations/org1.example.com/users";
@@ -8,6 +9,8 @@ const USERS: &str = "crypto-config/peerOrganizations/org1.example.com/users";
 #[ignore = "needs a cluster"]
 fn long_leak() {
     let mut page = Page::open("leak");
+    let store = page.section("With a secret store");
+    skip(&store, "`pages::store` follows them");
     let mut project = Project::init("leak", "--orderers 3 --peers 1");
     project.set("orgs: {org1.example.com: {users: {alice: {role: client}}}}");
     project.deploy();

@@ -82,6 +82,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::MergeSidesDisagree, "needs a merge"),
     (Code::PortAssignedTwice, "needs a merge"),
     (Code::RestoreWithoutNamespace, "needs a cluster"),
+    (Code::StaleSecret, "needs a cluster"),
+    (Code::RestoreNeedsSecret, "needs a cluster"),
     (Code::SharedEnvironmentKey, "needs a copied folder"),
     (Code::CiWouldLoseKeys, "needs a git repository"),
     (Code::KeysEndWithJob, "needs a git repository"),

@@ -2,12 +2,12 @@
 
 use super::admission::{Existence, POD_SECURITY};
 use super::labels::{
-    MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, managers, name_of,
+    MANAGED_BY, MANAGER, NETWORK, NOTE, PART_OF, is_kubectl, label, last_writer, managers, name_of,
 };
 use super::manifests::{ESSENTIAL, EXTERNAL_SECRET, Manifests, PRUNED, collection};
 use super::tools::{self, Applied, HELM};
 use super::write::WriteMode;
-use super::{Cluster, Error, concurrently, diff, objects};
+use super::{Cluster, Error, concurrently, diff, objects, secrets};
 use crate::reconcile::observed::{Changed, ObjectState};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_generate::desired::ObjectKey;
@@ -297,6 +297,9 @@ impl Cluster {
         if !live["metadata"]["deletionTimestamp"].is_null() {
             return Ok(ObjectState::Deleting);
         }
+        if let Some(state) = secrets::state(manifests, object, &live) {
+            return Ok(state);
+        }
 
         let is_applied = match tools::applied(manifest, &live) {
             Some(Applied::Known(applied)) => matches!(
@@ -317,6 +320,7 @@ impl Cluster {
             ObjectState::Changed(changed) => ObjectState::Changed(Changed {
                 is_unowned: owner == Owner::Unknown || applier.is_some(),
                 applier,
+                last_writer: last_writer(&live).map(str::to_owned),
                 ..changed
             }),
             ObjectState::Rejected { reason, .. } => ObjectState::Rejected { reason, applier },

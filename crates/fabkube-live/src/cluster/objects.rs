@@ -246,6 +246,25 @@ pub(super) fn mounts(volumes: &[Volume]) -> BTreeSet<(&'static str, String)> {
     mounts
 }
 
+/// The name of a Secret and a key in its data, for each file that these volumes require by name.
+pub(super) fn secret_items(volumes: &[Volume]) -> BTreeSet<(String, String)> {
+    let mut all = BTreeSet::new();
+    for source in volumes.iter().filter_map(|volume| volume.secret.as_ref()) {
+        if !source.optional {
+            let items = source.items.iter().flatten();
+            all.extend(items.map(|item| (source.name.clone(), item.key.clone())));
+        }
+    }
+    all
+}
+
+/// A value of a Secret or a ConfigMap that a volume mounts as a file.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Item {
+    key: String,
+}
+
 #[derive(Default, Deserialize)]
 #[serde(default)]
 struct Projection {
@@ -258,6 +277,7 @@ struct Projection {
 struct ObjectSource {
     #[serde(alias = "secretName")]
     name: String,
+    items: Option<Vec<Item>>,
     optional: bool,
 }
 

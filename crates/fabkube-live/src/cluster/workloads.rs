@@ -279,6 +279,7 @@ fn read_workload(found: &objects::Workload, pods: Vec<ObservedPod>) -> ObservedW
     ObservedWorkload {
         settings: found.settings(),
         mounts: objects::mounts(&spec.template.spec.volumes),
+        secret_items: objects::secret_items(&spec.template.spec.volumes),
         package: package.map(|variable| variable.value.clone()),
         is_changing: status.observed_generation < metadata.generation || is_replacing,
         network: network

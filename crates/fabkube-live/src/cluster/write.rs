@@ -3,7 +3,7 @@
 use super::labels::{CLAIM_OWNER, MANAGER, NETWORK, is_kubectl, label, selector};
 use super::manifests::{Manifests, annotated, collection};
 use super::tools::autoscaled;
-use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects};
+use super::{Backoff, Cluster, Error, REQUEST_DEADLINE, objects, secrets};
 use fabkube_generate::desired::{Key, ObjectKey};
 use fabkube_model::network::names;
 use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
@@ -23,12 +23,16 @@ pub enum WriteMode {
 
 impl Cluster {
     /// Creates or updates an object with a server-side apply, and takes over the fields that
-    /// `kubectl apply` owns. Does nothing if `manifests` lacks the object.
+    /// `kubectl apply` owns. Does nothing if `manifests` lacks the object, or if it is a Secret
+    /// that another controller owns.
     pub async fn apply(&self, manifests: &Manifests, object: &ObjectKey) -> Result<(), Error> {
         let Some(manifest) = manifests.all.get(object) else {
             return Ok(());
         };
         let live = self.get(manifests, object).await?.unwrap_or_default();
+        if secrets::controller(object, &live).is_some() {
+            return Ok(());
+        }
         if let Some(managers) = adopted(&live) {
             let version = &live["metadata"]["resourceVersion"];
             let patch =
@@ -304,7 +308,7 @@ fn adopted(live: &Value) -> Option<Vec<Value>> {
 
 /// The manifests of these StatefulSets with 0 replicas, of their own Secrets, and of all Secrets
 /// and ConfigMaps that their pods mount.
-fn stopped(manifests: &Manifests, sets: &[&Key]) -> Manifests {
+pub(super) fn stopped(manifests: &Manifests, sets: &[&Key]) -> Manifests {
     let mut mounts = BTreeSet::new();
     let mut own = BTreeMap::new();
     for (object, manifest) in &manifests.all {

@@ -74,6 +74,9 @@ impl BackupSession {
         for (orderer, keys) in &fit.former_keys {
             manifests.use_former_keys(orderer, &input.facts, keys);
         }
+        Run::new(live, &self.store, user.timeout(), &progress)
+            .check_secrets(&manifests, &targets)
+            .await?;
         user.confirm(Question::Loss(&loss(&input.desired, &index, &targets)))
             .await?;
 

@@ -234,14 +234,15 @@ impl<O: Driver> Run<'_, O> {
     }
 }
 
-/// The observed object states for the next observation to reuse; `None` if a ready step or a
-/// deletion may change them. Objects take longest to compare, and seldom change without a step.
+/// The observed object states for the next observation to reuse; `None` if a ready step, a deletion
+/// or the controller of a Secret may change them. Objects take longest to compare, and seldom
+/// change without a step.
 fn reusable_objects(observed: &Observed, plan: &Plan) -> Option<Objects> {
     let objects = &observed.inventory.objects;
     let may_change = plan.ready().any(|step| step.action.kind().changes_object())
         || objects
             .values()
-            .any(|object| *object == ObjectState::Deleting);
+            .any(|object| matches!(object, ObjectState::Deleting | ObjectState::Stale(_)));
     (!may_change).then(|| objects.clone())
 }
 

@@ -199,6 +199,14 @@ pub fn summary(ending: &Ending) -> (RunOutcome, Option<String>) {
         Ending::Failed { step, reason } => {
             (RunOutcome::Failed, format!("{}: {reason}", step.label()))
         }
+        Ending::Ineffective(step) if step.action.kind().changes_object() => {
+            let writer = match &step.last_writer {
+                Some(name) => format!("`{name}`"),
+                None => "another program".to_owned(),
+            };
+            let reason = format!("{}: {writer} undoes it again and again", step.label());
+            (RunOutcome::Failed, reason)
+        }
         Ending::Ineffective(step) => (
             RunOutcome::Failed,
             format!("{}: it succeeds, but has no effect", step.label()),

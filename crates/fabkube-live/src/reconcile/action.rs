@@ -395,6 +395,9 @@ pub struct Step {
     /// that workload.
     #[serde(skip)]
     pub explains: Option<Key>,
+    /// The other program that has last changed the step's object, by the name of its field manager.
+    #[serde(skip)]
+    pub last_writer: Option<String>,
 }
 
 /// Whether a step adds, changes or removes something. Summaries use this order.
@@ -443,6 +446,7 @@ impl Step {
             others: Vec::new(),
             wait: None,
             explains: None,
+            last_writer: None,
         }
     }
 

@@ -33,6 +33,10 @@ const TIME_TO_REJOIN: Duration = Duration::from_secs(120);
 /// The number of successes after which a step that is still in the plan counts as ineffective.
 const MOST_REPEATS: usize = 5;
 
+/// The number of successes after which a step counts as ineffective if another program is known to
+/// have changed its object since.
+const MOST_UNDONE: usize = 2;
+
 /// What the user has accepted.
 #[derive(Clone, Debug)]
 pub enum Consent {
@@ -69,7 +73,7 @@ pub enum Ending {
     Broken(Vec<Finding>),
     /// A step has failed again and again, with this reason.
     Failed { step: Box<Step>, reason: String },
-    /// A step has succeeded again and again, and is still in the plan.
+    /// A step has succeeded again and again, and is still in the plan or back in it.
     Ineffective(Box<Step>),
     /// The run's timeout has passed. Holds the last plan, and the status findings at that time.
     TimedOut(Plan, Vec<Finding>),
@@ -97,7 +101,8 @@ pub(crate) struct RunState {
     broken: Vec<Finding>,
     /// The steps whose last attempts were refused.
     refusals: BTreeMap<StepId, Refusal>,
-    /// How often each step has succeeded without leaving the plan.
+    /// How often each step has succeeded. Only steps that change objects are still counted after
+    /// they have left the plan.
     repeats: BTreeMap<StepId, usize>,
     last_success: Duration,
     last_restart: Option<Duration>,
@@ -148,12 +153,18 @@ impl RunState {
             .filter(|step| step.action.kind() != ActionKind::Note && !step.only_signs())
             .map(|step| (step.id(), step))
             .collect();
-        self.repeats.retain(|id, _| counted.contains_key(id));
-        let (id, _) = self
-            .repeats
-            .iter()
-            .find(|(_, repeats)| **repeats >= MOST_REPEATS)?;
-        Some(Ending::Ineffective(counted[id].clone().into()))
+        // Another program can be slower than the next observation in undoing a change of an object.
+        self.repeats.retain(|id, _| {
+            counted.contains_key(id) || matches!(id, StepId::Object(_) | StepId::Volume(_))
+        });
+        let (_, step) = counted.into_iter().find(|(id, step)| {
+            let most = match step.last_writer {
+                Some(_) => MOST_UNDONE,
+                None => MOST_REPEATS,
+            };
+            self.repeats.get(id).is_some_and(|repeats| *repeats >= most)
+        })?;
+        Some(Ending::Ineffective(step.clone().into()))
     }
 
     /// Stores the status findings that accompany the newest plan. Returns the findings about pods

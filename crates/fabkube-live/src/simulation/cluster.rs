@@ -66,6 +66,10 @@ fn manifest(files: &Files, object: &ObjectKey) -> Value {
     if is_node {
         manifest["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}}]);
     }
+    if org(name) == "o" {
+        let volume = json!({"secret": {"secretName": format!("{name}-tls")}});
+        manifest["spec"]["template"]["spec"]["volumes"] = json!([volume]);
+    }
     manifest
 }
 

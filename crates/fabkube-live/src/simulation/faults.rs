@@ -27,7 +27,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 const FORBIDDEN: Fault = Fault::Status(403);
 
 /// The result of a command. The error is the message of a command that does not exit with 0.
-type Exit = Result<(), String>;
+pub(super) type Exit = Result<(), String>;
 
 /// `command` must check that its success is true. It has to survive all faults but [`FORBIDDEN`],
 /// and a run after that one has to succeed.
@@ -98,7 +98,7 @@ fn empty() -> Api<World> {
 }
 
 /// The cluster after a command.
-fn after(api: Api<World>, command: impl AsyncFnOnce(&Fake) -> Exit) -> Api<World> {
+pub(super) fn after(api: Api<World>, command: impl AsyncFnOnce(&Fake) -> Exit) -> Api<World> {
     let fake = Fake::new(api);
     block_on(command(&fake)).unwrap();
     fake.api().requests.clear();
@@ -128,7 +128,7 @@ fn history(fake: &Fake) -> Vec<HistoryEntry> {
         .collect()
 }
 
-async fn apply(fake: &Fake) -> Exit {
+pub(super) async fn apply(fake: &Fake) -> Exit {
     let Loaded {
         input,
         live,

@@ -7,6 +7,7 @@
 mod actions;
 mod api;
 mod cluster;
+mod controllers;
 mod faults;
 pub(crate) mod files;
 mod histories;

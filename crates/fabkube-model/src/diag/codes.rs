@@ -382,6 +382,8 @@ codes! {
     FK1082 Warning CanEnrollAgain
     FK1083 Error ReplacedKey
     FK1084 Error CannotAdopt
+    FK1090 Error StaleSecret
+    FK1091 Error RestoreNeedsSecret
 }
 
 impl fmt::Display for Code {

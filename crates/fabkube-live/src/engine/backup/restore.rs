@@ -8,8 +8,12 @@ use crate::reconcile::Observed;
 use crate::reconcile::backup::{self, BackupIndex, RestoreTarget, VolumeArchive};
 use crate::reconcile::history::RunOutcome;
 use fabkube_generate::desired::Key;
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
 use futures_util::StreamExt;
+use std::collections::BTreeMap;
 use std::pin::pin;
 
 /// A script that replaces a volume's content with the tar archive on its input. `$1` is the size of
@@ -90,6 +94,41 @@ impl<'a> Run<'a> {
             .map(drop)
     }
 
+    /// Fails if the targets need other data in Secrets that another controller owns, such as the
+    /// former keys of orderers. `manifests` are those of the [`Restoration`].
+    pub(crate) async fn check_secrets(
+        &self,
+        manifests: &Manifests,
+        targets: &[RestoreTarget<'_>],
+    ) -> Result<(), Error> {
+        let sets: Vec<_> = targets.iter().map(|target| &target.set.key).collect();
+        let cluster = &self.live.cluster;
+        let secrets = cluster.unwritable_secrets(manifests, &sets).await?;
+        if secrets.is_empty() {
+            return Ok(());
+        }
+
+        let message = format!(
+            "the restore has to change these Secrets, but another controller owns them: {}",
+            first_few(5, secrets.keys().map(|secret| &secret.name))
+        );
+        let mut owners = BTreeMap::<_, String>::new();
+        for (secret, controller) in &secrets {
+            let owner = format!("{}/{}", controller.kind.to_lowercase(), controller.name);
+            *owners.entry(&secret.namespace).or_default() +=
+                &format!(" {}", command::quoted(owner));
+        }
+        let mut help = advice!("pause Argo CD or Flux, release the Secrets with ");
+        for (namespace, owners) in owners {
+            let delete = format!("delete --cascade=orphan{owners}");
+            help += advice!("{}, ", command::kubectl_in(namespace, &delete));
+        }
+        help += "and restore again; afterwards, deploy your manifests to give them back";
+        Err(Problem::new(Code::RestoreNeedsSecret, message)
+            .help(help)
+            .into())
+    }
+
     /// Fails if `restore` leaves out a StatefulSet of an unfinished earlier restore, which may have
     /// left any of its volumes half written.
     async fn check_covers(&self, restore: &RestoreMarker) -> Result<(), cluster::Error> {
@@ -125,6 +164,8 @@ impl<'a> Run<'a> {
             .mark_restore(&desired.name, &namespaces, Some(restore))
             .await?;
         Box::pin(self.deploy(&restoration.missing)).await?;
+        // Another tool may have deployed the Secrets just now.
+        self.check_secrets(restoration.manifests, targets).await?;
         self.create_claims(targets).await?;
 
         // All stop first, so that none receives newer data from another.

@@ -9,7 +9,7 @@ mod status;
 use super::Live;
 use crate::cluster::{self, CONCURRENCY, concurrently};
 use crate::reconcile::Observed;
-use crate::reconcile::observed::ObservedPod;
+use crate::reconcile::observed::{ObservedPod, StaleSecret};
 use fabkube_generate::channel::WantedConfig;
 use fabkube_generate::crypto::{Revocations, key_fingerprint};
 use fabkube_generate::desired::{Key, PlanFacts, digest};
@@ -153,8 +153,8 @@ pub(super) async fn objects(live: &Live) -> Result<Observed, cluster::Error> {
     Ok(observed)
 }
 
-/// Fills in [`Observed::other_secrets`]. A node reads its Secrets only when it starts, so they only
-/// matter for nodes that are about to restart.
+/// Fills in [`Observed::other_secrets`] and [`Observed::stale_node_secrets`]. A node reads its
+/// Secrets only when it starts, so they only matter for nodes that are about to restart.
 async fn find_other_secrets(
     live: &Live,
     facts: &PlanFacts,
@@ -173,8 +173,25 @@ async fn find_other_secrets(
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),
                 files => files?,
             };
-            if !files.values().any(|file| digest(file) == *wanted) {
-                observed.other_secrets.insert(node.key.clone());
+            // A revocation changes no certificate, but the next pod cannot start without its list.
+            let has_files = observed.workloads[&node.key]
+                .secret_items
+                .iter()
+                .all(|(of, item)| of != name || files.contains_key(item));
+            if has_files && files.values().any(|file| digest(file) == *wanted) {
+                continue;
+            }
+
+            observed.other_secrets.insert(node.key.clone());
+            if !files.is_empty()
+                && live.scope().agent_bundle().is_none()
+                && let Some(controller) = live.cluster.controller_of(&secret).await?
+            {
+                let stale = StaleSecret {
+                    controller,
+                    readers: [node.key.clone()].into(),
+                };
+                observed.stale_node_secrets.insert(secret, stale);
             }
         }
     }

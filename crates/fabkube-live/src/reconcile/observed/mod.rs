@@ -2,9 +2,11 @@
 
 mod activity;
 mod chaincode;
+mod secrets;
 
 pub use activity::{ClusterActivity, JobState, ObservedJob};
 pub use chaincode::{Approved, Definition, ObservedChaincode, collections};
+pub use secrets::{Controller, StaleSecret};
 
 use super::record::{PublishedSignature, Record};
 use crate::reconcile::RunScope;
@@ -37,6 +39,9 @@ pub struct Observed {
     /// The nodes that may restart, and whose Secrets differ from the files or cannot be read. It is
     /// filled only if another tool applies the manifests.
     pub other_secrets: BTreeSet<Key>,
+    /// The Secrets of the nodes in [`Self::other_secrets`] that another controller owns. It is
+    /// empty for agents, which keep waiting for such a controller.
+    pub stale_node_secrets: BTreeMap<Key, StaleSecret>,
     /// The nodes whose databases this run has emptied. The network itself does not show that.
     pub emptied_databases: BTreeSet<Key>,
     /// The network's objects, claims and records in Kubernetes. For the status, it has only
@@ -112,6 +117,8 @@ pub enum ObjectState {
     /// The object matches its manifest, but does not say which fields its last manifest had.
     Unadopted,
     Changed(Changed),
+    /// Another controller owns the Secret, and its data differs from the manifest.
+    Stale(StaleSecret),
     /// The API server has rejected a dry run of the manifest.
     Rejected {
         reason: String,
@@ -144,6 +151,8 @@ pub struct Changed {
     pub is_unowned: bool,
     /// The other tool that has applied the object, such as `Helm`; `None` if there is none.
     pub applier: Option<&'static str>,
+    /// The field manager that has last changed the object; `None` if that is fabkube, or unknown.
+    pub last_writer: Option<String>,
     /// The names of a StatefulSet's claim templates, if these templates differ. They are
     /// immutable.
     pub claims: Option<Vec<String>>,
@@ -278,6 +287,8 @@ pub struct ObservedWorkload {
     pub settings: BTreeSet<String>,
     /// The kinds and names of the Secrets and ConfigMaps that its pods must mount.
     pub mounts: BTreeSet<(&'static str, String)>,
+    /// The name of a Secret and a key in its data, for each file that its pods mount by name.
+    pub secret_items: BTreeSet<(String, String)>,
     /// The ID of the chaincode package that the workload serves. `None` if it is not a chaincode
     /// server.
     pub package: Option<String>,

@@ -206,6 +206,7 @@ impl<'a> Planner<'a> {
         let quorum = &view.quorum;
         let is_early = self.rotation.turn != Some(&node.key)
             || self.unapplied.contains(&node.key)
+            || self.awaits_secret(&node.key)
             || self.restarts_first(view) && !self.is_current(node) && !self.is_evicted(node, view);
         let others = quorum.up - usize::from(self.ordering(node, view).is_some());
         let is_safe =

@@ -30,6 +30,7 @@ mod objects;
 mod packages;
 mod readiness;
 mod restarts;
+mod secrets;
 mod signatures;
 #[cfg(test)]
 pub(super) mod tests;
@@ -76,6 +77,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
         .extend(planner.damage.iter().map(Damage::problem));
     plan.damage.clone_from(&planner.damage);
     plan.append(objects.plan);
+    plan.append(planner.stale_secrets());
     plan.refusals.extend(planner.version_jump());
     plan.append(planner.starts());
     plan.append(planner.packages());

@@ -67,6 +67,12 @@ impl<'a> Planner<'a> {
                 Some(step) if self.rotation.holds_object(object, self.facts) => {
                     plan.add(step.later());
                 }
+                Some(step) if has_pods(object) && self.awaits_secret(&object.key) => {
+                    plan.add(Step {
+                        explains: Some(object.key.clone()),
+                        ..step.later()
+                    });
+                }
                 Some(step) => steps.push((object, step)),
                 None => {}
             }
@@ -261,6 +267,11 @@ impl<'a> Planner<'a> {
     }
 }
 
+/// Whether Kubernetes creates pods for an object.
+fn has_pods(object: &ObjectKey) -> bool {
+    object.is_workload() || object.kind == "CronJob"
+}
+
 /// Refuses a change of a volume, unless the plan already refuses one: they usually have the same
 /// cause.
 fn refuse_volume(message: String, remedy: &str, plan: &mut Plan) {
@@ -287,6 +298,7 @@ fn apply(object: &ObjectKey, found: &ObjectState, advice: fn(&str) -> String) ->
             return Some(Step::waiting(key, reason));
         }
         ObjectState::Same
+        | ObjectState::Stale(_)
         | ObjectState::Foreign(_)
         | ObjectState::Extra { .. }
         | ObjectState::Rejected { .. }
@@ -298,6 +310,7 @@ fn apply(object: &ObjectKey, found: &ObjectState, advice: fn(&str) -> String) ->
     if let ObjectState::Changed(changed) = found {
         step.details.clone_from(&changed.fields);
         step.details.extend(changed.applier.map(advice));
+        step.last_writer.clone_from(&changed.last_writer);
         if changed.claims.is_some() {
             step.action = Action::Recreate(object.clone());
         }

@@ -21,6 +21,8 @@ pub(super) struct Planner<'a> {
     pub changing: BTreeSet<&'a Key>,
     /// Workloads whose manifests others have not applied yet.
     pub unapplied: BTreeSet<&'a Key>,
+    /// Workloads that read a stale Secret.
+    pub stale_readers: BTreeSet<&'a Key>,
     /// The workloads that do not run as the files say yet, by org.
     pub starting: BTreeMap<&'a str, Vec<&'a Key>>,
     pub rotation: Rotation<'a>,
@@ -82,6 +84,10 @@ impl<'a> Planner<'a> {
             observed,
             changing: BTreeSet::new(),
             unapplied: BTreeSet::new(),
+            stale_readers: observed
+                .stale_secrets()
+                .flat_map(|(_, stale)| &stale.readers)
+                .collect(),
             starting: BTreeMap::new(),
             rotation: Rotation::default(),
             damage: diagnose(scope, observed),

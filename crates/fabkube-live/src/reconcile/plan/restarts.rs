@@ -207,7 +207,7 @@ impl<'a> Planner<'a> {
                 "{key}: its Secrets have other certificates than your files, or cannot be read"
             ))
         });
-        step.later_if(reasons.is_early)
+        step.later_if(reasons.is_early || self.stale_readers.contains(&node.key))
             .after(other_secrets)
             .after((is_changing || is_stopping).then_some(wait))
     }

@@ -7,12 +7,12 @@ use fabkube_model::lock::{CaRotation, RotationStage};
 
 impl Case {
     /// Gives consenters new keys in the files. Their Secrets and StatefulSets are not applied yet.
-    fn with_new_keys(names: &[&str]) -> Self {
+    pub(super) fn with_new_keys(names: &[&str]) -> Self {
         Self::new(|world| names.iter().for_each(|name| world.files.renew(name)))
     }
 
     /// Lets the files revoke a certificate of an MSP.
-    fn revoke(&mut self, id: &str) {
+    pub(super) fn revoke(&mut self, id: &str) {
         let key = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
         let comparison = self.comparison();
         comparison
@@ -24,7 +24,7 @@ impl Case {
         let msp = comparison.wanted.get_mut(&key).unwrap();
         msp.facts.extend([
             ("ID".into(), id.into()),
-            ("revoked 1".into(), String::new()),
+            ("revoked 1 of ca".into(), String::new()),
         ]);
         msp.digest = "revoked".into();
     }
@@ -176,7 +176,7 @@ fn a_revocation_does_not_wait_for_the_signatures_of_others() {
         plan.ready()
             .flat_map(|step| &step.details)
             .collect::<Vec<_>>(),
-        ["+ /Channel/Application/a MSP revoked 1"]
+        ["+ /Channel/Application/a MSP revoked 1 of ca"]
     );
 }
 

@@ -9,6 +9,7 @@ mod marks;
 mod policies;
 mod ownership;
 mod progress;
+mod secrets;
 
 use super::{Plan, plan};
 use crate::reconcile::action::{Action, JoinSource, Step, Wait};

@@ -66,6 +66,27 @@ fn only_a_lasting_refusal_ends_a_run() {
 }
 
 #[test]
+fn a_change_that_is_undone_again_and_again_ends_a_run() {
+    let mut case = Case::new(|world| world.files.setting = 1);
+    for state in case.observed.inventory.objects.values_mut() {
+        if let observed::ObjectState::Changed(changed) = state {
+            changed.last_writer = Some("rival".into());
+        }
+    }
+    let plan = case.plan();
+    let mut progress = RunState::default();
+    let ending = (0..10).find_map(|second| {
+        let ending = progress.note_plan(plan.clone(), &Consent::All);
+        progress.note_attempt(&plan.steps[0], Attempt::Succeeded, at(second));
+        // The next observation comes before the other program reacts.
+        progress.note_plan(update(), &Consent::All);
+        ending
+    });
+    let (_, reason) = crate::engine::summary(&ending.unwrap());
+    assert!(reason.unwrap().contains("`rival` undoes it"));
+}
+
+#[test]
 fn the_timeout_starts_again_while_a_node_catches_up() {
     let mut case = Case::running();
     let mut progress = RunState::default();

@@ -1,0 +1,155 @@
+//! Secrets that another controller owns, such as that of External Secrets or Sealed Secrets. It
+//! would undo each change, so fabkube only compares their data.
+
+use super::labels::items;
+use super::manifests::{Manifests, collection};
+use super::{Cluster, Error};
+use crate::reconcile::observed::{Controller, ObjectState, StaleSecret};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use fabkube_generate::desired::{Key, ObjectKey};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The controller of a `live` object; `None` if it has none, or is not a Secret.
+pub(super) fn controller(object: &ObjectKey, live: &Value) -> Option<Controller> {
+    if object.kind != "Secret" {
+        return None;
+    }
+    let owner =
+        items(&live["metadata"]["ownerReferences"]).find(|owner| owner["controller"] == true)?;
+    Some(Controller {
+        kind: owner["kind"].as_str()?.to_owned(),
+        name: owner["name"].as_str()?.to_owned(),
+    })
+}
+
+/// The state of a Secret that another controller owns; `None` for any other object. Only the data
+/// is compared, because the controller decides on labels and annotations.
+pub(super) fn state(
+    manifests: &Manifests,
+    object: &ObjectKey,
+    live: &Value,
+) -> Option<ObjectState> {
+    let controller = controller(object, live)?;
+    if data(live) == data(manifests.all.get(object)?) {
+        return Some(ObjectState::Same);
+    }
+
+    let secret = &object.key;
+    let readers = manifests.all.iter().filter(|(other, manifest)| {
+        other.key.namespace == secret.namespace && refers_to(&manifest["spec"], &secret.name)
+    });
+    Some(ObjectState::Stale(StaleSecret {
+        controller,
+        readers: readers.map(|(reader, _)| reader.key.clone()).collect(),
+    }))
+}
+
+/// The decoded values of a Secret or of its manifest, by key.
+fn data(secret: &Value) -> BTreeMap<&str, Vec<u8>> {
+    let texts = |field: &str| {
+        let entries = secret[field].as_object().into_iter().flatten();
+        entries.map(|(key, value)| (key.as_str(), value.as_str().unwrap_or_default()))
+    };
+    let mut all = BTreeMap::new();
+    for (key, text) in texts("data") {
+        // Kubernetes accepts line breaks in base64.
+        let bytes = BASE64_STANDARD.decode(text.replace(['\r', '\n'], ""));
+        all.insert(key, bytes.unwrap_or_else(|_| text.into()));
+    }
+    all.extend(texts("stringData").map(|(key, text)| (key, text.into())));
+    all
+}
+
+/// Whether a part of a manifest has a volume or a variable that reads the Secret `name`.
+fn refers_to(part: &Value, name: &str) -> bool {
+    match part {
+        Value::Array(all) => all.iter().any(|item| refers_to(item, name)),
+        Value::Object(fields) => fields.iter().any(|(key, value)| match key.as_str() {
+            "secret" | "secretRef" | "secretKeyRef" => {
+                value["name"] == name || value["secretName"] == name
+            }
+            _ => refers_to(value, name),
+        }),
+        _ => false,
+    }
+}
+
+impl Cluster {
+    /// The controller that owns a Secret; `None` if it has none, or does not exist.
+    pub async fn controller_of(&self, secret: &Key) -> Result<Option<Controller>, Error> {
+        let secrets = collection("v1", "Secret", &secret.namespace);
+        let live: Option<Value> = self.find(&secrets, &secret.name).await?;
+        let object = ObjectKey::new("Secret", &secret.namespace, &secret.name);
+        Ok(live.and_then(|live| controller(&object, &live)))
+    }
+
+    /// The Secrets that [`Self::apply_stopped`] would have to change, but that another controller
+    /// owns.
+    pub async fn unwritable_secrets(
+        &self,
+        manifests: &Manifests,
+        sets: &[&Key],
+    ) -> Result<BTreeMap<Key, Controller>, Error> {
+        let own = super::write::stopped(manifests, sets);
+        let mut found = BTreeMap::new();
+        for object in own.all.keys().filter(|object| object.kind == "Secret") {
+            let live = self.get(&own, object).await?.unwrap_or_default();
+            if let Some(ObjectState::Stale(stale)) = state(&own, object, &live) {
+                found.insert(object.key.clone(), stale.controller);
+            }
+        }
+        Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn state_of(live: &Value) -> Option<ObjectState> {
+        let object = |kind, name| ObjectKey::new(kind, "fabric", name);
+        let pod = |part: Value| json!({"spec": {"template": {"spec": part}}});
+        let variable = json!({"valueFrom": {"secretKeyRef": {"name": "keys"}}});
+        let manifests = BTreeMap::from([
+            (
+                object("Secret", "keys"),
+                json!({"data": {"a": "MQ=="}, "stringData": {"b": "2"}}),
+            ),
+            (
+                object("StatefulSet", "mounts"),
+                pod(json!({"volumes": [{"secret": {"secretName": "keys"}}]})),
+            ),
+            (
+                object("Deployment", "reads"),
+                pod(json!({"containers": [{"env": [variable]}]})),
+            ),
+            (
+                object("StatefulSet", "unrelated"),
+                pod(json!({"volumes": [{"configMap": {"name": "keys"}}]})),
+            ),
+        ]);
+        state(&manifests.into(), &object("Secret", "keys"), live)
+    }
+
+    #[test]
+    fn a_secret_of_any_controller_is_compared_only_by_its_data() {
+        let owner = json!({"kind": "SealedSecret", "name": "keys", "controller": true});
+        let mut live = json!({
+            "metadata": {"ownerReferences": [owner], "labels": {"other": "label"}},
+            "data": {"a": "MQ==", "b": "Mg=="},
+        });
+        assert_eq!(state_of(&live), Some(ObjectState::Same));
+
+        live["data"]["former"] = "Mw==".into();
+        let Some(ObjectState::Stale(stale)) = state_of(&live) else {
+            panic!("{live}")
+        };
+        let readers: Vec<_> = stale.readers.iter().map(|key| &key.name).collect();
+        assert_eq!(readers, ["mounts", "reads"]);
+
+        live["metadata"]["ownerReferences"][0]["controller"] = false.into();
+        assert_eq!(state_of(&live), None);
+    }
+}

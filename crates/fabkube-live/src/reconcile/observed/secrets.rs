@@ -1,0 +1,32 @@
+//! Secrets that another controller owns.
+
+use super::{ObjectState, Observed};
+use fabkube_generate::desired::Key;
+use std::collections::BTreeSet;
+
+/// The object from which a controller creates a Secret, such as an ExternalSecret.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Controller {
+    pub kind: String,
+    pub name: String,
+}
+
+/// A Secret that another controller owns, and whose data differs from the files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StaleSecret {
+    pub controller: Controller,
+    /// The workloads whose manifests read the Secret.
+    pub readers: BTreeSet<Key>,
+}
+
+impl Observed {
+    /// The stale Secrets that this run has seen, whoever applies the manifests.
+    pub fn stale_secrets(&self) -> impl Iterator<Item = (&Key, &StaleSecret)> {
+        let objects = self.inventory.objects.iter();
+        let compared = objects.filter_map(|(object, state)| match state {
+            ObjectState::Stale(stale) => Some((&object.key, stale)),
+            _ => None,
+        });
+        compared.chain(&self.stale_node_secrets)
+    }
+}

@@ -1,0 +1,96 @@
+//! Stale Secrets: another controller owns them, and their data differs from the files. Only the
+//! user can update their source, so the steps that need them wait, and all others run.
+
+use super::draft::Plan;
+use super::planner::Planner;
+use crate::reconcile::action::Step;
+use crate::reconcile::observed::Controller;
+use fabkube_generate::desired::Key;
+use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::Role;
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
+use std::collections::BTreeMap;
+
+impl Planner<'_> {
+    /// Whether a workload reads a Secret that does not have the data of the files yet.
+    pub(super) fn awaits_secret(&self, workload: &Key) -> bool {
+        self.stale_readers.contains(workload) || self.observed.other_secrets.contains(workload)
+    }
+
+    /// Waits for the stale Secrets, because a controller needs a moment to sync, and says how to
+    /// update them. Those of consenters are requested one consenter at a time: a pod can restart at
+    /// any time, and then has no vote until its channels have the new key.
+    pub(super) fn stale_secrets(&self) -> Plan {
+        let mut plan = Plan::default();
+        let (later, due): (BTreeMap<_, _>, BTreeMap<_, _>) = self
+            .observed
+            .stale_secrets()
+            .map(|(secret, stale)| (secret, &stale.controller))
+            .partition(|(secret, _)| self.must_keep_old_key(secret));
+        if due.is_empty() {
+            return plan;
+        }
+
+        for (secret, controller) in &due {
+            let reason = format!("its {} has other data than your files", controller.kind);
+            plan.add(Step::waiting(secret, reason));
+        }
+        let message = format!(
+            "another controller owns these Secrets, and their data differs from your files: {}",
+            first_few(5, due.keys().map(|secret| &secret.name))
+        );
+        let mut help = Advice::default();
+        let mut selection = String::new();
+        if !later.is_empty() {
+            help += "consenters get their new keys one at a time, so ";
+            for secret in due.keys() {
+                selection += " -s ";
+                selection += &command::quoted(format!("Secret/{}", secret.name));
+            }
+        }
+        help += remedy(&due, &selection);
+        plan.obstacles
+            .push(Problem::new(Code::StaleSecret, message).help(help));
+        plan
+    }
+
+    /// Whether a Secret belongs to a consenter whose turn for a new key has not come.
+    fn must_keep_old_key(&self, secret: &Key) -> bool {
+        self.rotation.held.iter().any(|node| {
+            node.role == Role::Orderer
+                && self.rotation.turn != Some(&node.key)
+                && node.key.namespace == secret.namespace
+                && self.facts.secrets_of(node).contains_key(&secret.name)
+        })
+    }
+}
+
+/// How to update these Secrets. `selection` has the options with which `render` prints only them,
+/// or is empty if it may print all.
+fn remedy(secrets: &BTreeMap<&Key, &Controller>, selection: &str) -> Advice {
+    let render = |form| command::fabkube(format!("render --secrets {form}{selection}"));
+    let mut external = BTreeMap::<_, String>::new();
+    let mut other_kind = None;
+    for (secret, controller) in secrets {
+        if controller.kind == "ExternalSecret" {
+            let names = external.entry(&secret.namespace).or_default();
+            *names += &format!(" {}", command::quoted(&controller.name));
+        } else {
+            other_kind = Some(&controller.kind);
+        }
+    }
+
+    let mut help = advice!("write the output of {} to your store", render("store"));
+    if let Some(kind) = other_kind {
+        help += advice!(", or build each {kind} from that of {}", render("only"));
+    }
+    // External Secrets reads the store once an hour, or when an annotation changes.
+    for (namespace, names) in external {
+        let sync = format!("annotate --overwrite externalsecrets{names} force-sync=$(date +%s)");
+        help += advice!(", run {}", command::kubectl_in(namespace, &sync));
+    }
+    help += ", and apply again (`fabkube explain security`)";
+    help
+}
