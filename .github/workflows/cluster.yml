@@ -48,6 +48,11 @@ jobs:
             argocd-cli=3.4.3 kubernetes-helm=4 kustomize rclone redis-server
           sudo ln -sf "$RUNNER_TEMP/gitops/bin/"{helm,rclone} /usr/local/bin/
           echo "FABKUBE_ARGO_CD_BIN=$RUNNER_TEMP/gitops/bin" >>"$GITHUB_ENV"
+      - name: Install External Secrets and Vault
+        if: contains(inputs.command, 'long')
+        run: |
+          .github/install-secret-store "$RUNNER_TEMP/vault" >>"$GITHUB_ENV"
+          echo "$RUNNER_TEMP/vault" >>"$GITHUB_PATH"
       - name: Install Argo Workflows, Fabric 1.4 and PIVT
         if: contains(inputs.command, 'long')
         run: |

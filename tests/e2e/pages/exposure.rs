@@ -32,7 +32,7 @@ fn exposure(project: &mut Project) {
 fn security(project: &mut Project) {
     let mut page = Page::open("security");
     let vault = page.section("Keep Secrets in Vault or a cloud");
-    skip(&vault, "the cluster has no External Secrets Operator");
+    skip(&vault, "`pages::store` follows them");
     let [policies, probe] = page.steps("Network policies");
     skip(&[probe], "not every test cluster enforces NetworkPolicies");
 

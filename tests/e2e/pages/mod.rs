@@ -21,6 +21,7 @@ mod own_ca;
 mod parties;
 mod partners;
 mod settings;
+mod store;
 mod upgrade;
 
 pub use project::Project;
