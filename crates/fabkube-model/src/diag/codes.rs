@@ -384,6 +384,7 @@ codes! {
     FK1084 Error CannotAdopt
     FK1090 Error StaleSecret
     FK1091 Error RestoreNeedsSecret
+    FK1095 Warning AmbiguousRange
 }
 
 impl fmt::Display for Code {

@@ -1,6 +1,7 @@
-//! Finds misspelt fields, wrong types and invalid quantities in Kubernetes' own structures, to
-//! report them with their line. The cluster checks everything else.
+//! Finds misspelt fields, wrong types, and invalid quantities and address ranges in Kubernetes' own
+//! structures, to report them with their line. The cluster checks everything else.
 
+use super::cidr::check_cidr;
 use super::quantity::quantity;
 use crate::diag::{Code, Problems, near};
 use crate::network::fabric::log_spec;
@@ -49,6 +50,9 @@ fn check_value(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<F
         | ("int" | "scalar", Free::Int(_) | Free::Unsigned(_))
         | ("scalar", Free::Float(_))
         | ("bool", Free::Bool(_)) => {}
+        ("cidr", Free::Text(text)) => {
+            check_cidr(&Spanned::new(text.clone(), value.place.clone()), problems);
+        }
         ("quantity", _) => {
             let text = value.scalar_text().unwrap_or_default();
             check_quantity(key, &Spanned::new(text, value.place.clone()), problems);
@@ -118,7 +122,7 @@ fn check_quantity(key: &str, amount: &Spanned<String>, problems: &mut Problems) 
 
 fn report_type(problems: &mut Problems, key: &str, kind: &str, value: &Spanned<Free>) {
     let (expected, help) = match kind {
-        "text" => ("text", "write a single value, in quotes".to_owned()),
+        "cidr" | "text" => ("text", "write a single value, in quotes".to_owned()),
         "scalar" => ("text or a number", "write a single value".to_owned()),
         "int" => (
             "a whole number",
@@ -171,7 +175,8 @@ mod tests {
             .filter_map(|word| word.split_once('='));
         for (field, kind) in held {
             let kind = kind.trim_matches(BRACKETS);
-            let is_simple = ["any", "bool", "int", "quantity", "scalar", "text"].contains(&kind);
+            let is_simple =
+                ["any", "bool", "cidr", "int", "quantity", "scalar", "text"].contains(&kind);
             assert!(is_simple || !fields(kind).is_empty(), "{field}={kind}");
         }
     }

@@ -4,6 +4,7 @@ use crate::diag::{Code, Place};
 use crate::input::choices::TrafficPolicy;
 use crate::input::given;
 use crate::input::values::RouteParentSettings;
+use crate::network::kubernetes::cidr;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{RouteParent, addresses, names};
@@ -99,15 +100,7 @@ pub(super) fn class(cx: &Context<'_>, setting: &Spanned<String>, what: &str) -> 
 /// Reads `loadBalancerSourceRanges`, and reports entries that are not CIDRs such as `192.0.2.0/24`.
 pub(super) fn source_ranges(cx: &Context<'_>, list: &[Spanned<String>]) -> Vec<String> {
     for range in list {
-        let parts = range
-            .trim()
-            .split_once('/')
-            .and_then(|(ip, bits)| Some((ip.parse::<IpAddr>().ok()?, bits.parse::<u8>().ok()?)));
-        if parts.is_none_or(|(ip, bits)| bits > if ip.is_ipv4() { 32 } else { 128 }) {
-            let message = format!("invalid address range `{range}`");
-            let help = "write a CIDR such as `192.0.2.0/24`";
-            cx.report_at(Code::InvalidAddress, &range.place, message, help);
-        }
+        cidr::check_cidr(range, &mut cx.problems.borrow_mut());
     }
     list.iter().map(|range| range.value.clone()).collect()
 }
@@ -159,8 +152,6 @@ fn name(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::network::resolve::testing::in_context;
-    use crate::network::sample;
 
     #[test]
     fn external_host_cannot_be_loopback_or_have_a_port() {
@@ -181,22 +172,6 @@ mod tests {
         assert_eq!(host("peer0.example.com", ByName::Yes), Ok(()));
         for wrong in ["192.0.2.7", "Peer0.example.com", "peer_0.example.com"] {
             assert!(host(wrong, ByName::Yes).is_err(), "{wrong}");
-        }
-    }
-
-    #[test]
-    fn cidr_prefix_must_fit_the_address_family() {
-        let inputs = sample::inputs("");
-        let count = |text: &str| {
-            let ranges = [Spanned::nowhere(text.to_owned())];
-            let (_, problems) = in_context(&inputs, |cx| source_ranges(cx, &ranges));
-            problems.iter().count()
-        };
-        for fine in ["192.0.2.0/24", "0.0.0.0/0", "2001:db8::/128"] {
-            assert_eq!(count(fine), 0, "{fine}");
-        }
-        for wrong in ["192.0.2.0", "192.0.2.0/33", "2001:db8::/129", "all/0", ""] {
-            assert_eq!(count(wrong), 1, "{wrong}");
         }
     }
 }
