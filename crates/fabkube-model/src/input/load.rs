@@ -23,6 +23,15 @@ const LENIENT: Rules = Rules {
     dialect: Dialect::V2,
     ..Rules::STRICT
 };
+/// The rules for network.yaml, with the help for users who try to select single peers.
+const NETWORK: Rules = Rules {
+    other_keys: &[(
+        "nodes peers",
+        "remove it: all peers of an organization join its channels and get its chaincodes; \
+         `orgs` selects the organizations",
+    )],
+    ..LENIENT
+};
 /// The rules for configtx.yaml. configtxgen rejects unknown keys, ignores the case of keys, and
 /// converts between numbers and text.
 const CONFIGTXGEN: Rules = Rules {
@@ -219,7 +228,7 @@ fn load_network(
             collections::inline_file(chaincode, &dir, problems)?;
         }
     }
-    let mut content: NetworkFile = yaml::read(&tree, LENIENT, problems).unwrap_or_default();
+    let mut content: NetworkFile = yaml::read(&tree, NETWORK, problems).unwrap_or_default();
     if let Some(entry) = channel_option(project) {
         content.network.genesis_profile = None;
         content.network.channels = vec![entry];
