@@ -109,6 +109,17 @@ rewrite name exact org2-peer1.example.net org2-peer1.fabric.svc.cluster.local
 }
 
 #[test]
+fn service_of_a_fabric_ca_offers_its_external_port() {
+    let values =
+        "ca: {enabled: true, expose: {type: tlsRoute, domain: example.net, gateway: {name: edge}}}";
+    let project = Project::sample().with_values(values);
+    let rules = project.stdout("cluster coredns --outside -f own.yaml");
+    assert_contains!(rules, "org1-ca.example.net org1-ca.fabric.svc");
+    let service = project.stdout("render -f own.yaml -s Service/org1-ca");
+    assert_contains!(service, "port: 443\n");
+}
+
+#[test]
 fn external_hosts_are_reported_but_not_rewritten() {
     let project = project();
     project.replace(

@@ -7,6 +7,7 @@ use crate::input::choices::CaLogLevel;
 use crate::network::addresses::{self, port};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::{self, settings};
+use crate::network::resolve::reach::ports::{self, ListenerAddress};
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
     Exposure, FabricCa, FabricCaPaths, KeyAlgorithm, Listener, Port, ServicePort, names,
@@ -107,10 +108,7 @@ pub(super) fn fabric_ca(
     let image = settings::image(cx, &own.image, cx.version.fabric_ca_tag());
     let base = pod::Base::new(labels, image);
     let host = cx.service_fqdn(&name, &org.namespace);
-    let listeners = [
-        (Listener::Https, port::FABRIC_CA),
-        (Listener::Operations, port::OPERATIONS),
-    ];
+    let (ports, service_ports) = ports(exposure);
     let of_pod = cx.inputs.values.org_pod(&org.domain, "ca");
     let outside = exposure.and_then(|exposure| exposure.host.clone());
     let mut sans = sans(cx, &name, org);
@@ -128,18 +126,26 @@ pub(super) fn fabric_ca(
         affiliation: org.name.clone(),
         log_level: log_level.unwrap_or(CaLogLevel::Info),
         config: own.config.data(),
-        ports: listeners.map(|(name, port)| Port { name, port }).into(),
-        service_ports: listeners
-            .map(|(target, port)| ServicePort {
-                name: target.as_str().to_owned(),
-                port,
-                target,
-            })
-            .into(),
+        ports,
+        service_ports,
         storage: settings::storage(cx, &own.storage),
         paths: FabricCaPaths::STANDARD,
         service_monitor: monitoring::of_fabric_ca(cx, org, &name),
     })
+}
+
+/// The ports of the container and of the Service. The Service also offers the external port,
+/// because the cluster's DNS may resolve the external host to it.
+fn ports(exposure: Option<&Exposure>) -> (Vec<Port>, Vec<ServicePort>) {
+    let listeners = vec![
+        (Listener::Https, port::FABRIC_CA),
+        (Listener::Operations, port::OPERATIONS),
+    ];
+    let outside = exposure.and_then(|exposure| exposure.address(Listener::Https));
+    let outside = outside
+        .as_ref()
+        .map(|at| ListenerAddress::new(at, Listener::Https));
+    ports::ports(listeners, outside.as_slice())
 }
 
 /// The names in the certificate: those of the CA in crypto-config.yaml, those of its Service, and
