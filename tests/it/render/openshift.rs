@@ -55,6 +55,8 @@ fn an_ingress_becomes_a_route_with_passthrough() {
         "openshift.enabled=true,gateway.expose.type=ingress,gateway.expose.domain=example.org";
     let stream = project.stdout(&format!("render -s Ingress/* --set {settings}"));
     assert_contains!(stream, "    route.openshift.io/termination: passthrough\n");
+    // OpenShift would wait for the Secret of such an entry.
+    assert_lacks!(stream, "  tls:\n");
     assert_contains!(
         stream,
         "path: \"\"\n            pathType: ImplementationSpecific\n"
