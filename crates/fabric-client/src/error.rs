@@ -173,6 +173,13 @@ impl Error {
         matches!(self, Self::Chaincode(text) if texts.iter().any(|part| text.contains(part)))
     }
 
+    /// Whether an orderer has refused a transaction because it exceeds the channel's
+    /// `AbsoluteMaxBytes` (fabric `orderer/common/msgprocessor/sizefilter.go`).
+    pub fn is_too_large(&self) -> bool {
+        matches!(self, Self::Refused(text) | Self::Unavailable(text)
+            if text.contains("bytes and exceeds maximum allowed"))
+    }
+
     /// Classifies an error text of a node or a system chaincode. An unknown text becomes
     /// [`Error::Refused`].
     pub(crate) fn from_text(text: String) -> Self {
@@ -330,6 +337,14 @@ mod tests {
         let limit = Error::from_text(text.into()).exceeded_limit().unwrap();
         assert_eq!((limit.key, limit.requests), ("endorserService", 25));
         assert_eq!(Error::Chaincode(text.into()).exceeded_limit(), None);
+    }
+
+    #[test]
+    fn only_an_orderer_can_call_a_transaction_too_large() {
+        let text = "message payload is 1444321 bytes and exceeds maximum allowed 1048576 bytes";
+        assert!(Error::from_status(400, text).is_too_large());
+        assert!(Error::from_grpc(tonic::Status::unavailable(text)).is_too_large());
+        assert!(!Error::Chaincode(text.into()).is_too_large());
     }
 
     #[test]

@@ -205,6 +205,15 @@ impl Call {
             Error::NotFound(_) | Error::NoEndorsers(_) => {
                 project.reported(|problems| self.check_name(caller, problems))?;
             }
+            error if error.is_too_large() => {
+                bail!(Advised(advice!(
+                    "{}\n  \
+                     help: write less data in one transaction; or raise \
+                     `BatchSize.AbsoluteMaxBytes` in configtx.yaml, and run {}",
+                    one_line(&failure.to_string()),
+                    command::apply()
+                )))
+            }
             // `status` sees neither a function that hangs nor a chaincode that cannot start.
             Error::Timeout(_) | Error::Unavailable(_) | Error::Refused(_) if is_listed => {
                 bail!(Advised(advice!(
