@@ -234,7 +234,7 @@ peer:
   extraVolumeMounts: []
   # Additional containers of the pod, as in Kubernetes.
   extraContainers: []
-  # Additional init containers of the pod, as in Kubernetes.
+  # Additional init containers of the pod, as in Kubernetes. They run before CouchDB starts.
   extraInitContainers: []
 
 # All orderers.

@@ -420,3 +420,13 @@ fn a_stopping_orderer_leaves_its_service_before_its_pod_disappears() {
     let seconds: u64 = seconds.unwrap().parse().unwrap();
     assert!(probe("periodSeconds") * probe("failureThreshold") < seconds);
 }
+
+#[test]
+fn init_containers_of_the_user_run_before_couchdb() {
+    let values = "peer: {extraInitContainers: [{name: set-owner, image: 'busybox:1'}]}";
+    let project = Project::sample_with_stores().with_values(values);
+    let set = project.stdout("render -f own.yaml -s StatefulSet/org1-peer0");
+    let set: serde_json::Value = serde_yaml::from_str(&set).unwrap();
+    let names = crate::support::cluster::containers(&set).map(|container| &container["name"]);
+    assert_eq!(names.collect::<Vec<_>>(), ["set-owner", "couchdb", "peer"]);
+}

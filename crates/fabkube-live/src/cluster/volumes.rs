@@ -33,6 +33,20 @@ fn stateful_sets(namespace: &str) -> Request {
     collection("apps/v1", "StatefulSet", namespace)
 }
 
+/// The container of a pod that keeps its data in `volume`. The user's containers may mount the
+/// volume too, so fabkube's own are preferred.
+fn owner_of<'a>(pod: &'a Value, volume: &str) -> &'a Value {
+    let containers = items(&pod["containers"]).chain(items(&pod["initContainers"]));
+    let mounting = containers
+        .filter(|container| items(&container["volumeMounts"]).any(|mount| mount["name"] == volume));
+    let owner = mounting.min_by_key(|container| match container["name"].as_str() {
+        Some("couchdb") => 0,
+        Some(name) if names::is_main_container(name) => 1,
+        _ => 2,
+    });
+    owner.unwrap_or(&pod["containers"][0])
+}
+
 impl StatefulSet {
     /// The number of pods in the StatefulSet's `spec.replicas`.
     pub fn replicas(&self) -> u64 {
@@ -69,16 +83,11 @@ impl StatefulSet {
     }
 
     /// The manifest of a helper pod that mounts `claim`, with the image and the settings of the
-    /// container that mounts `volume`.
+    /// container that owns `volume`.
     fn helper(&self, name: &str, volume: &str, claim: &str, idle: Duration) -> Value {
         let metadata = &self.found["metadata"];
         let template = &self.found["spec"]["template"]["spec"];
-        let mut containers =
-            items(&template["containers"]).chain(items(&template["initContainers"]));
-        let owner = containers.find(|container| {
-            items(&container["volumeMounts"]).any(|mount| mount["name"] == volume)
-        });
-        let owner = owner.unwrap_or(&template["containers"][0]);
+        let owner = owner_of(template, volume);
         let network = label(&self.found["spec"]["template"], NETWORK);
         json!({
             "apiVersion": "v1",
@@ -231,5 +240,21 @@ impl Cluster {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn containers_of_the_user_do_not_own_a_volume() {
+        let container = |name, volume| json!({"name": name, "volumeMounts": [{"name": volume}]});
+        let pod = json!({
+            "initContainers": [container("set-owner", "couchdb"), container("couchdb", "couchdb")],
+            "containers": [container("du", "data"), container("peer", "data")],
+        });
+        assert_eq!(owner_of(&pod, "couchdb")["name"], "couchdb");
+        assert_eq!(owner_of(&pod, "data")["name"], "peer");
     }
 }

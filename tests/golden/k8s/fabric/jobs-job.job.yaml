@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-0c81ee15b9
+  name: jobs-job-27245288e1
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "d80d82412d526b4814219442f72f5c9b51ed22c7c32ec4fe4bed59b7e207d5f2"
+              value: "eedb5d4bf1548983d924866dbc32de12d2313672785572d4a24daeedbd6ca3d3"
           resources:
             requests:
               cpu: 50m

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4ac6d8bd12a8443da13d
+    checksum/manifest: sha256-80367a77896db1670c59
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -64,6 +64,30 @@ spec:
                     org: org1
                 topologyKey: kubernetes.io/hostname
       initContainers:
+        - name: k8s-builder
+          image: ghcr.io/hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer:0.15.2
+          imagePullPolicy: IfNotPresent
+          command:
+            - cp
+            - -r
+            - /opt/hyperledger/k8s_builder/bin
+            - /builder/
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+                - ALL
+            readOnlyRootFilesystem: true
+          resources:
+            requests:
+              cpu: 10m
+              memory: 32Mi
+            limits:
+              cpu: 500m
+              memory: 256Mi
+          volumeMounts:
+            - name: k8s-builder
+              mountPath: /builder
         - name: couchdb
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
@@ -126,30 +150,6 @@ spec:
               mountPath: /opt/couchdb/etc/default.d/20-local.ini
               subPath: 20-local.ini
               readOnly: true
-        - name: k8s-builder
-          image: ghcr.io/hyperledger-labs/fabric-builder-k8s/k8s-fabric-peer:0.15.2
-          imagePullPolicy: IfNotPresent
-          command:
-            - cp
-            - -r
-            - /opt/hyperledger/k8s_builder/bin
-            - /builder/
-          securityContext:
-            allowPrivilegeEscalation: false
-            capabilities:
-              drop:
-                - ALL
-            readOnlyRootFilesystem: true
-          resources:
-            requests:
-              cpu: 10m
-              memory: 32Mi
-            limits:
-              cpu: 500m
-              memory: 256Mi
-          volumeMounts:
-            - name: k8s-builder
-              mountPath: /builder
       containers:
         - name: peer
           image: docker.io/hyperledger/fabric-peer:2.5.16

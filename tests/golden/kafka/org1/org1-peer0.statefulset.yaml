@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-19158b1b9e4721764e96
+    checksum/manifest: sha256-6dfd31150c2fd5977e9c
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -66,6 +66,48 @@ spec:
                     org: org1
                 topologyKey: kubernetes.io/hostname
       initContainers:
+        - name: dind
+          restartPolicy: Always
+          image: docker.io/library/docker:20.10.24-dind
+          imagePullPolicy: IfNotPresent
+          args:
+            - dockerd
+            - --host=unix:///var/run/dind/docker.sock
+            - --group=7051
+          securityContext:
+            privileged: true
+            runAsNonRoot: false
+            runAsUser: 0
+            runAsGroup: 0
+          startupProbe:
+            exec:
+              command:
+                - docker
+                - --host
+                - unix:///var/run/dind/docker.sock
+                - version
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            exec:
+              command:
+                - docker
+                - --host
+                - unix:///var/run/dind/docker.sock
+                - version
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources:
+            requests:
+              cpu: 100m
+              memory: 256Mi
+          volumeMounts:
+            - name: dind
+              mountPath: /var/run/dind
+            - name: dind-data
+              mountPath: /var/lib/docker
         - name: couchdb
           restartPolicy: Always
           image: docker.io/library/couchdb:3.4.2
@@ -128,48 +170,6 @@ spec:
               mountPath: /opt/couchdb/etc/default.d/20-local.ini
               subPath: 20-local.ini
               readOnly: true
-        - name: dind
-          restartPolicy: Always
-          image: docker.io/library/docker:20.10.24-dind
-          imagePullPolicy: IfNotPresent
-          args:
-            - dockerd
-            - --host=unix:///var/run/dind/docker.sock
-            - --group=7051
-          securityContext:
-            privileged: true
-            runAsNonRoot: false
-            runAsUser: 0
-            runAsGroup: 0
-          startupProbe:
-            exec:
-              command:
-                - docker
-                - --host
-                - unix:///var/run/dind/docker.sock
-                - version
-            periodSeconds: 2
-            timeoutSeconds: 5
-            failureThreshold: 60
-          livenessProbe:
-            exec:
-              command:
-                - docker
-                - --host
-                - unix:///var/run/dind/docker.sock
-                - version
-            periodSeconds: 10
-            timeoutSeconds: 5
-            failureThreshold: 6
-          resources:
-            requests:
-              cpu: 100m
-              memory: 256Mi
-          volumeMounts:
-            - name: dind
-              mountPath: /var/run/dind
-            - name: dind-data
-              mountPath: /var/lib/docker
       containers:
         - name: peer
           image: docker.io/hyperledger/fabric-peer:1.4.12
