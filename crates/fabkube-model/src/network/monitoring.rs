@@ -24,6 +24,18 @@ pub struct NetworkRule {
     pub certificate_days: i64,
     /// The volumes of Kafka and ZooKeeper, which belong to no org.
     pub volumes: Vec<MonitoredClaims>,
+    /// The orderers of each channel that this network orders.
+    pub quorums: Vec<MonitoredQuorum>,
+}
+
+/// The network's own orderers on which a channel depends.
+#[derive(Clone, Debug, Serialize)]
+pub struct MonitoredQuorum {
+    pub channel: String,
+    /// A regular expression for the names of the orderers.
+    pub nodes: String,
+    /// How many of these orderers must run, if those of other companies do. At least one.
+    pub needed: usize,
 }
 
 /// The volume claims of identical pods.
@@ -94,6 +106,6 @@ pub struct Relabeling {
 pub struct OrgRule {
     pub name: String,
     pub labels: Labels,
-    /// A regular expression for the volume claims of its nodes.
-    pub claims: String,
+    /// A regular expression for the volume claims of the org's pods; `None` if it has no volumes.
+    pub claims: Option<String>,
 }

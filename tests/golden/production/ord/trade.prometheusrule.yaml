@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3e9c97368f93331bcacf
+    checksum/manifest: sha256-70f394b206b7c46b0d23
 spec:
   groups:
     - name: ord/trade
@@ -30,8 +30,18 @@ spec:
           annotations:
             summary: The {{ $labels.role }} {{ $labels.node }} does not respond
             description: Prometheus has received no metrics from it for five minutes.
+        - alert: FabricOrderersDown
+          expr: (count(max by (node) (up{network="trade",namespace=~"ord|org1|org2",node=~"orderer-orderer0|orderer-orderer1|orderer-orderer2"}) == 1) or vector(0)) < 2
+          for: 2m
+          labels:
+            severity: critical
+            network: trade
+            channel: mychannel
+          annotations:
+            summary: Only {{ $value }} orderers of {{ $labels.channel }} respond
+            description: More orderers are down than the channel tolerates, or all of yours are. `fabkube status` shows the cause.
         - alert: FabricChannelWithoutLeader
-          expr: max by (network, channel) (consensus_etcdraft_is_leader{network="trade",namespace=~"ord|org1|org2"}) == 0
+          expr: max by (network, channel) (consensus_etcdraft_is_leader{network="trade",namespace=~"ord|org1|org2"}) == 0 unless on (network, channel) consensus_etcdraft_active_nodes{network="trade",namespace=~"ord|org1|org2"} > 0
           for: 2m
           labels:
             severity: critical
@@ -55,7 +65,7 @@ spec:
             summary: "{{ $labels.node }} is behind in {{ $labels.channel }}"
             description: It has fewer blocks than other nodes had ten minutes ago.
         - alert: FabricPeerRefusesCalls
-          expr: sum by (network, namespace, node) (rate(grpc_server_unary_requests_completed{network="trade",namespace=~"ord|org1|org2", code="Unknown", service=~"gateway_Gateway|protos_Endorser"}[5m])) > 0.1
+          expr: sum by (network, namespace, node) (rate(grpc_server_unary_requests_completed{network="trade",namespace=~"ord|org1|org2", code="Unknown", exported_service=~"gateway_Gateway|protos_Endorser"}[5m])) > 0.1
           for: 2m
           labels:
             severity: warning

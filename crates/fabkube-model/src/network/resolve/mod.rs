@@ -77,7 +77,7 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
             .ordering
             .uses_kafka
             .then(|| kafka::topic_replicas(plan.kafka.as_ref())),
-        monitoring: monitoring::network(cx, &orgs, plan.kafka.as_ref()),
+        monitoring: monitoring::network(cx, &orgs, &plan.channels, plan.kafka.as_ref()),
         allotted_ports: plan.exposures.allotted,
         external_nodes: plan.external.nodes,
         partner_namespaces: plan.external.partner_namespaces,

@@ -12,13 +12,13 @@ use crate::crypto::msp::chains::upwards;
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
-use crate::crypto::x509::profile::Usage;
+use crate::crypto::x509::profile::{Member, Usage};
 use crate::crypto::x509::reissue::with_name_of_issuer;
 use crate::crypto::x509::secret::Secret;
 use fabkube_model::lock::{self, Lock, OrgLock};
 use fabkube_model::network::{Network, NodeId, Org, OrgId, User};
 use fabric_proto::pem;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The keys and certificates of a network, in the order of its orgs, nodes and users.
 #[derive(Debug)]
@@ -186,17 +186,17 @@ impl<'a> OwnCertificates<'a> {
 
 /// A certificate and its holder.
 pub struct HeldCertificate<'a> {
-    /// The common name of a CA, a node or a user.
+    /// The common name of a CA, a node, a user or a server.
     pub holder: String,
     pub usage: Usage,
     pub certificate: &'a Certificate,
 }
 
 impl OrgCerts {
-    /// The certificates that the org cannot run without: those of its CAs, its nodes, its
-    /// administrators and its Fabric CA.
+    /// The org's certificates that the manifests or the channels contain, except revoked ones:
+    /// those of its CAs, nodes, administrators, applications, Fabric CA and chaincode servers.
     pub fn certificates<'a>(&'a self, org: &'a Org) -> Vec<HeldCertificate<'a>> {
-        let mut all = Vec::new();
+        let mut all = self.ca_certificates(org);
         let mut add = |holder: &str, usage, certificate| {
             all.push(HeldCertificate {
                 holder: holder.to_owned(),
@@ -204,20 +204,48 @@ impl OrgCerts {
                 certificate,
             });
         };
-        add(&Usage::Identity.ca_name(org), Usage::Identity, &self.ca);
-        add(&Usage::Tls.ca_name(org), Usage::Tls, &self.tlsca);
         for (node, public) in org.nodes.iter().zip(&self.nodes) {
             add(&node.common_name, Usage::Identity, &public.certificate);
             add(&node.common_name, Usage::Tls, &public.tls.certificate);
         }
-        for (user, public) in self.users_of(org).filter(|(user, _)| user.admin) {
-            add(&user.common_name, Usage::Identity, &public.certificate);
-            if let Some(tls) = &public.tls {
-                add(&user.common_name, Usage::Tls, tls);
+        for (user, public) in self.users_of(org) {
+            let is_deployed = Member::User(user).needs(Usage::Identity);
+            if is_deployed && !self.revocations.has(&public.certificate) {
+                add(&user.common_name, Usage::Identity, &public.certificate);
+                if let Some(tls) = &public.tls {
+                    add(&user.common_name, Usage::Tls, tls);
+                }
             }
         }
-        if let (Some(ca), Some(tls)) = (&org.fabric_ca, &self.fabric_ca) {
-            add(&ca.common_name, Usage::Tls, &tls.certificate);
+        let servers = Member::all(org).skip(self.nodes.len() + self.users.len());
+        for (member, tls) in servers.zip(self.fabric_ca.iter().chain(&self.chaincodes)) {
+            add(member.common_name(), Usage::Tls, &tls.certificate);
+        }
+        all
+    }
+
+    /// The certificates of the org's issuing CAs, and of its other CAs, such as the root above an
+    /// intermediate one. Those may share a name, so their holder includes a part of their key.
+    fn ca_certificates(&self, org: &Org) -> Vec<HeldCertificate<'_>> {
+        let mut all = Vec::new();
+        let issuing = [(Usage::Identity, &self.ca), (Usage::Tls, &self.tlsca)];
+        for ((usage, own), others) in issuing.into_iter().zip(&self.authorities) {
+            let mut keys = BTreeSet::new();
+            for certificate in [own].into_iter().chain(others) {
+                let key = &certificate.key_fingerprint;
+                let holder = if *key == own.key_fingerprint {
+                    usage.ca_name(org)
+                } else {
+                    format!("{} ({key:.16})", certificate.common_name)
+                };
+                if keys.insert(key) {
+                    all.push(HeldCertificate {
+                        holder,
+                        usage,
+                        certificate,
+                    });
+                }
+            }
         }
         all
     }

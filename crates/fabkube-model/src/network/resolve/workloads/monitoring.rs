@@ -6,15 +6,16 @@ use crate::input::choices::MetricsProvider;
 use crate::input::given;
 use crate::input::values::{MonitoringSettings, PrometheusRuleSettings, ServiceMonitorSettings};
 use crate::network::monitoring::{
-    Dashboard, MonitoredClaims, Monitoring, NetworkRule, OrgMonitoring, OrgRule, Relabeling,
-    ScrapeTls, ServiceMonitor,
+    Dashboard, MonitoredClaims, MonitoredQuorum, Monitoring, NetworkRule, OrgMonitoring, OrgRule,
+    Relabeling, ScrapeTls, ServiceMonitor,
 };
 use crate::network::names::COMPONENT;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod;
 use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{
-    FabricCa, Kafka, Labels, MetricsConfig, Node, Org, PodSet, SharedService, StateDatabase, names,
+    Channel, FabricCa, Kafka, Labels, MetricsConfig, Node, Org, PodSet, Role, SharedService,
+    StateDatabase, names,
 };
 use crate::yaml::{Ordered, Spanned, VariantName};
 
@@ -73,7 +74,12 @@ fn check(cx: &Context<'_>) {
 
 /// The network's PrometheusRule, dashboard and PromQL matchers. Reports contradictory `monitoring`
 /// settings.
-pub(crate) fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> Monitoring {
+pub(crate) fn network(
+    cx: &Context<'_>,
+    orgs: &[Org],
+    channels: &[Channel],
+    kafka: Option<&Kafka>,
+) -> Monitoring {
     check(cx);
     let MonitoringSettings {
         prometheus_rule,
@@ -105,6 +111,10 @@ pub(crate) fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> 
             volumes: kafka
                 .map(|kafka| [&kafka.pods, &kafka.zookeeper.pods].map(volumes).into())
                 .unwrap_or_default(),
+            quorums: channels
+                .iter()
+                .filter_map(|channel| quorum(orgs, channel))
+                .collect(),
         }),
         dashboard: dashboard.enabled.value.then(|| Dashboard {
             name: names::dashboard(&cx.network),
@@ -118,6 +128,29 @@ pub(crate) fn network(cx: &Context<'_>, orgs: &[Org], kafka: Option<&Kafka>) -> 
     }
 }
 
+/// The network's own consenters of a channel, or its orderers with Solo and Kafka; `None` if only
+/// other companies order it.
+fn quorum(orgs: &[Org], channel: &Channel) -> Option<MonitoredQuorum> {
+    let consensus = channel.config.consensus()?;
+    let has_consenters = !consensus.consenters().is_empty();
+    let names: Vec<&str> = orgs
+        .iter()
+        .filter(|org| channel.config.is_ordered_by(org.id))
+        .flat_map(|org| &org.nodes)
+        .filter(|node| node.role == Role::Orderer)
+        .filter(|node| !has_consenters || consensus.has_consenter(node.id))
+        .map(|node| node.name.as_str())
+        .collect();
+    let needed = names
+        .len()
+        .saturating_sub(consensus.may_be_down(names.len()));
+    (!names.is_empty()).then(|| MonitoredQuorum {
+        channel: channel.name.clone(),
+        nodes: names.join("|"),
+        needed: needed.max(1),
+    })
+}
+
 /// The volume claims of a StatefulSet's pods.
 fn volumes(pods: &PodSet) -> MonitoredClaims {
     let name = &pods.name;
@@ -128,8 +161,8 @@ fn volumes(pods: &PodSet) -> MonitoredClaims {
     }
 }
 
-/// The ServiceMonitor for an org's nodes, and the alert rules for them and its Fabric CA, as far as
-/// they are enabled.
+/// The ServiceMonitor for an org's nodes, and the alert rules for its pods and certificates, as far
+/// as they are enabled.
 pub(crate) fn of_org(
     cx: &Context<'_>,
     org: &OrgDraft,
@@ -137,10 +170,6 @@ pub(crate) fn of_org(
     service: Option<&SharedService>,
     fabric_ca: Option<&FabricCa>,
 ) -> OrgMonitoring {
-    if nodes.is_empty() && fabric_ca.is_none() {
-        return OrgMonitoring::default();
-    }
-
     let base = names::node_labels(&cx.network, org.role(), Some(&org.name));
     let name = names::nodes(&org.name, org.role());
     let PrometheusRuleSettings {
@@ -256,9 +285,9 @@ fn source(label: &str) -> String {
     format!("__meta_kubernetes_service_label_{sanitized}")
 }
 
-/// A regular expression for all volume claims of an org's StatefulSets. Their names need no
-/// escaping.
-fn claims(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> String {
+/// A regular expression for all volume claims of an org's StatefulSets; `None` if it has none.
+/// Their names need no escaping.
+fn claims(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> Option<String> {
     let of_ca = fabric_ca.map(|ca| ca.name.as_str());
     let names: Vec<&str> = nodes
         .iter()
@@ -273,7 +302,7 @@ fn claims(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> String {
     } else {
         "data"
     };
-    format!("{volumes}-({})-0", names.join("|"))
+    (!names.is_empty()).then(|| format!("{volumes}-({})-0", names.join("|")))
 }
 
 fn namespace(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {
