@@ -84,11 +84,13 @@ def obstacle($record; $subject):
     elif $part then $part.risk // empty
     else "" end;
 
-# The edits that the Job must leave to `fabkube apply`, in words.
+# The edits that the Job must leave to `fabkube apply`, in words. Of the members, it refuses only a
+# change of the orderers.
 def refused_edits($record):
   [ ($record + .digests | keys[] | select(test("^(value of|identity of|version|retired keys) ") | not)) as $subject
     | select(is_changed($record; $subject))
-    | {subject: (if $subject == "the first block" then "the genesis block" else $subject end),
+    | {subject: ({"the first block": "the genesis block", "the members": "the orderers that join the channel"}[$subject]
+         // $subject),
        reason: obstacle($record; $subject)} ]
   # Neighbors with the same reason name it once.
   | (.[:3] | [range(length) as $index | .[$index + 1].reason as $next | .[$index]

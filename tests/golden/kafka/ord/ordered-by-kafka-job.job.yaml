@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-0011ed89dd
+  name: ordered-by-kafka-job-5da728afa8
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

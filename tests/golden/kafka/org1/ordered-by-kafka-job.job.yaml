@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-7b1aef75e6
+  name: ordered-by-kafka-job-41f8749f2b
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fdfe55138ffc0b6dee46fa40d6d61ef57094dcf66a2e280d20ba86f01c07a881"
+              value: "5a2f5ffb46240231a92e3a0c23968e66df85ea02601ce5b1d1bb1ba4b074b40e"
           resources:
             requests:
               cpu: 50m

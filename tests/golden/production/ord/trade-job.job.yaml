@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-d7157bfba1
+  name: trade-job-04f778b2cf
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-c696e4bc33
+  name: trade-job-8bdee08666
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

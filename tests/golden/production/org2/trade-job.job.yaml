@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-bd291714e8
+  name: trade-job-fc721e7bdd
   namespace: org2
   labels:
     app.kubernetes.io/component: flow

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-adce89ed28
+  name: sample-job-3bdbd6df98
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "62cb418db2cf8cb69b46fd0b454a37e81117f76474f7b3b09ddbd62067413e37"
+            - "f034cfe4539bc543742e9a20072b20709c405412c8c9783a3328da7caadca3be"
           env:
             - name: NAMESPACE
               value: fabric

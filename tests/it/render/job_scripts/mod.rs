@@ -143,6 +143,12 @@ fn only_everyday_edits_are_accepted_with_jq() {
             Some("BatchTimeout (clients"),
         ),
         ("configtx.yaml", "V2_5", "V2_0", Some("Capabilities")),
+        (
+            "crypto-config.yaml",
+            "Hostname: orderer0",
+            "Hostname: orderer0\n      - Hostname: orderer1",
+            Some("change the orderers that join the channel, which"),
+        ),
         ("network.yaml", "collections: [", added, None),
         (
             "network.yaml",
