@@ -79,6 +79,7 @@ fn outdated(input: &PlanInput) -> Observed {
             packages: Some(Ok(BTreeMap::new())),
             credentials_error: None,
             unloaded: BTreeMap::new(),
+            failed_dial: None,
             admin_error: None,
             has_other_key: false,
             details: Vec::new(),

@@ -1,4 +1,4 @@
-//! Recognizes damaged data in the panics, log lines and errors of nodes.
+//! Recognizes damaged data and failed connections in the panics, log lines and errors of nodes.
 
 use crate::Error;
 
@@ -96,6 +96,45 @@ pub fn is_shut_out(log: &[String], channel: &str) -> bool {
     last.is_some_and(|line| line.contains("FORBIDDEN"))
 }
 
+/// A node's failed attempt to connect to an orderer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FailedDial {
+    /// The orderer's host, as the log has it.
+    pub host: String,
+    /// Whether DNS gave no address for the host.
+    pub is_unresolved: bool,
+    /// The line of the log.
+    pub line: String,
+}
+
+impl FailedDial {
+    /// The last failed attempt in a node's log, unless the node has got a block since.
+    pub fn last(log: &[String]) -> Option<Self> {
+        let has_block =
+            |line: &str| line.contains("Received block [") || line.contains("Writing block [");
+        let recent = log.iter().rev().take_while(|line| !has_block(line));
+        recent
+            .filter(|line| !line.contains("gossip"))
+            .find_map(|line| Self::of(line))
+    }
+
+    /// Reads Go's error of a lookup, a peer's error (fabric `blocksprovider.go`), or an orderer's
+    /// (fabric `orderer/common/cluster/comm.go`).
+    fn of(line: &str) -> Option<Self> {
+        let between = |start, end| Some(line.split_once(start)?.1.split_once(end)?.0);
+        let name = between("dial tcp: lookup ", " ").map(|name| name.trim_end_matches(':'));
+        let of_orderer = between("connection to ", ") is in state");
+        let address = between("could not dial endpoint '", "'")
+            .or_else(|| Some(of_orderer?.split_once('(')?.1));
+        let host = name.or_else(|| Some(address?.rsplit_once(':')?.0))?;
+        Some(Self {
+            host: host.to_owned(),
+            is_unresolved: name.is_some(),
+            line: line.to_owned(),
+        })
+    }
+}
+
 /// The messages that a peer has logged at its start, each with its line. Later lines can quote what
 /// clients have sent.
 fn messages_at_start(log: &[String]) -> impl Iterator<Item = (&str, &String)> {
@@ -142,6 +181,22 @@ mod tests {
             Some(Symptom::Database)
         );
         assert_eq!(opening("write LOG: no space left on device"), None);
+    }
+
+    #[test]
+    fn a_failed_dial_counts_until_the_next_block() {
+        let last = |lines: &[&str]| {
+            let log: Vec<_> = lines.iter().map(|line| (*line).to_owned()).collect();
+            FailedDial::last(&log).map(|dial| (dial.host, dial.is_unresolved))
+        };
+        let refused = "could not dial endpoint 'a.test:443': dial tcp 127.0.0.1:443: refused";
+        let unknown = "could not dial endpoint 'a.test:443': dial tcp: lookup a.test on \
+                       10.96.0.10:53: no such host";
+        let of_orderer = "because: connection to 2(a.test:443) is in state CONNECTING";
+        assert_eq!(last(&[refused, unknown]), Some(("a.test".into(), true)));
+        assert_eq!(last(&[refused]), Some(("a.test".into(), false)));
+        assert_eq!(last(&[of_orderer]), Some(("a.test".into(), false)));
+        assert_eq!(last(&[unknown, "Received block [7] from buffer"]), None);
     }
 
     #[test]

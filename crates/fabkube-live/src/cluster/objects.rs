@@ -187,10 +187,25 @@ impl Pod {
 pub(super) struct PodSpec {
     pub node_name: String,
     pub containers: Vec<Container>,
+    init_containers: Vec<Container>,
+    security_context: SecurityContext,
     pub volumes: Vec<Volume>,
 }
 
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct SecurityContext {
+    run_as_user: Option<u32>,
+}
+
 impl PodSpec {
+    /// The ID of the user as whom a container runs; `None` if its image decides.
+    pub(super) fn user_of(&self, container: &str) -> Option<u32> {
+        let mut all = self.init_containers.iter().chain(&self.containers);
+        let own = &all.find(|one| one.name == container)?.security_context;
+        own.run_as_user.or(self.security_context.run_as_user)
+    }
+
     /// The container that does the work, recognized by its name. If none has such a name, as in a
     /// user's template, the first container.
     pub(super) fn main(&self) -> Option<&Container> {
@@ -206,6 +221,7 @@ pub(super) struct Container {
     pub name: String,
     pub image: String,
     pub env: Vec<Variable>,
+    security_context: SecurityContext,
 }
 
 /// An environment variable of a container. Its value is empty if it comes from `valueFrom`.

@@ -337,7 +337,12 @@ pub(super) fn read_pod(pod: &objects::Pod, main: &str, revision: Option<&String>
     let messages = of_containers
         .map(|state| &state.message)
         .chain(unscheduled.map(|condition| &condition.message));
+    let crashing_user = match &state {
+        PodState::Crashing { container, .. } => pod.spec.user_of(container),
+        _ => None,
+    };
     ObservedPod {
+        crashing_user,
         name: pod.metadata.name.clone(),
         uid: pod.metadata.uid.clone(),
         state,

@@ -73,8 +73,10 @@ pub(super) async fn ask_nodes(
     }
     let heights = &heights;
     let until = Instant::now() + TIME_TO_CATCH_UP;
+    let known = &*observed;
     concurrently(probes.iter_mut().map(|probe| async move {
         probe.catch_up(heights, until).await;
+        probe.ask_about_dials(heights, known.pod(probe.node)).await;
         probe.ask_unloaded().await;
         probe.ask_about_other_orderers().await;
         probe.ask_genesis().await;

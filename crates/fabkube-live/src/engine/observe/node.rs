@@ -15,7 +15,7 @@ use fabric_client::operations::{NodeMetrics, OperationsClient};
 use fabric_client::orderer::OrdererClient;
 use fabric_client::participation::{Participation, ParticipationState, Relation};
 use fabric_client::peer::PeerClient;
-use fabric_client::symptom::{has_started_without, is_shut_out, unloaded_channels};
+use fabric_client::symptom::{FailedDial, has_started_without, is_shut_out, unloaded_channels};
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 use std::time::Duration;
@@ -251,6 +251,25 @@ impl<'a> NodeProbe<'a> {
             .map(|(channel, line)| (channel.to_owned(), line.clone()))
             .filter(|(name, _)| node.channels.contains(name) && !ledgers.contains_key(name))
             .collect();
+    }
+
+    /// Searches the node's log for a failed connection to an orderer, if the node is not ready,
+    /// knows no leader, or lags behind `heights`.
+    pub(super) async fn ask_about_dials(
+        &mut self,
+        heights: &BTreeMap<String, u64>,
+        pod: Option<&ObservedPod>,
+    ) {
+        let is_unready = pod.is_some_and(|pod| pod.state == PodState::NotReady);
+        let lacks_leader = self
+            .ledgers()
+            .any(|(_, ledger)| ledger.has_leader == Some(false));
+        let has_channels = self.ledgers().next().is_some();
+        if is_unready && has_channels || lacks_leader || self.lags(heights) {
+            let (pod, container) = (self.node.pod(), self.node.role.as_str());
+            let lines = self.live.cluster.recent_lines(&pod, container).await;
+            self.found.failed_dial = FailedDial::last(&lines);
+        }
     }
 
     /// Searches a peer's log for trouble in channels that have consenters of other companies, and

@@ -14,6 +14,7 @@ use fabkube_generate::channel::{Comparison, Membership, RunningConfig};
 use fabkube_generate::desired::{self, Key, ObjectKey, ProjectFacts};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::{FabricVersion, names, quantity};
+use fabric_client::symptom::FailedDial;
 use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -316,6 +317,8 @@ pub struct ObservedPod {
     pub name: String,
     pub uid: String,
     pub state: PodState,
+    /// The user ID of the container that crashes. `None` if none does, or if its image sets the ID.
+    pub crashing_user: Option<u32>,
     /// Whether the pod's main container runs.
     pub is_running: bool,
     /// The total number of restarts of the pod's containers.
@@ -393,6 +396,9 @@ pub struct ObservedNode {
     pub has_other_key: bool,
     /// The log line in which a peer reports that it has failed to load a ledger, by channel name.
     pub unloaded: BTreeMap<String, String>,
+    /// The last failed connection to an orderer in the node's log. The log is only searched if the
+    /// node lags, is not ready, or knows no leader.
+    pub failed_dial: Option<FailedDial>,
     /// The node's failed health checks, or the last warning in its log if it lags.
     pub details: Vec<String>,
 }
@@ -408,6 +414,7 @@ impl ObservedNode {
             admin_error: None,
             has_other_key: false,
             unloaded: BTreeMap::new(),
+            failed_dial: None,
             details: Vec::new(),
         }
     }

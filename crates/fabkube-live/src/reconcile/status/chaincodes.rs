@@ -219,7 +219,8 @@ impl Diagnosis<'_> {
                 first_few(3, isolated.iter().map(|node| &node.key.name))
             );
             let help = "peers need half a minute to find each other; after that, check that the \
-                        anchor peers run, and that each organization in the endorsement policy \
+                        anchor peers run, that pods can reach the hosts of exposed peers (`fabkube \
+                        explain exposure`), and that each organization in the endorsement policy \
                         has approved the chaincode, and has a peer with it";
             self.report(&chaincode.name, Cause::NoEndorsers.finding(message, help));
         }

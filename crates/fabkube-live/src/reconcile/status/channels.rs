@@ -115,7 +115,8 @@ impl Diagnosis<'_> {
                 ),
             );
             let details = &self.observed.nodes[&node.key].details;
-            self.report(&node.key, finding.with_details(details));
+            let finding = self.blame_address([&node.key], finding.with_details(details));
+            self.report(&node.key, finding);
         }
         LedgerStatus {
             name: node.key.name.clone(),
@@ -187,8 +188,11 @@ impl Diagnosis<'_> {
         } else if config.is_raft() && !up.is_empty() && has_no_leader {
             let message = "the orderers have no leader, so no transaction commits";
             let help = "an election takes some seconds; if it takes longer, the orderers' logs \
-                        say which consenters they cannot reach";
-            self.report(&channel.name, Cause::NoLeader.finding(message, help));
+                        say which consenters they cannot reach; exposed orderers must reach each \
+                        other's external hosts (`fabkube explain exposure`)";
+            let members = self.desired.members(channel).map(|node| &node.key);
+            let finding = self.blame_address(members, Cause::NoLeader.finding(message, help));
+            self.report(&channel.name, finding);
         }
         Some(QuorumStatus {
             consenters,

@@ -2,6 +2,7 @@
 //! consequences. [`Status`] is also the JSON of `fabkube status`.
 
 mod activity;
+mod addresses;
 mod certificates;
 mod chaincodes;
 mod channels;

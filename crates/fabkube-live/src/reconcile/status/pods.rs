@@ -4,6 +4,7 @@ use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{ObservedPod, PodState};
 use fabkube_generate::desired::Key;
 use fabkube_model::advice::Advice;
+use fabkube_model::input::sources::PORT;
 use fabkube_model::network::ImageBuild;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
@@ -45,6 +46,21 @@ const LOCAL_VOLUME: &[&str] = &[
     "nodeinfo not found",
 ];
 
+/// The folders below which containers mount their persistent volumes.
+const VOLUME_FOLDERS: &[&str] = &["/var/hyperledger", "/var/lib/", "/opt/couchdb/data"];
+
+/// Whether a container's last lines say that it may not write to its volume, in the words of Go, a
+/// shell, Java or Erlang. Erlang's last lines do not name the file.
+fn is_denied_its_volume(pod: &ObservedPod) -> bool {
+    pod.details.iter().any(|line| {
+        let has = |phrase: &&str| line.contains(phrase);
+        let is_denied = ["ermission denied", "AccessDeniedException"]
+            .iter()
+            .any(has);
+        has(&"{error,eacces}") || is_denied && VOLUME_FOLDERS.iter().any(has)
+    })
+}
+
 impl Diagnosis<'_> {
     /// The problem of a pod of the workload `key`, if it has one.
     pub(super) fn pod(&self, key: &Key, pod: &ObservedPod) -> Option<Finding> {
@@ -52,6 +68,9 @@ impl Diagnosis<'_> {
             |verb: &str| command::kubectl_in(&key.namespace, &format!("{verb} {}", pod.name));
         let deploy = command::apply();
         let mut finding = match &pod.state {
+            PodState::NotReady if self.is_chaincode_server(key) => {
+                Self::not_listening(&kubectl("logs"))
+            }
             PodState::Ready | PodState::NotReady => {
                 let help = advice!("{} restarts the nodes one by one", deploy);
                 return pod
@@ -92,16 +111,12 @@ impl Diagnosis<'_> {
                 Self::other_platform()
             }
             PodState::Crashing { container, .. } if pod.mentions(FULL_DISK) => {
-                let help = advice!(
-                    "raise `storage.size` of `{container}` in values.yaml, and run {}",
-                    deploy
-                );
-                let message = format!("the volume of the container `{container}` is full");
-                return Some(
-                    Cause::Crashing
-                        .finding(message, help)
-                        .with_details(&pod.details),
-                );
+                return Some(Self::full_volume(container).with_details(&pod.details));
+            }
+            PodState::Crashing { container, .. }
+                if !self.is_chaincode_server(key) && is_denied_its_volume(pod) =>
+            {
+                Self::wrong_owner(pod, container)
             }
             // Old libraries for Node end silently.
             PodState::Crashing {
@@ -123,19 +138,10 @@ impl Diagnosis<'_> {
                 container,
                 exit_code,
             } => {
-                let logs = kubectl(&format!("logs -c {container}"));
-                let mut help = advice!(
-                    "correct what its log reports ({}), and run {}",
-                    logs,
-                    deploy
-                );
-                if self.desired.node(key).is_some() {
-                    let repair = command::on_cluster(format!("repair {key}"));
-                    help += advice!("; if its data is damaged, run {}", repair);
-                }
                 let message =
                     format!("the container `{container}` crashes with exit code {exit_code}");
-                Cause::Crashing.finding(message, help)
+                let logs = kubectl(&format!("logs -c {container}"));
+                Cause::Crashing.finding(message, self.help_for_crash(key, &logs))
             }
             PodState::OutOfMemory { container } => Cause::Crashing.finding(
                 format!("the container `{container}` ran out of memory"),
@@ -155,6 +161,62 @@ impl Diagnosis<'_> {
             "the pod still has its old settings: run {}",
             command::apply()
         )
+    }
+
+    /// The advice for a crash whose cause only the log shows.
+    fn help_for_crash(&self, key: &Key, logs: &command::SuggestedCommand) -> Advice {
+        let mut help = advice!(
+            "correct what its log reports ({}), and run {}",
+            *logs,
+            command::apply()
+        );
+        if self.desired.node(key).is_some() {
+            let repair = command::on_cluster(format!("repair {key}"));
+            help += advice!("; if its data is damaged, run {}", repair);
+        }
+        help
+    }
+
+    fn full_volume(container: &str) -> Finding {
+        let help = advice!(
+            "raise `storage.size` of `{container}` in values.yaml, and run {}",
+            command::apply()
+        );
+        let message = format!("the volume of the container `{container}` is full");
+        Cause::Crashing.finding(message, help)
+    }
+
+    fn is_chaincode_server(&self, key: &Key) -> bool {
+        let mut chaincodes = self.desired.chaincodes();
+        chaincodes.any(|chaincode| chaincode.servers.contains(key))
+    }
+
+    /// The finding for a chaincode that runs, but is not ready. Its probes only open its port.
+    fn not_listening(logs: &command::SuggestedCommand) -> Finding {
+        let help = advice!(
+            "unless it is still starting ({}), it listens on another port or only on localhost: \
+             make it use the address in `CHAINCODE_SERVER_ADDRESS`, as {} shows, and run {}",
+            *logs,
+            command::fabkube("explain FK0833"),
+            command::apply()
+        );
+        Cause::NotReady.finding(
+            format!("the chaincode does not listen on port {PORT}"),
+            help,
+        )
+    }
+
+    fn wrong_owner(pod: &ObservedPod, container: &str) -> Finding {
+        let user = match pod.crashing_user {
+            Some(id) => format!("the user {id}"),
+            None => "the container's user".to_owned(),
+        };
+        let help = format!(
+            "make {user} the owner of the volume's folder and files, on your storage or with an \
+             init container, as \"Volumes that belong to root\" in `fabkube explain settings` shows"
+        );
+        let message = format!("the container `{container}` may not write to its volume");
+        Cause::Crashing.finding(message, help)
     }
 
     fn unschedulable(pod: &ObservedPod) -> Finding {

@@ -1,5 +1,6 @@
 //! Each test breaks a healthy network, and expects only the cause to be reported.
 
+mod addresses;
 mod pods;
 mod waiting;
 

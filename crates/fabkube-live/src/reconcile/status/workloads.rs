@@ -247,7 +247,10 @@ impl Diagnosis<'_> {
                     "the pod runs, but is not ready",
                     advice!("wait, or see {}", logs),
                 );
-                self.report(key, finding.with_details(details));
+                self.report(
+                    key,
+                    self.blame_address([key], finding.with_details(details)),
+                );
             }
         }
     }

@@ -54,3 +54,51 @@ fn a_chaincode_that_looks_for_a_peer_is_recognized() {
     let status = case.expect("Unhealthy; Crashing server");
     assert!(status.problems[0].help.without_options().contains("FK0833"));
 }
+
+#[test]
+fn a_volume_of_root_needs_another_owner_and_no_repair() {
+    let help = |container: &str, line: &str| {
+        let mut case = healthy();
+        case.observed.nodes.remove(&key("a"));
+        let pod = case.pod("a");
+        pod.state = PodState::Crashing {
+            container: container.into(),
+            exit_code: 1,
+        };
+        pod.crashing_user = Some(1234);
+        pod.details = vec![line.into()];
+        let status = case.expect("Unhealthy; Crashing a");
+        status.problems[0].help.without_options()
+    };
+    for (container, line) in [
+        (
+            "peer",
+            "panic: mkdir /var/hyperledger/production/ledgersData: permission denied",
+        ),
+        (
+            "couchdb",
+            "Kernel pid terminated (application_controller) ({case_clause,{error,eacces}})",
+        ),
+        (
+            "ca",
+            "mkdir: cannot create directory '/var/hyperledger/fabric-ca/ca': Permission denied",
+        ),
+    ] {
+        let help = help(container, line);
+        assert!(help.contains("user 1234 the owner"), "{help}");
+        assert!(!help.contains("repair"), "{help}");
+    }
+    let key = "open /etc/hyperledger/tls/tls.key: permission denied";
+    assert!(!help("peer", key).contains("owner"));
+}
+
+#[test]
+fn a_chaincode_on_another_port_is_recognized() {
+    let mut case = healthy();
+    case.pod("server").state = PodState::NotReady;
+    let status = case.expect("Unhealthy; NotReady server");
+    let finding = &status.problems[0];
+    assert!(finding.message.contains("port 9999"));
+    let help = finding.help.without_options();
+    assert!(help.contains("CHAINCODE_SERVER_ADDRESS"), "{help}");
+}

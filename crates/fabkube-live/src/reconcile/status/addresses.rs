@@ -1,0 +1,61 @@
+//! External hosts of orderers that pods cannot reach.
+
+use super::{Diagnosis, Finding};
+use fabkube_generate::desired::Key;
+use fabkube_model::network::{Role, addresses};
+use fabkube_model::{advice, command};
+use fabric_client::symptom::FailedDial;
+use std::slice;
+
+impl Diagnosis<'_> {
+    /// Gives a finding its cause and its remedy if one of these nodes cannot reach the external
+    /// host of an orderer. Otherwise returns it unchanged.
+    pub(super) fn blame_address<'k>(
+        &self,
+        nodes: impl IntoIterator<Item = &'k Key>,
+        finding: Finding,
+    ) -> Finding {
+        let dials = nodes
+            .into_iter()
+            .filter_map(|key| self.observed.nodes.get(key)?.failed_dial.as_ref());
+        let lasting = dials.filter(|dial| self.is_fault_of_address(dial));
+        let Some(dial) = lasting.max_by_key(|dial| dial.is_unresolved) else {
+            return finding;
+        };
+
+        let host = &dial.host;
+        let (cause, remedy) = if dial.is_unresolved {
+            ("does not resolve", "create a DNS entry for this host")
+        } else {
+            (
+                "cannot be reached",
+                "check the DNS entry of this host, and the Gateway, load balancer or orderer \
+                 behind it",
+            )
+        };
+        let help = advice!(
+            "{}; if it is a host in your `expose`, you can instead add the rules of {} to the \
+             cluster's DNS (`fabkube explain exposure`)",
+            remedy,
+            command::fabkube("cluster coredns --outside")
+        );
+        Finding {
+            message: format!("{}: `{host}` {cause} in the cluster", finding.message),
+            help,
+            ..finding.with_details(slice::from_ref(&dial.line))
+        }
+    }
+
+    /// Whether a failed connection is to an external host, and is not explained by an orderer that
+    /// is down.
+    fn is_fault_of_address(&self, dial: &FailedDial) -> bool {
+        let nodes = &self.desired.nodes;
+        let is_external = addresses::check_host(&dial.host).is_ok()
+            && !addresses::is_service(&dial.host)
+            && nodes.iter().all(|node| node.host != dial.host);
+        let mut orderers = nodes.iter().filter(|node| node.role == Role::Orderer);
+        is_external
+            && (dial.is_unresolved
+                || orderers.all(|node| self.observed.nodes.contains_key(&node.key)))
+    }
+}
