@@ -212,6 +212,16 @@ fn the_workflow_checks_and_unseals_two_environments_with_git() {
     assert_contains!(diff, "+++ manifests/prod/");
     assert_contains!(diff, "+    team: a\n");
 
+    run_job(&first, "certificates").ok();
+    project.append(
+        "environments/prod/values.yaml",
+        "certificates: {lifetime: 60d}\n",
+    );
+    project.ok("crypto renew -e prod --node peer0.org1.example.com");
+    commit(&project);
+    let expiring = run_job(&clone(&project), "certificates").wrong().stdout;
+    assert_contains!(expiring, "peer0.org1.example.com");
+
     // Somebody runs the pipeline of the first commit again.
     run_job(&first, "prod").wrong();
     assert!(!first.join(".kube").exists());
