@@ -30,6 +30,8 @@ jobs:
       - uses: helm/kind-action@ef37e7f390d99f746eb8b610417061a60e82a6cc # v1.14.0
         with:
           cluster_name: kind
+          # The default is 1.35.0, which may not restart a container beside a sidecar (kubernetes#137146).
+          node_image: kindest/node:v1.34.3
           config: ${{ contains(inputs.command, 'long') && format('{0}/kind.yaml', runner.temp) || '' }}
       - run: sudo apt-get update && sudo apt-get install --yes just
       - name: Download Fabric
@@ -41,6 +43,11 @@ jobs:
         run: |
           .github/download-fabric-ca "$RUNNER_TEMP/ca"
           echo "FABKUBE_FABRIC_CA_BIN=$RUNNER_TEMP/ca/bin" >>"$GITHUB_ENV"
+      - name: Install Gateway API and Traefik
+        if: contains(inputs.command, 'long')
+        run: |
+          kubectl apply --server-side -f https://github.com/kubernetes-sigs/gateway-api/releases/download/v1.6.1/standard-install.yaml
+          echo FABKUBE_TRAEFIK_IMAGE=docker.io/library/traefik:v3.7.1 >>"$GITHUB_ENV"
       - name: Install Argo CD, Helm and rclone
         if: contains(inputs.command, 'long')
         run: |

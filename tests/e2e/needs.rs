@@ -27,6 +27,13 @@ pub fn program(name: &str) {
     }
 }
 
+/// The definition of a custom resource in the cluster, by its plural name and its group.
+pub fn custom_resource(name: &str) {
+    if run(Command::new("kubectl").args(["get", "crd", name])).is_err() {
+        not_run(&format!("{name} in the cluster"));
+    }
+}
+
 /// At least this many machines that take any pod. Returns the names of all of them.
 pub fn machines(count: usize) -> Vec<String> {
     let list = run(Command::new("kubectl").args(["get", "nodes", "-o", "json"])).unwrap();

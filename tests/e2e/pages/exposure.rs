@@ -22,7 +22,10 @@ fn exposure(project: &mut Project) {
         project.set(&format!("{node}: {{expose: {{host: '{machine}'}}}}"));
     }
     project.set("nodePorts: {range: 30060-30069}");
-    project.procedure(&page.section("Expose nodes"));
+    let [gateway, create, routes, deploy] = page.steps("Expose nodes");
+    skip(&[gateway, create, routes], "`pages::traefik` follows it");
+    let [ports] = page.steps("Node ports");
+    project.procedure([&ports, &deploy]);
 
     let port = project.sh(r#"kubectl -n $NS get services -l app=org1-peer0 -o 'jsonpath={.items[?(@.spec.type=="NodePort")].spec.ports[0].nodePort}'"#);
     let query = format!("CORE_PEER_ADDRESS={machine}:{port} peer channel getinfo -c mychannel");

@@ -22,6 +22,7 @@ mod parties;
 mod partners;
 mod settings;
 mod store;
+mod traefik;
 mod upgrade;
 
 pub use project::Project;
