@@ -1,5 +1,6 @@
 //! The documentation matches the program.
 
+mod clusters;
 mod commands;
 mod page;
 mod reference;
