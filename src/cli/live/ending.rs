@@ -148,9 +148,13 @@ fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyh
                     Some(Wait::Earlier | Wait::Others) => None,
                 })
                 .collect();
+            let help = if findings.is_empty() {
+                "apply again to continue, or raise `--timeout`"
+            } else {
+                "follow the help above, and apply again to continue"
+            };
             anyhow!(
-                "the network does not equal your files after {timeout:?}{}\n  \
-                 help: apply again to continue, or raise `--timeout`",
+                "the network does not equal your files after {timeout:?}{}\n  help: {help}",
                 waits.into_iter().take(10).collect::<String>()
             )
         }

@@ -189,6 +189,7 @@ fn a_peer_whose_certificate_was_overwritten_has_to_revoke_it_with_openssl() {
 fn new_nodes_hosts_and_revocations_are_ordered_from_the_ca_with_openssl() {
     let company = Company::new();
     let project = &company.project;
+    assert_contains!(project.stdout("crypto list"), "Company Root");
     let renewal = project.refusal("crypto renew --expiring 400d");
     assert_contains!(renewal, "reusekey --enrollment.profile tls --csr.hosts");
     assert_contains!(renewal, "hosts `peer0.org1.example.com,");

@@ -1,13 +1,15 @@
 //! Lists the certificates that a network needs, for `crypto list` and `crypto verify`.
 
+use super::layout;
 use super::missing::expected_pairs;
-use super::reader::{self, StoredOrg, StoredPair};
+use super::reader::{self, Pair, StoredOrg, StoredPair};
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::{Network, Org, Role};
 use fabkube_model::store::Store;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// A certificate that the network needs, even if it does not exist.
@@ -35,6 +37,8 @@ pub struct CertificateEntry {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EntryRole {
     Ca,
+    /// A CA in the org's MSP with which fabkube does not issue, such as the root above that one.
+    OtherCa,
     Orderer,
     Peer,
     Admin,
@@ -49,7 +53,7 @@ impl EntryRole {
     /// The role's name for output, such as `peer` or `fabric-ca`. Roles with an OU have its name.
     pub fn as_str(self) -> &'static str {
         match self {
-            EntryRole::Ca => "ca",
+            EntryRole::Ca | EntryRole::OtherCa => "ca",
             EntryRole::Orderer => "orderer",
             EntryRole::Peer => "peer",
             EntryRole::Admin => "admin",
@@ -93,6 +97,25 @@ pub(crate) fn entries(org: &Org, found: &StoredOrg, store: &Store) -> Vec<Certif
     for usage in Usage::BOTH {
         let pair = found.authority(usage);
         entries.push(entry(EntryRole::Ca, usage, usage.ca_name(org), pair));
+
+        // The network also stops when a CA above the issuing one expires.
+        let mut keys = BTreeSet::from_iter(pair.fingerprint());
+        for (folder, files) in found.msp.authorities(usage) {
+            for file in files {
+                if let Ok(other) = file.certificate()
+                    && keys.insert(other.key_fingerprint.clone())
+                {
+                    let path = layout::org_msp(org).join(folder).join(&file.name);
+                    let pair = StoredPair::new(path, Pair::Certificate(other.clone()));
+                    entries.push(entry(
+                        EntryRole::OtherCa,
+                        usage,
+                        other.common_name.clone(),
+                        &pair,
+                    ));
+                }
+            }
+        }
     }
     for (member, stored) in found.members_of(org) {
         let identity = stored.identity.certificate();

@@ -5,7 +5,7 @@ use super::ca_rotation;
 use super::inventory::{self, CertificateEntry};
 use super::material::OrgCerts;
 use super::reader::retired::RetiredCa;
-use super::reader::{self, StoredMember};
+use super::reader::{self, StoredMember, StoredOrg};
 use super::request::KeyRequest;
 use super::signing_identity::SigningIdentity;
 use crate::crypto::msp::revocations::Revocations;
@@ -15,6 +15,8 @@ use crate::crypto::x509::key::signer::MessageSigner;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::fs::{Dir, NamedPath};
+use fabkube_model::lock::{self, Lock};
+use fabkube_model::network::{Org, OrgKind};
 use fabric_proto::Error;
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::signer::{Signer, TlsIdentity};
@@ -66,20 +68,36 @@ pub fn wallets(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<Vec<
             }
         }
         let authorities = Usage::BOTH.map(|usage| found.authorities(usage));
-        let of_users = found.revoked.serials_of_users(org);
-        let lists = found.msp.crls.iter();
-        let revoked_users = lists
-            .map(|list| Revocations::serials_in(&list.bytes))
-            .filter(|serials| serials.is_subset(&of_users));
         Wallet {
             revocations: Revocations::of(&found.msp),
-            revoked_users: revoked_users.flatten().collect(),
+            revoked_users: revoked_users(org, found, request.lock),
             certificates: inventory::entries(org, found, store),
             users,
             ..Wallet::of_authorities(&authorities, &found.retired_cas)
         }
     });
     Ok(wallets.collect())
+}
+
+/// The serial numbers, in hex, in an org's revocation lists that concern only users.
+fn revoked_users(org: &Org, found: &StoredOrg, lock: &Lock) -> BTreeSet<String> {
+    let [of_users, mut of_others] = found.revoked.serials_of_users_and_others(org);
+    if let Some(known) = lock.orgs.get(&lock::key(&org.dir())) {
+        let essential = Member::all(org).filter(|member| member.is_essential());
+        let holders = essential.filter_map(|member| known.holders.get(member.common_name()));
+        let recorded = holders.flat_map(|holder| &holder.certificates);
+        of_others.extend(recorded.map(|certificate| certificate.serial.clone()));
+    }
+
+    // The project has no certificates of a Fabric CA's users. But an unknown certificate may also
+    // be that of a running orderer, and peers would never accept the blocks that it signs.
+    let is_of_users = |serials: &BTreeSet<String>| match org.kind {
+        OrgKind::Peer => serials.is_disjoint(&of_others),
+        OrgKind::Orderer => serials.is_subset(&of_users),
+    };
+    let lists = found.msp.crls.iter();
+    let serials = lists.map(|list| Revocations::serials_in(&list.bytes));
+    serials.filter(is_of_users).flatten().collect()
 }
 
 impl Wallet {

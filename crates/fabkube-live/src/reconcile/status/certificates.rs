@@ -39,7 +39,7 @@ impl Diagnosis<'_> {
                 continue;
             }
             let (what, help) = match certificate.role {
-                EntryRole::Ca => (
+                EntryRole::Ca | EntryRole::OtherCa => (
                     "CA certificate",
                     advice!("renew the CA, as `fabkube explain keys` shows"),
                 ),
@@ -51,8 +51,8 @@ impl Diagnosis<'_> {
             let finding = match certificate.role {
                 _ if certificate.expires > now => Cause::CertificateExpiring
                     .finding(format!("the {what} expires on {date}"), help),
-                // The network works without this user.
-                EntryRole::Client => expired.into_warning(),
+                // The network works without this user, and may not use this CA.
+                EntryRole::Client | EntryRole::OtherCa => expired.into_warning(),
                 _ => expired,
             };
 

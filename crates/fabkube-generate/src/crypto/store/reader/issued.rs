@@ -103,17 +103,21 @@ impl Issued {
     }
 
     /// The serial numbers, in hex, of the certificates in the folders of users other than the org's
-    /// administrator.
-    pub(crate) fn serials_of_users(&self, org: &Org) -> BTreeSet<String> {
+    /// administrator, and those of all other certificates.
+    pub(crate) fn serials_of_users_and_others(&self, org: &Org) -> [BTreeSet<String>; 2] {
         let admin = org.admin().map(|admin| self.of_holder(&admin.common_name));
-        let users = self.0.iter().filter(|(path, certificate)| {
+        let (users, others): (Vec<_>, Vec<_>) = self.0.iter().partition(|(path, certificate)| {
             let is_admin = admin
                 .iter()
                 .flatten()
                 .any(|own| own.is_same_as(certificate));
-            path.starts_with(USERS) && is_in(path, "signcerts") && !is_admin
+            path.starts_with(USERS) && !is_admin
         });
-        users.map(|(_, one)| hex::encode(&one.serial)).collect()
+        [users, others].map(|all| {
+            all.iter()
+                .map(|(_, one)| hex::encode(&one.serial))
+                .collect()
+        })
     }
 
     /// These certificates, and all others for their keys, each once.
