@@ -26,6 +26,10 @@ impl Args {
         ));
         report_folder(&project, &kept);
         report::line("next: undo any later edits of your YAML files, and render again");
+        report::line(
+            "next: repeat any later revocations; from a Fabric CA, get its list again with \
+             `fabric-ca-client gencrl`",
+        );
         Ok(())
     }
 }

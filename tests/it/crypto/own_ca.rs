@@ -1,7 +1,7 @@
 //! A company's own CA, whose key fabkube never sees. openssl plays that CA.
 
 use super::authorities::{P384, company_ca, openssl};
-use crate::support::{Project, copy_tree, files, read, words};
+use crate::support::{Project, copy_tree, files, read, without_lines, words};
 
 const ORDERERS: &str = "crypto-config/ordererOrganizations/example.com";
 const ORG1: &str = "crypto-config/peerOrganizations/org1.example.com";
@@ -58,7 +58,10 @@ impl Company {
                     Err(_) => format!("DNS:{host}"),
                 })
                 .collect();
+            // A Fabric CA adds this attribute, whose value fabkube does not read.
+            let attribute = hex::encode(r#"{"attrs":{"hf.EnrollmentID":"id"}}"#);
             let mut extensions = "keyUsage=digitalSignature\n".to_owned();
+            extensions += &format!("1.2.3.4.5.6.7.8.1=DER:{attribute}\n");
             if !names.is_empty() {
                 extensions += &format!("subjectAltName={}\n", names.join(","));
             }
@@ -176,12 +179,41 @@ fn a_peer_whose_certificate_was_overwritten_has_to_revoke_it_with_openssl() {
     let project = &company.project;
     let old = company.signing_certificate(PEER);
     let refusal = project.refusal("crypto renew --new-key --node org1-peer0");
+    let before = Project::copy_of(&project.join(PEER));
     company.fulfil(&refusal);
-    for _ in 0..2 {
-        assert_contains!(project.stderr("render"), "fabric-ca-client revoke -s");
-    }
+    // The old TLS key can enroll again too.
+    assert_count!(project.stderr("render"), "fabric-ca-client revoke -s", 2);
+    assert_contains!(project.stderr("render --new-network"), "FK0372");
+    assert_contains!(project.stderr("render"), "FK0372");
+
+    // Until it is revoked, the old key can undo a mistake.
+    let after = Project::copy_of(&project.join(PEER));
+    copy_tree(before.path(), &project.join(PEER));
+    project.ok("render");
+    copy_tree(after.path(), &project.join(PEER));
     company.revoke(ORG1, &old);
     assert_lacks!(project.stderr("render"), "FK0372");
+    assert_contains!(project.stdout("check"), "FK1082");
+    copy_tree(before.path(), &project.join(PEER));
+    assert_contains!(project.refusal("render"), "FK1083");
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn a_consenter_can_move_its_signing_key_into_an_hsm_with_openssl() {
+    let company = Company::new();
+    let project = &company.project;
+    company.fulfil(&without_lines(&project.refusal(ADOPT), "server.crt"));
+    project.remove(&format!("{ORDERER}/msp/keystore"));
+    let hsm = "{hsm: {library: /lib.so, label: fabric, pinSecret: hsm}}";
+    let values = format!("orgs: {{example.com: {{nodes: {{orderer0: {hsm}}}}}}}\n");
+    project.append("values.yaml", &values);
+    assert_contains!(project.refusal("render"), ADOPT);
+    assert_contains!(
+        project.stderr(ADOPT),
+        "the TLS key of `orderer0.example.com`"
+    );
+    project.ok("render");
 }
 
 #[test]

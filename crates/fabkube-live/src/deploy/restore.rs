@@ -102,8 +102,8 @@ impl BackupSession {
         for ca in fabric_cas(&targets) {
             user.note(&format!(
                 "warning: the Fabric CA `{ca}` has forgotten whom it has revoked since {}, so these \
-                 users can enroll again; for each of them, run `fabric-ca-client revoke -e NAME \
-                 --gencrl` there, and deploy its list (`fabkube explain fabric-ca`)",
+                 users can enroll again; for each of them, run `fabric-ca-client revoke -e NAME` \
+                 there, and deploy its list (`fabkube explain fabric-ca`)",
                 index.time()
             ));
         }

@@ -13,11 +13,12 @@ pub struct HolderLock {
     /// The fingerprint of the present TLS key; empty for a user without a TLS certificate.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub tls: String,
-    /// Each signing certificate that the holder has had, including the present one.
+    /// Each signing certificate that the holder has had, including the present one, and each TLS
+    /// certificate with which a Fabric CA would issue another signing certificate.
     pub certificates: Vec<CertificateLock>,
 }
 
-/// What a CA needs to know to revoke a signing certificate.
+/// What a CA needs to know to revoke a certificate.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct CertificateLock {
@@ -29,30 +30,28 @@ pub struct CertificateLock {
     pub key: String,
     /// The last day on which the certificate is valid: `2027-12-31`.
     pub expires: String,
+    /// Whether this is a TLS certificate.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub tls: bool,
 }
 
 impl OrgLock {
-    /// Records the present keys of a node or a user, and adds the ones before them to
-    /// [`OrgLock::replaced`]. `tls` is the fingerprint of the TLS key, if the holder has one.
-    pub fn record_holder(&mut self, name: &str, signing: CertificateLock, tls: Option<&str>) {
-        let holder = self.holders.entry(name.to_owned()).or_default();
-        let keys = [
-            (&mut holder.key, Some(signing.key.as_str())),
-            (&mut holder.tls, tls),
-        ];
-        for (recorded, present) in keys {
-            let Some(present) = present else { continue };
-            let old = std::mem::replace(recorded, present.to_owned());
-            if !old.is_empty() && old != present && !self.replaced.contains(&old) {
-                self.replaced.push(old);
-            }
+    /// Adds the fingerprint of a key to [`OrgLock::replaced`], unless it is empty or listed.
+    pub fn retire(&mut self, key: &str) {
+        if !key.is_empty() && !self.replaced.iter().any(|old| old == key) {
+            self.replaced.push(key.to_owned());
         }
-        holder.add(signing);
     }
 }
 
 impl HolderLock {
-    /// Adds a signing certificate, in place of one with the same serial number.
+    /// The certificates for other keys than the holder's present ones.
+    pub fn old_certificates(&self) -> impl Iterator<Item = &CertificateLock> {
+        let all = self.certificates.iter();
+        all.filter(|one| one.key != self.key && one.key != self.tls)
+    }
+
+    /// Adds a certificate, in place of one with the same serial number.
     pub fn add(&mut self, certificate: CertificateLock) {
         let mut all = self.certificates.iter_mut();
         match all.find(|known| known.serial == certificate.serial) {

@@ -34,7 +34,10 @@ impl Adoption<'_> {
         let certificate = self.holder.found.pair(usage).certificate()?;
         let key = &certificate.key_fingerprint;
         let is_new = match self.recorded_key(usage) {
-            Some(recorded) => recorded != key,
+            // Until the adoption is complete, the org's MSP still lists an old administrator.
+            Some(recorded) => {
+                recorded != key || (usage == Usage::Identity && self.is_listed_by_old_key())
+            }
             // Without an entry in the lock file, only a valid old certificate shows the change.
             None if usage == Usage::Identity => {
                 let revocations = Revocations::of(&self.found.msp);
@@ -48,6 +51,11 @@ impl Adoption<'_> {
             key: None,
             certificate: certificate.clone(),
         })
+    }
+
+    fn is_listed_by_old_key(&self) -> bool {
+        let old = self.old_certificates();
+        old.iter().any(|old| self.found.msp.lists_admin(old))
     }
 
     /// Whether the lock file has the member's key for this usage.
@@ -72,9 +80,13 @@ impl Adoption<'_> {
     /// present one. They are in `admincerts`, or in folders `renewed-…`.
     pub(super) fn old_certificates(&self) -> Vec<Certificate> {
         let name = self.holder.member.common_name();
-        let recorded = self.recorded_key(Usage::Identity);
+        let holder = self.known.holders.get(name).into_iter();
+        let recorded = holder.flat_map(|holder| &holder.certificates);
+        let keys = recorded
+            .map(|one| &one.key)
+            .chain(self.recorded_key(Usage::Identity));
         let mut old = self.issued.of_holder(name);
-        old.extend(recorded.into_iter().flat_map(|key| self.issued.of_key(key)));
+        old.extend(keys.flat_map(|key| self.issued.of_key(key)));
         let present = self.holder.found.identity.fingerprint();
         old.retain(|one| {
             Some(&one.key_fingerprint) != present.as_ref()

@@ -104,7 +104,6 @@ impl NewKeys<'_> {
             if let Some(issuing) = Issuing::open(request, org, found, self.old_names, problems)? {
                 for (member, found) in chosen {
                     let holder = Holder { org, member, found };
-                    problems.extend(in_hsm(member).or_else(|| holder.refuse_new_key(network)));
                     all.extend(issuing.replacement(holder, problems)?);
                 }
             }
@@ -243,7 +242,10 @@ impl<'a> Issuing<'a> {
         };
         let (mut generated, mut pairs, mut unchanged) = (Vec::new(), Vec::new(), Vec::new());
         for usage in expected_pairs(org, self.found, member, found) {
-            if let Some(issuer) = self.issuer(usage) {
+            // fabkube cannot generate a key in an HSM, so such a node gets only adopted keys.
+            if let Some(issuer) = self.issuer(usage)
+                && !member.has_hsm()
+            {
                 let ca = Some(&issuer.certificate);
                 generated.push(holder.new_pair(usage, issuer, ca, self.old_names)?);
             } else if let Some(pair) = adoption.new_pair(usage) {
@@ -252,8 +254,19 @@ impl<'a> Issuing<'a> {
                 unchanged.push(usage);
             }
         }
-        if generated.is_empty() && pairs.is_empty() {
-            problems.push(self.needs_keys_from_ca(&adoption, &unchanged));
+        let has_nothing = generated.is_empty() && pairs.is_empty();
+        let network = self.request.network;
+        // Raft knows a consenter only by its TLS key.
+        let keeps_vote = !has_nothing
+            && unchanged == [Usage::Tls]
+            && matches!(member, Member::Node(node) if !network.is_signing_consenter(node.id));
+        let mut refusal = if has_nothing { in_hsm(member) } else { None };
+        if !keeps_vote {
+            refusal = refusal.or_else(|| holder.refuse_new_key(network));
+        }
+        if has_nothing || refusal.is_some() {
+            problems
+                .push(refusal.unwrap_or_else(|| self.needs_keys_from_ca(&adoption, &unchanged)));
             return Ok(None);
         }
         if !pairs.is_empty() {
@@ -262,7 +275,11 @@ impl<'a> Issuing<'a> {
         // A TLS key that the lock file lacks may be new too.
         unchanged
             .retain(|&usage| usage == Usage::Identity || pairs.is_empty() || adoption.knows(usage));
-        problems.extend(unchanged.iter().map(|&usage| self.stays(&adoption, usage)));
+        problems.extend(
+            unchanged
+                .iter()
+                .map(|&usage| self.unreplaced_key(&adoption, usage)),
+        );
 
         pairs.extend(generated);
         pairs.sort_by_key(|pair| pair.usage == Usage::Identity);
@@ -288,13 +305,22 @@ impl<'a> Issuing<'a> {
             usages
         };
         let place = self.request.store.place(&layout::member_dir(org, member));
+        let mut help = adoption.order(usages);
+        let holder = self.known.holders.get(member.common_name());
+        if holder.is_some_and(|holder| holder.old_certificates().next().is_some()) {
+            help += advice!(
+                "\nif its present keys are the new ones, `fabkube.lock` has them already, and {} \
+                 says what is left to revoke",
+                command::fabkube("check")
+            );
+        }
         Problem::new(Code::CaCannotIssue, message)
             .at(&place)
-            .help(adoption.order(usages))
+            .help(help)
     }
 
     /// The warning that one key of a member stays, while the other one is replaced.
-    fn stays(&self, adoption: &Adoption<'_>, usage: Usage) -> Problem {
+    fn unreplaced_key(&self, adoption: &Adoption<'_>, usage: Usage) -> Problem {
         let Holder { member, found, .. } = adoption.holder;
         let kind = match usage {
             Usage::Identity => "signing",
@@ -367,9 +393,6 @@ impl Replacement<'_> {
             let holder = known.holders.entry(name).or_default();
             for old in &self.revocation.certificates {
                 holder.add(old.for_lock());
-                if !known.replaced.contains(&old.key_fingerprint) {
-                    known.replaced.push(old.key_fingerprint.clone());
-                }
             }
         }
         self.holder.record_in_lock(&self.pairs, lock);
@@ -389,7 +412,7 @@ impl Replacement<'_> {
         let identity = self.pairs.iter().find(|pair| pair.usage == Usage::Identity);
         let successor = identity.map(|pair| &pair.certificate);
         let mut revoked = self.revocation.write(store, successor)?;
-        revoked.awaits_ca |= self.adopted_identity().is_some();
+        revoked.awaits_ca |= usages.is_empty();
         store.sync_to_disk()?;
         self.holder.write(store, &self.pairs)?;
         Ok(ReplacedKeys {

@@ -2,6 +2,7 @@
 
 use super::replace::keep_in;
 use crate::crypto::msp::folder::{PemFile, files_with_keys};
+use crate::crypto::store::own_ca::record_holder;
 use crate::crypto::store::reader::{Pair, StoredMember, retired};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::certificate::Certificate;
@@ -153,11 +154,16 @@ impl Holder<'_> {
             })
         };
         let name = self.member.common_name();
-        if known.holders.contains_key(name)
+        if let Some(holder) = known.holders.get_mut(name)
             && let Some(signing) = certificate(Usage::Identity)
         {
-            let tls = certificate(Usage::Tls).map(|tls| tls.key_fingerprint.as_str());
-            known.record_holder(name, signing.for_lock(), tls);
+            let mut former = vec![holder.tls.clone()];
+            record_holder(holder, signing, certificate(Usage::Tls));
+            former.retain(|key| *key != holder.tls);
+            former.extend(holder.old_certificates().map(|old| old.key.clone()));
+            for key in former {
+                known.retire(&key);
+            }
         }
     }
 

@@ -7,7 +7,9 @@ use crate::crypto::msp::folder::PemFile;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::layout;
 use crate::crypto::store::missing::Obstacle;
-use crate::crypto::store::own_ca::{RevocationTarget, revocation_steps, unless_key_is_elsewhere};
+use crate::crypto::store::own_ca::{
+    RevocationTarget, is_from_fabric_ca, revocation_steps, unless_key_is_elsewhere,
+};
 use crate::crypto::store::reader::{self, Issued, StoredOrg};
 use crate::crypto::store::request::KeyRequest;
 use crate::crypto::x509::certificate::Certificate;
@@ -16,7 +18,8 @@ use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, FileMode};
-use fabkube_model::network::{Network, Org};
+use fabkube_model::lock;
+use fabkube_model::network::Org;
 use fabkube_model::store::{Store, dated};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
@@ -72,7 +75,7 @@ impl<'a> Revocation<'a> {
         };
         let at_ca = || {
             advice!(
-                "have the CA revoke it: {}",
+                "have the CA revoke it; {}",
                 steps_for_identities(store, org, &new)
             )
         };
@@ -111,7 +114,7 @@ impl<'a> Revocation<'a> {
     /// issued any of the certificates.
     pub(super) fn can_enroll_again(&self, store: &Store) -> Option<Problem> {
         let mut enrolled: Vec<_> = self.certificates.iter().collect();
-        enrolled.retain(|one| one.may_be_from_fabric_ca());
+        enrolled.retain(|one| is_from_fabric_ca(self.org, one));
         if enrolled.is_empty() {
             return None;
         }
@@ -137,7 +140,7 @@ impl<'a> Revocation<'a> {
             awaits_ca: self
                 .certificates
                 .iter()
-                .any(Certificate::may_be_from_fabric_ca),
+                .any(|one| is_from_fabric_ca(self.org, one)),
         };
         if let Some((number, list)) = &self.list {
             let path = self.free_path(store)?;
@@ -220,17 +223,10 @@ pub(super) fn possible_forgery(org: &Org, found: &StoredOrg, holder: &str) -> Op
     )
 }
 
-/// The steps that revoke the enrollment IDs of some certificates at a Fabric CA, one line per ID.
+/// The steps that revoke the enrollment IDs of some certificates at a Fabric CA.
 fn steps_for_identities(store: &Store, org: &Org, certificates: &[&Certificate]) -> Advice {
-    let ids: BTreeSet<_> = certificates.iter().map(|one| &one.common_name).collect();
-    let mut steps = Advice::default();
-    for (index, id) in ids.into_iter().enumerate() {
-        if index > 0 {
-            steps += "\n";
-        }
-        steps += revocation_steps(store, org, RevocationTarget::Identity(id));
-    }
-    steps
+    let ids = certificates.iter().map(|one| one.common_name.as_str());
+    revocation_steps(store, org, ids.map(RevocationTarget::Identity))
 }
 
 /// Opens a CA that has to sign, or says why it cannot.
@@ -298,7 +294,7 @@ pub(crate) fn revoke(
         if !is_known {
             problems.push(match given {
                 Some(_) => foreign_certificate(Path::new(name)),
-                None => unknown_holder(name, network),
+                None => unknown_holder(name, request),
             });
         }
     }
@@ -314,15 +310,29 @@ pub(crate) fn revoke(
     revoked
 }
 
-/// The problem of a name without a certificate in the store. The users of a Fabric CA have none.
-fn unknown_holder(name: &str, network: &Network) -> Problem {
+/// The problem of a name without a certificate in the store. The users of a Fabric CA have none, and
+/// the lock file may still know those of a holder whose folder was deleted.
+fn unknown_holder(name: &str, request: &KeyRequest<'_>) -> Problem {
+    let KeyRequest { network, store, .. } = *request;
+    for org in &network.orgs {
+        let known = request.lock.orgs.get(&lock::key(&org.dir()));
+        if let Some(holder) = known.and_then(|known| known.holders.get(name)) {
+            let message = format!("`{name}` cannot be revoked here: its folder was not found");
+            let ids = holder.certificates.iter().map(|one| &*one.common_name);
+            let steps = revocation_steps(store, org, ids.map(RevocationTarget::Identity));
+            return Problem::new(Code::CannotRevoke, message)
+                .at(&org.place)
+                .help(advice!("have the CA revoke it; {}", steps));
+        }
+    }
+
     let mut problem = unknown(name);
     if network.orgs.iter().any(|org| org.fabric_ca.is_some())
         && let Some(help) = &mut problem.help
     {
         *help += format!(
-            "\nfor a user of a Fabric CA, run `fabric-ca-client revoke -e {} --gencrl`, and deploy \
-             its list (`fabkube explain fabric-ca`)",
+            "\nfor a user of a Fabric CA, run `fabric-ca-client revoke -e {}`, and deploy the CA's \
+             list (`fabkube explain fabric-ca`)",
             command::quoted(name)
         );
     }

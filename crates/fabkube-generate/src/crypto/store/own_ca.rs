@@ -7,11 +7,12 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use crate::crypto::x509::reissue::OldNames;
 use fabkube_model::advice::Advice;
-use fabkube_model::command::{quoted, quoted_path};
-use fabkube_model::lock::OrgLock;
+use fabkube_model::command::quoted;
+use fabkube_model::lock::{CertificateLock, HolderLock, OrgLock};
 use fabkube_model::network::Org;
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
+use std::collections::BTreeSet;
 
 /// Whether a CA looks like those of fabkube and cryptogen. Other roots rarely have extended key
 /// usages.
@@ -25,6 +26,31 @@ pub(crate) fn is_generated(org: &Org, ca: &Certificate) -> bool {
 /// depends on no private key, so that all clones write the same lock file.
 pub(crate) fn records_holders(org: &Org, authorities: [&Certificate; 2], known: &OrgLock) -> bool {
     !known.holders.is_empty() || !authorities.iter().all(|ca| is_generated(org, ca))
+}
+
+/// Records the present certificates of a node or a user.
+pub(crate) fn record_holder(
+    holder: &mut HolderLock,
+    signing: &Certificate,
+    tls: Option<&Certificate>,
+) {
+    holder.key.clone_from(&signing.key_fingerprint);
+    holder.add(signing.for_lock());
+    let Some(tls) = tls else { return };
+    holder.tls.clone_from(&tls.key_fingerprint);
+    // A Fabric CA lets the holder of any of its certificates enroll again.
+    if tls.is_enrolled() && tls.issuer == signing.issuer {
+        holder.add(CertificateLock {
+            tls: true,
+            ..tls.for_lock()
+        });
+    }
+}
+
+/// Whether a Fabric CA has issued a certificate of an org. If the holder has chosen its attributes,
+/// only the serial number shows that: it has 20 bytes, and those of fabkube and cryptogen have 16.
+pub(crate) fn is_from_fabric_ca(org: &Org, certificate: &Certificate) -> bool {
+    certificate.is_enrolled() || (org.fabric_ca.is_some() && certificate.serial.len() > 16)
 }
 
 /// The keys that a CA has to certify.
@@ -121,37 +147,42 @@ pub(crate) fn unless_key_is_elsewhere(org: &Org, found: &StoredOrg, usage: Usage
 }
 
 /// The certificates that a Fabric CA has to revoke.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RevocationTarget<'a> {
     /// All certificates with this enrollment ID. The ID can then never enroll again.
     Identity(&'a str),
-    /// Only the certificate with this serial number in hex, from the same CA as `sibling`.
-    Serial {
-        serial: &'a str,
-        sibling: &'a Certificate,
-    },
+    /// Only the certificate with this serial number in hex, from the CA with this key identifier.
+    Serial { serial: &'a str, ca: &'a [u8] },
 }
 
 /// The steps that revoke certificates at a Fabric CA, and that bring its revocation list to the
-/// channels. The list gets a name of its own, because a restored CA may have forgotten what an
-/// earlier list has.
-pub(crate) fn revocation_steps(store: &Store, org: &Org, target: RevocationTarget<'_>) -> Advice {
-    let selection = match target {
-        RevocationTarget::Identity(id) => format!("-e {}", quoted(id)),
-        RevocationTarget::Serial { serial, sibling } => {
-            let issuer = hex::encode(sibling.authority_key_id.as_deref().unwrap_or_default());
-            format!("-s {} -a {issuer}", quoted(serial))
-        }
-    };
-    let lists = quoted_path(store.path(&layout::org_msp(org).join("crls")).display());
+/// channels. `revoke --gencrl` would write an empty file if they are already revoked. The list gets
+/// a name of its own, because a restored CA may have forgotten what an earlier list has.
+pub(crate) fn revocation_steps<'a>(
+    store: &Store,
+    org: &Org,
+    targets: impl IntoIterator<Item = RevocationTarget<'a>>,
+) -> Advice {
+    let mut commands = String::new();
+    for target in BTreeSet::from_iter(targets) {
+        let selection = match target {
+            RevocationTarget::Identity(id) => format!("-e {}", quoted(id)),
+            RevocationTarget::Serial { serial, ca } => {
+                format!("-s {} -a {}", quoted(serial), hex::encode(ca))
+            }
+        };
+        commands += &format!("`fabric-ca-client revoke {selection}`, ");
+    }
+    let lists = store.path(&layout::org_msp(org).join("crls"));
     let guide = match org.fabric_ca {
         Some(_) => "fabric-ca",
         None => "own-ca",
     };
     advice!(
-        "as registrar of the Fabric CA, run `fabric-ca-client revoke {selection} --gencrl`; copy \
-         the registrar's `msp/crls/crl.pem` into `{lists}` under a new name, and run {} (`fabkube \
-         explain {guide}`)",
+        "as the Fabric CA's registrar, run {commands}then `fabric-ca-client gencrl`; save the list \
+         (the registrar's `msp/crls/crl.pem`) under a new name in the folder `{}`, and run {} \
+         (`fabkube explain {guide}`)",
+        lists.display(),
         command::apply()
     )
 }

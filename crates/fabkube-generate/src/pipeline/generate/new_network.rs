@@ -40,6 +40,12 @@ pub(crate) fn prepare(
     for org in &network.orgs {
         if stores.keys.is_hidden(&org.dir()) {
             stores.additions.replaced_cas.push(org.domain.clone());
+        } else if let Some(known) = former.orgs.get(&lock::key(&org.dir()))
+            && !known.holders.is_empty()
+        {
+            // The CA stays, so the old certificates that it has not revoked stay valid.
+            let new = stores.new_lock.orgs.entry(lock::key(&org.dir()));
+            new.or_default().holders.clone_from(&known.holders);
         }
     }
 

@@ -218,7 +218,7 @@ fn changed_consenters(
             (ConsenterKeyKind::Tls, &member.tls, Some(tls)),
             (ConsenterKeyKind::Signing, &member.identity, signing),
         ];
-        // One command mends both keys, so only the first is reported.
+        // One command replaces both keys, so only the first is reported.
         let changed = keys.into_iter().find_map(|(key, pair, remembered)| {
             let remembered = remembered?;
             let what = match pair.fingerprint() {

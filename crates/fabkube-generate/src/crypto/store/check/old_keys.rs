@@ -3,16 +3,17 @@
 
 use super::with_severity_for;
 use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::own_ca::{RevocationTarget, revocation_steps};
+use crate::crypto::store::own_ca::{RevocationTarget, record_holder, revocation_steps};
 use crate::crypto::store::reader::StoredOrg;
-use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
+use crate::crypto::x509::profile::Usage;
 use fabkube_model::advice::Advice;
-use fabkube_model::diag::{Code, Problem, start_again_or};
-use fabkube_model::lock::{CertificateLock, OrgLock};
+use fabkube_model::diag::{Code, Problem, Severity, start_again_or};
+use fabkube_model::lock::{self, CertificateLock, HolderLock, OrgLock};
 use fabkube_model::network::Org;
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
+use std::collections::BTreeMap;
 
 /// The problems of members with a key that the lock file lists as replaced.
 pub(super) fn returned(
@@ -48,8 +49,8 @@ pub(super) fn returned(
     problems
 }
 
-/// The warnings about certificates in the lock file that are still valid, although their holder has
-/// another signing key now.
+/// The problems of certificates in the lock file that are still valid, although their holder has
+/// other keys now. The files need not have the holder any more.
 pub(crate) fn unrevoked(
     store: &Store,
     org: &Org,
@@ -62,61 +63,79 @@ pub(crate) fn unrevoked(
     }
     let revocations = Revocations::of(&found.msp);
     let today = issue::now().date().to_string();
-    for (member, files) in found.members_of(org) {
-        let name = member.common_name();
-        let Some((holder, present)) = known.holders.get(name).zip(files.identity.certificate())
-        else {
-            continue;
-        };
+    let members: BTreeMap<_, _> = found
+        .members_of(org)
+        .map(|(member, files)| (member.common_name(), files))
+        .collect();
+    for (name, recorded) in &known.holders {
+        let mut holder = recorded.clone();
+        let mut place = lock::place();
+        if let Some(files) = members.get(name.as_str())
+            && let Some(present) = files.identity.certificate()
+        {
+            record_holder(&mut holder, present, files.tls.certificate());
+            place = store.place(&files.identity.path);
+        }
+        let mut old: Vec<_> = holder.old_certificates().collect();
+        old.retain(|one| one.expires >= today && !revocations.has_serial(&one.serial));
         // If an old key has come back, the other certificates are the right ones.
-        if known.replaced.contains(&present.key_fingerprint) {
+        if old.is_empty() || known.replaced.contains(&holder.key) {
             continue;
         }
-        for old in &holder.certificates {
-            if old.key == present.key_fingerprint
-                || old.expires < today
-                || revocations.has_serial(&old.serial)
-            {
-                continue;
-            }
+
+        let problem = if let Some(signing) = old.iter().find(|one| !one.tls) {
             let message = format!(
                 "the old signing certificate of `{name}` is not revoked: serial number {}, valid \
                  until {}",
-                old.serial, old.expires
+                signing.serial, signing.expires
             );
-            problems.push(
-                Problem::new(Code::OldKeyNotRevoked, message)
-                    .at(&store.place(&files.identity.path))
-                    .help(revocation_help(store, org, old, present)),
-            );
-        }
+            Problem::new(Code::OldKeyNotRevoked, message)
+        } else {
+            let message =
+                format!("the old TLS key of `{name}` can still enroll again at its Fabric CA");
+            // Channels already refuse all that the old keys can sign.
+            let mut problem = Problem::new(Code::CanEnrollAgain, message);
+            problem.severity = Severity::Note;
+            problem
+        };
+        let help = revocation_help(store, org, found, &holder, &old);
+        problems.push(problem.at(&place).help(help));
     }
     problems
 }
 
-/// The help for an `old` certificate of a holder who now has the `present` one.
+/// The help that has the CA revoke the `old` certificates of a holder.
 fn revocation_help(
     store: &Store,
     org: &Org,
-    old: &CertificateLock,
-    present: &Certificate,
+    found: &StoredOrg,
+    holder: &HolderLock,
+    old: &[&CertificateLock],
 ) -> Advice {
-    let by_identity = old.common_name != present.common_name;
-    let target = if by_identity {
-        RevocationTarget::Identity(&old.common_name)
-    } else {
-        // Revoking the enrollment ID would also revoke the present certificate.
-        RevocationTarget::Serial {
-            serial: &old.serial,
-            sibling: present,
-        }
+    // Revoking an enrollment ID that is still in use would also revoke the present certificates.
+    let is_in_use = |old: &CertificateLock| {
+        holder.certificates.iter().any(|one| {
+            one.common_name == old.common_name && [&holder.key, &holder.tls].contains(&&one.key)
+        })
     };
+    let ca = found.authority(Usage::Identity).certificate();
+    let ca = ca.and_then(|ca| ca.subject_key_id.as_deref());
+    let targets = old.iter().map(|old| {
+        if is_in_use(old) {
+            RevocationTarget::Serial {
+                serial: &old.serial,
+                ca: ca.unwrap_or_default(),
+            }
+        } else {
+            RevocationTarget::Identity(&old.common_name)
+        }
+    });
     let mut help = advice!(
-        "have its CA revoke it: {}",
-        revocation_steps(store, org, target)
+        "have the CA revoke it; {}",
+        revocation_steps(store, org, targets)
     );
-    if !by_identity {
-        help += "\nif the old key has leaked, its thief may have enrolled again with the same ID; \
+    if old.iter().any(|old| is_in_use(old)) {
+        help += "\nif an old key has leaked, its thief may have enrolled again with the same ID; \
                  then get certificates for a new ID, so that you can revoke the old ID";
     }
     help

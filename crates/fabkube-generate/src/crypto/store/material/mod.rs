@@ -5,7 +5,7 @@ pub(crate) mod assemble;
 pub(crate) mod tls_chains;
 
 use super::layout;
-use super::own_ca::records_holders;
+use super::own_ca::{record_holder, records_holders};
 use super::reader::retired::RetiredCa;
 use super::sealed::backup_key::BackupSecret;
 use crate::crypto::msp::chains::upwards;
@@ -339,20 +339,28 @@ impl OrgCerts {
         issuer.unwrap_or(own).key_fingerprint.clone()
     }
 
-    /// Records the present keys and signing certificates of all nodes and users.
+    /// Records the present certificates of all nodes and users. Anybody can have put them there, so
+    /// an earlier key counts as replaced only when its certificate is revoked.
     fn record_holders(&self, org: &Org, known: &mut OrgLock) {
-        for (node, public) in org.nodes.iter().zip(&self.nodes) {
-            let tls = public.tls.certificate.key_fingerprint.as_str();
-            known.record_holder(&node.common_name, public.certificate.for_lock(), Some(tls));
-        }
-        for (user, public) in self.users_of(org) {
-            let tls = public.tls.as_ref().map(|tls| tls.key_fingerprint.as_str());
-            // An old key of a user is only a warning, and must not displace the new one.
-            let mut keys = tls
-                .into_iter()
-                .chain([&*public.certificate.key_fingerprint]);
-            if !keys.any(|key| known.replaced.iter().any(|old| old == key)) {
-                known.record_holder(&user.common_name, public.certificate.for_lock(), tls);
+        let nodes = org.nodes.iter().zip(&self.nodes).map(|(node, public)| {
+            let tls = Some(&public.tls.certificate);
+            (&node.common_name, &public.certificate, tls)
+        });
+        let users = self
+            .users_of(org)
+            .map(|(user, public)| (&user.common_name, &public.certificate, public.tls.as_ref()));
+        for (name, signing, tls) in nodes.chain(users) {
+            // A replaced key of a user is only a warning, and must not displace the new one.
+            if known.replaced.contains(&signing.key_fingerprint) {
+                continue;
+            }
+            let holder = known.holders.entry(name.clone()).or_default();
+            record_holder(holder, signing, tls);
+            let old = holder.old_certificates();
+            let revoked = old.filter(|old| self.revocations.has_serial(&old.serial));
+            let keys: Vec<_> = revoked.map(|old| old.key.clone()).collect();
+            for key in keys {
+                known.retire(&key);
             }
         }
     }

@@ -229,11 +229,10 @@ impl Certificate {
         units.find(|unit| ["client", "peer", "admin", "orderer"].contains(unit))
     }
 
-    /// Whether a Fabric CA may have issued this certificate. It adds the attribute
-    /// `hf.EnrollmentID` unless the holder asks for other attributes, and its serial numbers have 20
-    /// bytes, where those of fabkube and cryptogen have 16.
-    pub(crate) fn may_be_from_fabric_ca(&self) -> bool {
-        self.attributes.contains_key("hf.EnrollmentID") || self.serial.len() > 16
+    /// Whether the certificate has the attribute `hf.EnrollmentID`, which a Fabric CA adds unless
+    /// the holder asks for other attributes.
+    pub(crate) fn is_enrolled(&self) -> bool {
+        self.attributes.contains_key("hf.EnrollmentID")
     }
 
     /// What the lock file records of a signing certificate.
@@ -243,6 +242,7 @@ impl Certificate {
             serial: hex::encode(&self.serial),
             key: self.key_fingerprint.clone(),
             expires: self.not_after.date().to_string(),
+            tls: false,
         }
     }
 
