@@ -5,7 +5,7 @@ use crate::cli::table::Table;
 use crate::cli::{print, report};
 use clap::ValueEnum;
 use fabkube_generate::commands;
-use fabkube_generate::crypto::{Certificate, CertificateEntry};
+use fabkube_generate::crypto::{Certificate, CertificateEntry, EntryRole};
 use fabkube_model::diag::Stop;
 use fabkube_model::fs::slashed;
 use fabkube_model::network::Period;
@@ -145,8 +145,13 @@ fn table(lines: &[Line<'_>], format: Format) -> String {
         days_left,
     } in lines
     {
+        // A company's own CA may know the holder by another name.
+        let mut name = certificate.common_name.clone();
+        if name != entry.name && entry.role != EntryRole::Ca {
+            name += &format!(" ({})", entry.name);
+        }
         let mut row = vec![
-            certificate.common_name.clone(),
+            name,
             entry.role.as_str().to_owned(),
             entry.usage.as_str().to_owned(),
             not_after.clone(),

@@ -41,11 +41,12 @@ fn long_five_procedures_without_the_key_of_a_ca() {
     let refusal = project.try_sh("fabkube crypto revoke User1@org1.example.com");
     select_ca(&mut project, ORG1);
     set_id(&mut project, &refusal.unwrap_err());
-    project.sh(&format!("cp -a {user} ~/thief"));
+    project.sh(&format!("cp -a {user} ~/thief@org1"));
     project.follow(&page.section("Revoke a user"));
     project.check();
     assert!(!project.accepts(&format!("{user}/msp")));
-    project.try_sh("renew ~/thief").unwrap_err();
+    let again = project.try_sh("renew ~/thief@org1").unwrap_err();
+    assert!(again.contains("Authentication failure"), "{again}");
 
     expose_orderers(&mut project, &mut page);
     project.finish();

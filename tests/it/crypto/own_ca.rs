@@ -183,7 +183,7 @@ fn a_peer_whose_certificate_was_overwritten_has_to_revoke_it_with_openssl() {
     company.fulfil(&refusal);
     // The old TLS key can enroll again too.
     assert_count!(project.stderr("render"), "fabric-ca-client revoke -s", 2);
-    assert_contains!(project.stderr("render --new-network"), "FK0372");
+    project.ok("render --new-network");
     assert_contains!(project.stderr("render"), "FK0372");
 
     // Until it is revoked, the old key can undo a mistake.
@@ -196,6 +196,26 @@ fn a_peer_whose_certificate_was_overwritten_has_to_revoke_it_with_openssl() {
     assert_contains!(project.stdout("check"), "FK1082");
     copy_tree(before.path(), &project.join(PEER));
     assert_contains!(project.refusal("render"), "FK1083");
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn a_new_administrator_is_asked_to_confirm_the_key_for_backups_with_openssl() {
+    let company = Company::new();
+    let project = &company.project;
+    project.add_backup_key();
+    let adopt = "crypto renew --new-key --node Admin@org1.example.com";
+    company.fulfil(&project.refusal(adopt));
+    assert_contains!(project.stderr(adopt), "fabkube backup trust");
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn a_peer_without_any_host_is_refused_with_openssl() {
+    let company = Company::new();
+    let order = company.project.refusal("crypto renew --node org1-peer0");
+    company.fulfil(&without_lines(&order, "signcerts").replace("hosts `", "`"));
+    assert_contains!(company.project.refusal("render"), "error[FK0313]");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-04f778b2cf
+  name: trade-job-199811ec68
   namespace: ord
   labels:
     app.kubernetes.io/component: flow

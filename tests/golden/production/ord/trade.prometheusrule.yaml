@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-70f394b206b7c46b0d23
+    checksum/manifest: sha256-aa452492ed559ac59b36
 spec:
   groups:
     - name: ord/trade
@@ -38,7 +38,7 @@ spec:
             network: trade
             channel: mychannel
           annotations:
-            summary: Only {{ $value }} orderers of {{ $labels.channel }} respond
+            summary: "Too few orderers of {{ $labels.channel }} respond: {{ $value }}"
             description: More orderers are down than the channel tolerates, or all of yours are. `fabkube status` shows the cause.
         - alert: FabricChannelWithoutLeader
           expr: max by (network, channel) (consensus_etcdraft_is_leader{network="trade",namespace=~"ord|org1|org2"}) == 0 unless on (network, channel) consensus_etcdraft_active_nodes{network="trade",namespace=~"ord|org1|org2"} > 0

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-8bdee08666
+  name: trade-job-c581b6da4e
   namespace: org1
   labels:
     app.kubernetes.io/component: flow

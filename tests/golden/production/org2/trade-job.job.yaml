@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-fc721e7bdd
+  name: trade-job-4aa5627c5e
   namespace: org2
   labels:
     app.kubernetes.io/component: flow

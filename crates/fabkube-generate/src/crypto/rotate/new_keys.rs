@@ -11,6 +11,7 @@ use crate::crypto::store::layout;
 use crate::crypto::store::missing::expected_pairs;
 use crate::crypto::store::reader::{self, Issued, Pair, StoredOrg};
 use crate::crypto::store::request::KeyRequest;
+use crate::crypto::store::sealed::backup_key::BackupPublicFile;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::profile::{Member, Usage};
@@ -118,8 +119,7 @@ impl NewKeys<'_> {
     }
 }
 
-/// Saves the lock file, then writes the new keys, and warns of old ones that a CA still has to
-/// revoke.
+/// Saves the lock file, then writes the new keys, and warns of what adopted keys leave to do.
 fn write(
     request: &KeyRequest<'_>,
     all: &[Replacement<'_>],
@@ -142,6 +142,14 @@ fn write(
         {
             let found = reader::read_org(org, store)?.found;
             problems.extend(old_keys::unrevoked(store, org, &found, known));
+            // An adopted key of `Admin` has never confirmed the key for backups.
+            let is_adopted = all.iter().any(|one| {
+                let Holder { member, .. } = one.holder;
+                one.holder.org.id == org.id && member.is_admin() && one.adopted_identity().is_some()
+            });
+            if is_adopted && let Some(public) = BackupPublicFile::read(store)? {
+                problems.extend(public.lacks_proof(store, org, &found));
+            }
         }
     }
     Ok(replaced)

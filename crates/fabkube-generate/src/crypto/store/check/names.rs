@@ -5,9 +5,9 @@ use super::{Check, reissue_help};
 use crate::crypto::store::reader::StoredPair;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
-use fabkube_model::diag::{Code, Problem, start_again_or};
+use fabkube_model::diag::{Code, Problem, Severity, start_again_or};
 use fabkube_model::network::addresses::is_service;
-use fabkube_model::network::{Node, Role};
+use fabkube_model::network::{FabricVersion, Node, Role};
 use fabkube_model::{advice, command};
 
 impl Check<'_> {
@@ -65,6 +65,8 @@ impl Check<'_> {
                 };
                 let help = if node.role == Role::Peer && nodes_can_dial {
                     advice!("{}; or let clients connect to `{}`", reissue, node.host)
+                } else if certificate.sans().is_empty() {
+                    reissue
                 } else if outside.is_none_or(|host| certificate.is_valid_for_host(host)) {
                     advice!(
                         "{}; or set `addressing: domain` in values.yaml to use the hosts that the \
@@ -88,11 +90,12 @@ impl Check<'_> {
             member.common_name(),
             missing.join("`, `")
         );
-        Some(
-            Problem::new(code, message)
-                .at(&self.place(pair))
-                .help(start_again_or(help)),
-        )
+        let mut problem = Problem::new(code, message).at(&self.place(pair));
+        // A renewal without hosts leaves none, and since Fabric 2.3, Go ignores the common name.
+        if certificate.sans().is_empty() && self.fabric_version >= FabricVersion::new(2, 3, 0) {
+            problem.severity = Severity::Error;
+        }
+        Some(problem.help(start_again_or(help)))
     }
 }
 

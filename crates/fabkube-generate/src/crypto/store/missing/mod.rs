@@ -223,8 +223,7 @@ impl Missing {
             let help = help.unwrap_or_else(|| order.help(wanted.iter().copied()));
             let others = and_more(wanted.len(), 1);
             let message = format!(
-                "`{}`{others} needs a certificate, but the CA in the org's folder cannot issue \
-                 it: {reason}",
+                "the CA in the org's folder cannot issue a certificate for `{}`{others}: {reason}",
                 first.common_name()
             );
             let missing = wanted
