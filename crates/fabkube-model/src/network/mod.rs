@@ -21,6 +21,7 @@ mod forward;
 mod host_port;
 mod kafka;
 mod kubernetes;
+mod managed;
 pub(crate) mod monitoring;
 mod network_policy;
 mod node;

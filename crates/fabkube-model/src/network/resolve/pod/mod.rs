@@ -4,7 +4,6 @@
 
 pub(super) mod host_aliases;
 pub(super) mod labels;
-pub(super) mod own;
 mod references;
 pub(super) mod pod_security;
 pub(super) mod settings;
@@ -13,6 +12,7 @@ use crate::diag::Code;
 use crate::input::choices::PodAntiAffinity;
 use crate::input::given;
 use crate::input::values::{EnvSettings, NodeSettings, is_default};
+use crate::network::managed;
 use crate::network::pod::{ANNOTATIONS, CONTAINERS, SOME_VOLUMES, VOLUMES};
 use crate::network::resolve::context::Context;
 use crate::network::{
@@ -239,8 +239,10 @@ pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVa
             value,
             value_from,
         } = &variable.value;
-        let open = value.as_ref().and_then(|_| own::remedy_for_secret(name));
-        let remedy = own::remedy(name, base).or(open);
+        let open = value
+            .as_ref()
+            .and_then(|_| managed::remedy_for_secret(name));
+        let remedy = managed::remedy(name, base).or(open);
         if let Some(remedy) = remedy {
             let message = format!("the variable `{name}` cannot be set here");
             cx.report_at(Code::ManagedSetting, &name.place, message, remedy);

@@ -4,8 +4,8 @@
 
 use crate::diag::{Code, Place, Problem, near};
 use crate::network::fabric::config_keys::{KeyMatch, Keys};
+use crate::network::managed;
 use crate::network::resolve::context::Context;
-use crate::network::resolve::pod::own;
 use crate::network::{EnvVar, FabricVersion, Role};
 use crate::yaml::{Free, FreeMap, Value};
 
@@ -80,12 +80,12 @@ impl Checker<'_> {
 
     fn entry<'v>(&mut self, path: &mut Vec<&'v str>, place: &Place, value: &'v Free) {
         let variable = self.variable(path);
-        if own::is_overridable(&variable) {
+        if managed::is_overridable(&variable) {
             self.env.retain(|made| made.name != variable);
             return;
         }
         let remedy =
-            own::remedy(&variable, &self.env).or_else(|| own::remedy_for_secret(&variable));
+            managed::remedy(&variable, &self.env).or_else(|| managed::remedy_for_secret(&variable));
         if let Some(remedy) = remedy {
             let message = format!("`{}` of {} cannot be set here", path.join("."), self.file());
             self.cx
@@ -112,7 +112,7 @@ impl Checker<'_> {
     }
 
     fn is_settable(&self, path: &[&str]) -> bool {
-        own::remedy(&self.variable(path), &self.env).is_none()
+        managed::remedy(&self.variable(path), &self.env).is_none()
     }
 
     /// The keys of a section that users may set.
@@ -143,7 +143,7 @@ impl Checker<'_> {
             format!("did you mean `{name}`?")
         } else if let Some(name) = near(word, &known) {
             let variable = self.variable(&[above, &[name]].concat());
-            let remedy = own::remedy(&variable, &self.env).unwrap_or_default();
+            let remedy = managed::remedy(&variable, &self.env).unwrap_or_default();
             format!("if you mean `{name}`, {remedy}")
         } else if let Some(elsewhere) = keys
             .named(word)
