@@ -199,13 +199,60 @@ fn patches_cannot_change_what_fabkube_relies_on() {
 }
 
 #[test]
-fn a_patch_cannot_copy_a_key_out_of_its_secret() {
-    let copy = "[{op: copy, from: /data/tls.key, path: /metadata/annotations/a}]";
-    let project = patched("{kind: Secret, name: org1-peer0-tls}", copy);
-    assert_contains!(
-        project.refusal("render -f own.yaml"),
-        "outside of the data of a Secret"
-    );
+fn a_patch_cannot_read_the_data_of_a_secret() {
+    let secret = "{apiVersion: v1, kind: Secret, metadata: {name: own}, stringData: {key: a/b/c}}";
+    for (name, operation) in [
+        ("org1-peer0-tls", "copy, from: /data/tls.key"),
+        ("own", "copy, from: /stringData/key"),
+        ("own", "move, from: /stringData/key"),
+    ] {
+        let patch = format!("[{{op: {operation}, path: /metadata/labels/a}}]");
+        let project = patched(&format!("{{kind: Secret, name: {name}}}"), &patch);
+        project.write("templates/own.yaml", secret);
+        let refusal = project.refusal("render -f own.yaml");
+        assert_contains!(refusal, "neither read nor change a Secret's data");
+        assert_lacks!(refusal, "a/b/c");
+    }
+
+    let guess = "[{op: test, path: /stringData/key, value: a/b/c}]";
+    let project = patched("{kind: Secret, name: own}", guess);
+    project.write("templates/own.yaml", secret);
+    project.refusal("render -f own.yaml");
+
+    let project = patched("{kind: Secret}", "{metadata: {labels: {team: ledger}}}");
+    project.write("templates/own.yaml", secret);
+    let patched = project.stdout("render -f own.yaml -s Secret/own");
+    assert_contains!(patched, "team: ledger");
+    assert_contains!(patched, "key: a/b/c");
+}
+
+#[test]
+fn a_patch_sets_no_variable_that_extra_env_refuses() {
+    let of_peer = |field: &str| of_pod(&format!("{{containers: [{{name: peer, {field}}}]}}"));
+    let again =
+        "[{op: add, path: /spec/template/spec/containers/0/env/-, value: {name: CORE_PEER_ID}}]";
+    for (patch, part) in [
+        (
+            of_peer("env: [{name: CORE_PEER_ADDRESSAUTODETECT, value: 'true'}]"),
+            "`CORE_PEER_ADDRESSAUTODETECT`",
+        ),
+        (
+            of_peer("env: [{name: CORE_PEER_TLS_ENABLED, $patch: delete}]"),
+            "`CORE_PEER_TLS_ENABLED`",
+        ),
+        (again.to_owned(), "`CORE_PEER_ID`"),
+        (of_peer("envFrom: [{configMapRef: {name: a}}]"), "`envFrom`"),
+        (
+            of_pod("{initContainers: [{name: couchdb, env: [{name: COUCHDB_USER, value: a}]}]}"),
+            "`COUCHDB_USER`",
+        ),
+    ] {
+        let project = patched("{kind: StatefulSet, name: org1-peer0}", &patch);
+        assert_contains!(
+            project.refusal(RENDER),
+            &format!("{part} of the StatefulSet")
+        );
+    }
 }
 
 #[test]

@@ -5,15 +5,6 @@ use crate::yaml::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// The variables that keep a node's ledger on its volume.
-const LEDGER_PATHS: [&str; 5] = [
-    "CORE_PEER_FILESYSTEMPATH",
-    "ORDERER_CONSENSUS_SNAPDIR",
-    "ORDERER_CONSENSUS_WALDIR",
-    "ORDERER_FILELEDGER_LOCATION",
-    "ORDERER_GENERAL_LEDGERTYPE",
-];
-
 /// The path of an object's pod template, if its kind has one.
 pub(super) fn template_path(object: &Value) -> Option<&'static [&'static str]> {
     match object["kind"].as_str()? {
@@ -54,22 +45,14 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     }
     for container in items(&old["spec"]["containers"]) {
         let name = container["name"].as_str().unwrap_or_default();
-        let Some(kept) = items(&new["spec"]["containers"]).find(|kept| kept["name"] == name) else {
+        if !items(&new["spec"]["containers"]).any(|kept| kept["name"] == name) {
             return Some(format!("the presence of the container `{name}`"));
-        };
-        let is_moved = |path: &&&str| !variables(container, path).eq(variables(kept, path));
-        if let Some(path) = LEDGER_PATHS.iter().find(is_moved) {
-            return Some(format!("the variable `{path}`"));
         }
     }
     items(&before["spec"]["volumeClaimTemplates"])
         .filter_map(|claim| claim["metadata"]["name"].as_str())
         .find(|claim| !keeps_mounts(claim, &old["spec"], &new["spec"]))
         .map(|claim| format!("the mount of the volume `{claim}`"))
-}
-
-fn variables<'a>(container: &'a Value, name: &'a str) -> impl Iterator<Item = &'a Value> {
-    items(&container["env"]).filter(move |variable| variable["name"] == name)
 }
 
 pub(super) fn items(list: &Value) -> impl Iterator<Item = &Value> {

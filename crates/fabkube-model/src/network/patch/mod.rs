@@ -5,6 +5,7 @@ mod limits;
 mod merge;
 mod result;
 mod target;
+mod variables;
 
 use super::PodSecurity;
 use super::kubernetes::{pod_security, structures};
@@ -12,6 +13,7 @@ use crate::diag::{Code, Place, Problem, Problems};
 use crate::input::values::PatchSettings;
 use crate::yaml::{self, Free, Spanned, Value};
 use json_patch::PatchOperation;
+use std::collections::BTreeSet;
 use target::PatchTarget;
 
 /// Kubernetes refuses larger objects.
@@ -22,6 +24,8 @@ const LARGEST_SIZE: usize = 1024 * 1024;
 pub struct Patch {
     target: PatchTarget,
     body: Body,
+    /// The variables that fabkube sets, and that neither `extraEnv` nor a patch may change.
+    own_variables: BTreeSet<String>,
     /// Whether the patch mentions `image`, so that the images in the manifests may differ from
     /// those in the model.
     pub may_set_images: bool,
@@ -38,7 +42,10 @@ enum Body {
 
 impl Patch {
     /// Parses an entry of `patches`. Fails for mistakes that do not depend on the patched object.
-    pub(super) fn new(settings: &Spanned<PatchSettings>) -> Result<Self, Problem> {
+    pub(super) fn new(
+        settings: &Spanned<PatchSettings>,
+        own_variables: BTreeSet<String>,
+    ) -> Result<Self, Problem> {
         let place = &settings.place;
         let invalid = |reason: &str, help: &str| {
             let message = format!("invalid patch: {reason}");
@@ -91,6 +98,7 @@ impl Patch {
         Ok(Self {
             target,
             body,
+            own_variables,
             may_set_images,
             place: place.clone(),
         })
@@ -104,6 +112,27 @@ impl Patch {
     /// Changes an object, or reports why it cannot. Returns the Pod Security level of the object's
     /// pods, if they need a weaker one than before.
     pub fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
+        // The patch sees a Secret as empty. Otherwise, a pull request could copy a value to where
+        // it is printed, or guess it with `test`.
+        let mut hidden = Vec::new();
+        if object["kind"] == "Secret" {
+            for field in ["data", "stringData"] {
+                if let Some(values) = object.get_mut(field) {
+                    let empty = yaml::Mapping::new().into();
+                    hidden.push((field, std::mem::replace(values, empty)));
+                }
+            }
+        }
+        let level = self.apply_to_visible(object, problems);
+        for (field, values) in hidden {
+            if let Some(place) = object.get_mut(field) {
+                *place = values;
+            }
+        }
+        level
+    }
+
+    fn apply_to_visible(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
         let kind = object["kind"].as_str().unwrap_or_default();
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let what = format!("the {kind} `{name}`");
@@ -111,7 +140,10 @@ impl Patch {
             Ok(patched) => patched,
             Err(reason) => {
                 let message = format!("the patch does not fit {what}: {reason}");
-                let help = "correct the patch, or narrow its `target`";
+                let help = match kind {
+                    "Secret" => "correct the patch; it can neither read nor change a Secret's data",
+                    _ => "correct the patch, or narrow its `target`",
+                };
                 problems.report_at(Code::InvalidPatch, &self.place, message, help);
                 return None;
             }
@@ -121,6 +153,11 @@ impl Patch {
             let help = "patches change only pod templates, Services, routes, and your own labels and \
                         annotations: narrow its `target`, or use a setting from `fabkube values`";
             problems.report_at(Code::ForbiddenPatch, &self.place, message, help);
+            return None;
+        }
+        if let Some(refused) = variables::refused(object, &patched, &self.own_variables) {
+            let message = format!("a patch cannot change {} of {what}", refused.part);
+            problems.report_at(Code::ForbiddenPatch, &self.place, message, refused.help);
             return None;
         }
         let before = std::mem::replace(object, patched);

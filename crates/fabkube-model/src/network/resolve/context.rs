@@ -14,6 +14,7 @@ use crate::network::{Addressing, FabricVersion, Period, Stage, Tls, addresses, n
 use crate::project::AddressForm;
 use crate::yaml::{FreeMap, Spanned};
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use time::Duration;
 
 /// What every step of `resolve` reads, and where it reports problems.
@@ -38,6 +39,8 @@ pub(crate) struct Context<'a> {
     pub wanted: WantedChannels<'a>,
     /// The addresses that other parties declared for their nodes.
     pub others: OtherNodes,
+    /// The variables that fabkube has set in containers so far, and that `extraEnv` cannot replace.
+    pub own_variables: RefCell<BTreeSet<String>>,
     /// All problems that have been reported so far.
     pub problems: RefCell<Problems>,
 }
@@ -69,6 +72,7 @@ impl<'a> Context<'a> {
             addressing: addressing(inputs, lock, &mut problems),
             tls: tls(inputs),
             others: OtherNodes::new(lock),
+            own_variables: RefCell::default(),
             problems: RefCell::new(problems),
         }
     }

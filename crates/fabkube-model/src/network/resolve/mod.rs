@@ -90,10 +90,11 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     Ok(network)
 }
 
+/// The user's patches. Call it after all containers have got their variables.
 fn patches(cx: &Context<'_>) -> Vec<Patch> {
     let mut patches = Vec::new();
     for settings in &cx.inputs.values.settings.patches {
-        match Patch::new(settings) {
+        match Patch::new(settings, cx.own_variables.borrow().clone()) {
             Ok(patch) => patches.push(patch),
             Err(problem) => cx.report(problem),
         }

@@ -232,6 +232,8 @@ fn data(list: &[Spanned<FreeMap>]) -> Vec<Value> {
 pub(super) fn env(cx: &Context<'_>, list: &[Spanned<EnvSettings>], base: &[EnvVar]) -> Vec<EnvVar> {
     let names = list.iter().map(|variable| variable.name.clone());
     references::check_unique(cx, "variable", names);
+    let own = base.iter().map(|variable| variable.name.clone());
+    cx.own_variables.borrow_mut().extend(own);
     let mut env = Vec::new();
     for variable in list {
         let EnvSettings {
