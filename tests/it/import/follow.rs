@@ -1,6 +1,6 @@
 //! The files of companies without fabkube, and channels that a member only follows.
 
-use crate::support::Project;
+use crate::support::{Project, without_lines};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabric_proto::common::{Block, Envelope, Payload};
 use fabric_proto::configtx::{ConfigEnvelope, ConfigGroup};
@@ -360,4 +360,30 @@ fn printed_organization_gets_into_the_channel_as_it_was_sent() {
         refused(&sender, "import sent --domain other.test"),
         "already define"
     );
+}
+
+#[test]
+fn the_lock_file_must_match_the_blocks_of_a_followed_channel() {
+    let project = following();
+    project.ok("render");
+    let lock = project.read("fabkube.lock");
+    let edits = [
+        (
+            "bft",
+            lock.replace("    members:", "    bft: true\n    members:"),
+        ),
+        ("members", without_lines(&lock, "- HarborMSP")),
+        ("newest", without_lines(&lock, "newest: ")),
+    ];
+    for (field, edited) in edits {
+        project.write("fabkube.lock", &edited);
+        let refusal = refused(&project, "render --secrets redact");
+        assert_contains!(refusal, &format!("importedChannels.trade.{field}"));
+    }
+
+    project.write("fabkube.lock", &without_lines(&lock, "- HarborMSP"));
+    let import = "import channel-artifacts/trade.block channel-artifacts/trade_config.block";
+    assert_contains!(project.refusal("render"), import);
+    project.ok(import);
+    assert_eq!(project.read("fabkube.lock"), lock);
 }

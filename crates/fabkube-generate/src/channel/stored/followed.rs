@@ -1,13 +1,13 @@
 //! The blocks of a channel that belongs to other companies: its genesis block, and the newest
 //! configuration that they have sent.
 
-use super::genesis::{BlockContent, ReceivedBlock, read_config_block, sha256};
+use super::genesis::{BlockContent, ReceivedBlock, as_created, read_config_block, sha256};
 use super::overrides::{Endpoints, TlsRoots, endpoints};
 use crate::channel::config::consensus::is_bft;
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of};
 use crate::crypto::Certificate;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
-use fabkube_model::lock::ImportedChannel;
+use fabkube_model::lock::{self, ImportedChannel};
 use fabkube_model::network::{Channel, Network};
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
@@ -131,7 +131,8 @@ pub(crate) fn stored_newest(
 
 /// Reads the newest imported block of a channel that belongs to other companies; `None` for other
 /// channels. `first` is its genesis block. Reports a missing or changed file, which also gives
-/// `None`, and a capability that the peers lack.
+/// `None`, an entry in the lock file that the blocks contradict, and a capability that the peers
+/// lack.
 pub(super) fn newest(
     channel: &Channel,
     first: &[u8],
@@ -154,6 +155,23 @@ pub(super) fn newest(
         return Ok(None);
     };
 
+    if let Some(field) = wrong_field(name, imported, first, &newest.content, store)? {
+        let message = format!(
+            "`importedChannels.{name}.{field}` in `fabkube.lock` does not match the channel's blocks"
+        );
+        let files = [channel.file().into(), newest_file(name)];
+        let mut import = "import".to_owned();
+        for file in files {
+            if store.has(&file)? {
+                import += &format!(" {}", command::quoted_path(store.path(&file).display()));
+            }
+        }
+        let help = advice!(
+            "restore `fabkube.lock` from git; or, if these blocks are the right ones, run {}",
+            command::fabkube(import)
+        );
+        problems.report_at(Code::ChangedBlock, &lock::place(), message, help);
+    }
     if let Some(capability) = newest.content.unknown_capability(network) {
         let message = format!(
             "peers of Fabric {} cannot join `{name}`, which has the capability `{capability}`",
@@ -163,6 +181,37 @@ pub(super) fn newest(
         problems.report_at(Code::UnsupportedCapability, &channel.place, message, help);
     }
     Ok(Some(newest))
+}
+
+/// The name of the first field in a channel's entry in the lock file that its blocks contradict.
+/// The Job acts on this entry, and a pull request can edit it without changing a redacted manifest.
+fn wrong_field(
+    name: &str,
+    imported: &ImportedChannel,
+    first: &[u8],
+    newest: &BlockContent,
+    store: &Store,
+) -> Result<Option<&'static str>, Stop> {
+    let unlisted = match &*imported.newest {
+        "" => store.read(&newest_file(name))?,
+        _ => None,
+    };
+    let has_unlisted = unlisted.is_some_and(|bytes| {
+        read_config_block(&bytes).is_ok_and(|block| block.channel == name && block.number > 0)
+    });
+    let entry = newest.lock_entry();
+    let fields = [
+        (
+            "block",
+            imported.block != sha256(&as_created(first.to_vec())),
+        ),
+        ("newest", has_unlisted),
+        ("members", imported.members != entry.members),
+        ("bft", imported.bft != entry.bft),
+    ];
+    Ok(fields
+        .into_iter()
+        .find_map(|(field, is_wrong)| is_wrong.then_some(field)))
 }
 
 /// Reads the orderers of all channels that belong to other companies from the store, for a command
