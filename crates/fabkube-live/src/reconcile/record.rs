@@ -33,8 +33,9 @@ pub struct Record {
     pub nodes: BTreeSet<String>,
     /// The digests of each setting and chaincode definition that do not count as somebody else's
     /// change, by setting key or `chaincode NAME`. An entry has one digest after a change, two
-    /// during it (the old one first), and none if the value's origin is unknown. A value without an
-    /// entry did not exist.
+    /// during it (the old one first), and none if the value's origin is unknown. A chaincode in a
+    /// shared channel also keeps those of reverted definitions. A value without an entry did not
+    /// exist.
     pub values: BTreeMap<String, Vec<String>>,
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,

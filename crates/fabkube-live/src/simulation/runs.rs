@@ -2,7 +2,7 @@
 
 use super::actions::Consent;
 use super::block_on;
-use super::files::key;
+use super::files::{PARTNER, key};
 use super::world::World;
 use crate::cluster;
 use crate::engine::{Driver, Objects, Run, RunEvent, StepError};
@@ -216,4 +216,33 @@ fn a_step_that_never_ends_has_a_deadline() {
     };
     let ending = world.run(Runner::Operator, Consent::Withheld, &mut Faster);
     assert!(matches!(ending, Some(Ending::Done)), "{ending:?}");
+}
+
+#[test]
+fn an_approval_is_withdrawn_although_a_later_upgrade_has_failed() {
+    let mut world = World::default();
+    world.converge();
+    world.files.has_partner = true;
+    let channel = world.channels.get_mut("one").unwrap();
+    channel.config.members.insert(PARTNER.into());
+    let edit = |world: &mut World, version| {
+        world.files.version = version;
+        world.write_sequences();
+    };
+    let approved = |world: &World| world.channels["one"].approvals[&("a".into(), 2)].clone();
+
+    edit(&mut world, 2);
+    world.run(Runner::Person, Consent::Given, &mut ());
+    assert_eq!(approved(&world).version, "2");
+
+    // The package of version 3 never gets installed, so the approval of version 2 stays.
+    edit(&mut world, 3);
+    world.build_time = Duration::from_secs(24 * 3600);
+    world.run(Runner::Person, Consent::Given, &mut ());
+    assert_eq!(approved(&world).version, "2");
+
+    edit(&mut world, 1);
+    world.build_time = Duration::ZERO;
+    world.converge();
+    assert_eq!(approved(&world).version, "1");
 }

@@ -109,9 +109,9 @@ impl<'a> Planner<'a> {
             Lifecycle::Definition if is_in_effect || awaits_init => self.complete(rollout),
             Lifecycle::Definition => self.define(rollout, out),
         };
-        if is_in_effect && !view.desired.external_msp_ids.is_empty() {
+        if !view.desired.external_msp_ids.is_empty() {
             remember_approvals(rollout, out);
-            if steps.is_empty() {
+            if is_in_effect && steps.is_empty() {
                 steps = self.withdraw(rollout);
             }
         }
@@ -484,14 +484,22 @@ impl<'a> Planner<'a> {
     }
 }
 
-/// Keeps the earlier definitions in the record until the next change, because an approval of one
-/// can be out of sight.
+/// Keeps all definitions that the files have had since the last commit in the record. An approval of
+/// any of them can still exist, even if the files have had others since, or if no peer shows it now.
 fn remember_approvals<'a>(rollout: &Rollout<'_, 'a>, out: &mut Draft<'a>) {
-    let recorded = rollout.view.recorded;
     let key = record_key(rollout.chaincode);
-    let latest = recorded.and_then(|record| record.values.get(&key)?.first());
-    if latest == Some(&definition_digest(&rollout.chaincode.definition)) {
-        out.record.keep(recorded, key);
+    let recorded = rollout.view.recorded;
+    let (Some(earlier), Some(known), Some(committed)) = (
+        recorded.and_then(|record| record.values.get(&key)),
+        out.record.values.get_mut(&key),
+        &rollout.found.committed,
+    ) else {
+        return;
+    };
+    if earlier.first() == Some(&definition_digest(&committed.content)) {
+        // The order stays, so that an unchanged record is not written again.
+        known.retain(|digest| !earlier.contains(digest));
+        known.splice(0..0, earlier.iter().cloned());
     }
 }
 
