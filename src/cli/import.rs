@@ -18,8 +18,8 @@ pub(super) struct Args {
     /// The domain of the organization in a JSON file, such as `acme.example.com`
     #[arg(long)]
     domain: Option<String>,
-    /// Accept new CAs, administrators or addresses of a known organization or channel, or a genesis
-    /// block that differs from your files; repeatable
+    /// Accept new CAs, administrators, NodeOUs or addresses of a known organization or channel, or
+    /// a genesis block that differs from your files; repeatable
     #[arg(long, value_name = "FINGERPRINT")]
     trust: Vec<String>,
 }
@@ -31,6 +31,7 @@ impl Args {
             generated,
             entries,
             is_exposed,
+            edit_to_follow,
         } = project.reported(|problems| {
             let files = self.read_files(project, problems)?;
             commands::import(
@@ -44,16 +45,17 @@ impl Args {
         import.messages.iter().for_each(report::line);
         report::generated(Path::new(""), &generated);
         let mut next = Vec::new();
-        if !is_exposed && import.unlisted_channels().next().is_some() {
+        if !is_exposed && edit_to_follow.is_some() {
             next.push(advice!(
                 "if companies outside your cluster need your endorsements, expose your peers in \
                  values.yaml (`fabkube explain exposure`)"
             ));
         }
-        for name in import.unlisted_channels() {
+        if let Some(edit) = edit_to_follow {
+            let names: Vec<_> = import.unlisted_channels().map(String::as_str).collect();
             next.push(advice!(
-                "to follow `{name}` with your peers, write `network: {{channels: [{name}]}}` in \
-                 network.yaml, and run {}",
+                "to follow `{}` with your peers, {edit} in network.yaml, and run {}",
+                names.join("` and `"),
                 command::apply()
             ));
         }

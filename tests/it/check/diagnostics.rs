@@ -12,6 +12,8 @@ use std::path::{Path, PathBuf};
 const ELSEWHERE: &[(Code, &str)] = &[
     (Code::UnknownFollowedMember, "needs an imported block"),
     (Code::DisputedOrderer, "needs the blocks of two channels"),
+    (Code::SameOrdererAddress, "needs an imported block"),
+    (Code::UnusedImport, "needs the certificates of a partner"),
     (Code::CanEnrollAgain, "needs a certificate from another CA"),
     (Code::CannotAdopt, "needs a certificate from another CA"),
     (Code::ReplacedKey, "needs a copy of a replaced key"),

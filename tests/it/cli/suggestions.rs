@@ -21,6 +21,7 @@ const LITERAL: &[(&str, &str)] = &[
     ("cli/live/apply/proposals.rs", "fabkube channel sign"),
     ("deploy/proposals.rs", "fabkube apply`"),
     ("ledger/disagreement.rs", "fabkube status`"),
+    ("party/first_blocks.rs", "fabkube export"),
     ("party/import.rs", "fabkube export"),
     ("party/organization.rs", "fabkube export`"),
     ("party/trust.rs", "fabkube export`"),

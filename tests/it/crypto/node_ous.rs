@@ -160,5 +160,5 @@ fn other_parties_import_the_new_msp() {
     assert_eq!(msp(&mill), msp(&harbor));
     // The older file would bring back the listed administrators.
     let said = mill.refusal("import old.yaml");
-    assert_contains!(said, "FK0915");
+    assert_contains!(said, "FK0917");
 }

@@ -12,14 +12,14 @@ use sha2::{Digest, Sha256};
 const FIRST: &str = "first.harbor.test:7050";
 const SECOND: &str = "second.harbor.test:7050";
 
-fn mill() -> Project {
+pub(super) fn mill() -> Project {
     let project = Project::empty();
     project.ok("init --join --org Mill --peers 1 --database leveldb");
     project
 }
 
 /// The genesis block of another company's channel, with one orderer.
-fn genesis(channel: &str, orderer: &str) -> Vec<u8> {
+pub(super) fn genesis(channel: &str, orderer: &str) -> Vec<u8> {
     let project = Project::empty();
     project.ok(&format!(
         "init --org Harbor --channel {channel} --peers 1 --orderers 1"
@@ -30,7 +30,7 @@ fn genesis(channel: &str, orderer: &str) -> Vec<u8> {
 }
 
 /// The same configuration with another orderer, as the block with this number.
-fn with_orderer(bytes: &[u8], number: u64, orderer: &str) -> Vec<u8> {
+pub(super) fn with_orderer(bytes: &[u8], number: u64, orderer: &str) -> Vec<u8> {
     edited(bytes, number, |root| {
         let addresses = OrdererAddresses {
             addresses: vec![orderer.to_owned()],
@@ -79,13 +79,13 @@ fn edited(bytes: &[u8], number: u64, change: impl FnOnce(&mut ConfigGroup)) -> V
 }
 
 /// Writes a file, and returns the command that imports it with the fingerprint from `sha256sum`.
-fn send(project: &Project, bytes: &[u8]) -> String {
+pub(super) fn send(project: &Project, bytes: &[u8]) -> String {
     std::fs::write(project.join("sent"), bytes).unwrap();
     format!("import sent --trust {:x}", Sha256::digest(bytes))
 }
 
 #[track_caller]
-fn refused(project: &Project, command: &str) -> String {
+pub(super) fn refused(project: &Project, command: &str) -> String {
     let before = project.tree("");
     let refusal = project.refusal(command);
     assert!(before == project.tree(""), "{refusal}");
@@ -198,17 +198,12 @@ fn block_cannot_replace_or_redirect_our_own_channel() {
     project.ok("channel genesis");
     let ours = crate::support::block::addresses_in(&project, "channel-artifacts/ours.block");
     let orderer = ours.iter().find(|one| one.contains("orderer")).unwrap();
-    // The other company must have other MSP IDs.
-    let other = edited(&genesis("evil", orderer), 0, |root| {
-        let application = root.at(&["Application"]).unwrap().groups.clone();
-        let (_, harbor) = application.first_key_value().unwrap();
-        for org in root.at_mut(&["Orderer"]).unwrap().groups.values_mut() {
-            org.values
-                .insert("MSP".into(), harbor.values["MSP"].clone());
-        }
-    });
-    project.ok(&send(&project, &other));
-    project.ok(&send(&project, &with_orderer(&other, 1, "evil.test:7050")));
+    let other = genesis("evil", orderer);
+    assert_contains!(refused(&project, &send(&project, &other)), "FK1106");
+
+    std::fs::write(project.join("first"), &other).unwrap();
+    let newer = send(&project, &with_orderer(&other, 1, "evil.test:7050"));
+    project.ok(&format!("{newer} first"));
     project.write("network.yaml", "network: {channels: [evil, ours]}");
     assert_eq!(overrides(&project), [""; 0]);
 }

@@ -2,4 +2,6 @@
 
 mod follow;
 pub mod parties;
+mod own_network;
+mod replace;
 mod trust;

@@ -156,7 +156,7 @@ fn import_rejects_invalid_exports() {
     mill.write("second.yaml", &other);
     let refused = mill.refusal("import second.yaml");
     assert_contains!(refused, "a different `trade.block`");
-    assert_contains!(refused, "a different `ordererOrganizations/");
+    assert_contains!(refused, "to the known organization `HarborMSP`");
     // An export with only a block, which has different certificates for an org imported earlier.
     std::fs::remove_file(mill.join("channel-artifacts/trade.block")).unwrap();
     let (begin, _) = other.split_once("organizations:").unwrap();

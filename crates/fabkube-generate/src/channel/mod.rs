@@ -49,6 +49,7 @@ pub(crate) use stored::genesis::{
 pub(crate) use stored::history::{History, history, stored_system_channel};
 pub(crate) use stored::migration::{check_migration, migrations};
 pub(crate) use stored::overrides::OrdererHistory;
+pub(crate) use stored::ownership::SAME_ID;
 pub use update::changes::{ConfigChange, between};
 pub use update::compute::{ChannelUpdate, Form};
 pub use update::current::{ConsensusState, RunningConfig};

@@ -7,10 +7,12 @@ use crate::pipeline::save::lock_file;
 use crate::pipeline::{BuildOptions, generate, load};
 use fabkube_model::diag::{Place, Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
+use fabkube_model::input::Inputs;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::Stage;
+use fabkube_model::network::{CreatedBy, Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
+use fabkube_model::yaml;
 use std::collections::BTreeMap;
 
 /// Builds the export that other members need about the project's orgs, or about one org. Generates
@@ -44,6 +46,9 @@ pub struct Imported {
     pub entries: String,
     /// Whether companies outside the cluster can reach any of the project's nodes.
     pub is_exposed: bool,
+    /// The edit of network.yaml that follows the imported channels that it does not list; `None` if
+    /// there are no such channels.
+    pub edit_to_follow: Option<String>,
 }
 
 /// Checks and stores the files of other members, and records them in the lock file. Imports nothing
@@ -115,9 +120,45 @@ pub fn import(
     }
     let is_exposed = before.nodes().any(|node| node.exposure.is_some());
     Ok(Imported {
+        edit_to_follow: edit_to_follow(&import, &inputs, &before),
         import,
         generated,
         entries,
         is_exposed,
+    })
+}
+
+/// Describes how to list the imported channels in network.yaml. A list replaces the channels that
+/// come from the profiles, so a new one must contain those too.
+fn edit_to_follow(import: &Import, inputs: &Inputs, network: &Network) -> Option<String> {
+    // YAML would read some names, such as `null` and `on`, as other types.
+    let text = |name: &str| yaml::to_text(&name.into()).trim_end().to_owned();
+    let new: Vec<_> = import.unlisted_channels().map(|name| text(name)).collect();
+    if new.is_empty() {
+        return None;
+    }
+    let section = inputs.network.as_ref().map(|file| &file.content.network);
+    if section.is_some_and(|section| !section.channels.is_empty()) {
+        return Some(format!("add `{}` to `channels`", new.join("` and `")));
+    }
+
+    let mut settings = Vec::new();
+    let mut entries = Vec::new();
+    for channel in &network.channels {
+        let profile = serde_json::Value::from(channel.profile.as_str());
+        if channel.created_by != CreatedBy::SystemBlock {
+            entries.push(format!(
+                "{{name: {}, profile: {profile}}}",
+                text(&channel.name)
+            ));
+        } else if section.is_none_or(|section| section.genesis_profile.is_none()) {
+            settings.push(format!("genesisProfile: {profile}"));
+        }
+    }
+    entries.extend(new);
+    settings.push(format!("channels: [{}]", entries.join(", ")));
+    Some(match section {
+        Some(_) => format!("write `{}` under `network`", settings.join("` and `")),
+        None => format!("write `network: {{{}}}`", settings.join(", ")),
     })
 }

@@ -21,9 +21,7 @@ pub use rotate::{
     CertificateHolder, NewAuthorities, NewAuthority, NewKeys, RenewalSelection, Renewed,
     ReplacedKeys, Revoked,
 };
-pub(crate) use rotate::{
-    newer_of_holder, newer_renewal, renew, retire_admincerts, revoke, take_renewed,
-};
+pub(crate) use rotate::{newer_of_holder, newer_renewal, renew, replace_keeping_copies, revoke};
 pub use store::ca_rotation::stage_in_cluster;
 pub use store::check::check_of_others;
 pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
@@ -32,7 +30,7 @@ pub(crate) use store::check::gitignore::warn_of_keys_among;
 pub(crate) use store::check::orphans::note_orphans;
 pub(crate) use store::inventory::list_certificates;
 pub use store::inventory::{CertificateEntry, EntryRole};
-pub(crate) use store::layout::{ignore_existing_keys, tls_root, user_dir};
+pub(crate) use store::layout::{ignore_existing_keys, is_kept, tls_root, user_dir};
 pub use store::match_keys::open_keys;
 pub(crate) use store::material::tls_chains::{TlsChains, stored_tls_chains};
 pub(crate) use store::material::{

@@ -111,7 +111,7 @@ impl SentBlock {
     /// theirs.
     fn check_own_orgs(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
         let own = &local.network.orgs;
-        let mut content = self.received.content.clone();
+        let mut content = first_blocks::without_namesakes(&self.received.content, local)?;
         content
             .orgs
             .retain(|org| own.iter().any(|own| own.msp_id == org.msp_id));
@@ -233,6 +233,14 @@ impl Channels {
             blocks.newest = block.received.clone();
             changed.insert(name.clone(), blocks);
             places.insert(name.clone(), block.place);
+        }
+
+        for (name, Blocks { newest, .. }) in &changed {
+            if first_blocks::is_followable(&newest.content, local)?
+                && let Some(problem) = newest.content.check_addresses(local.network)
+            {
+                problems.push(problem.at_all(places.get(name).cloned()));
+            }
         }
 
         // A channel that network.yaml no longer lists cannot cause a conflict.

@@ -3,12 +3,15 @@
 
 use super::import::LocalState;
 use super::organization::Organization;
-use super::{PartyChannel, trust};
+use super::{PartyChannel, folder, trust};
 use crate::channel::{self, BlockContent};
+use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
+use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// Reads a genesis block from an export. If it is invalid, or belongs to another channel than the
 /// named one, reports that and returns `None`.
@@ -64,7 +67,55 @@ pub(super) fn other_than_locked(first: &BlockContent, place: &Place) -> Problem 
         )
 }
 
-/// Returns a problem for each CA or TLS CA of an organization that differs between a block and the
+/// The problem of a genesis block whose `file` already has another one.
+pub(super) fn other_than_stored(file: &Path) -> Problem {
+    let message = format!("a different `{}` already exists", file.display());
+    Problem::new(Code::ImportConflict, message).help(advice!(
+        "find out which block is right; if it is the imported one, and your network has never run, \
+         give up all your blocks with {}, and import again. If two companies run the same channel, \
+         one of them must give it up (`fabkube explain parties`). If two different channels have \
+         the same name, ask the sender to export only the shared channel: `fabkube export \
+         --channel NAME`",
+        command::fabkube("crypto generate --new-network")
+    ))
+}
+
+/// Whether no profile of ours defines a block's channel, so that we can only follow it.
+fn is_of_others(block: &BlockContent, local: LocalState<'_>) -> bool {
+    let known = local.network.channel(&block.channel);
+    known.is_none_or(|known| known.followed.is_some())
+}
+
+/// Whether a block belongs to other companies, and none of our orgs orders for it. Otherwise, its
+/// channel has a profile, or needs one.
+pub(super) fn is_followable(block: &BlockContent, local: LocalState<'_>) -> Result<bool, Stop> {
+    for org in &local.network.orgs {
+        let msp = MspFolder::read_unchecked(local.keys, &org.dir().join("msp"))?;
+        if block.is_ordered_by(org, &msp, &[]) {
+            return Ok(false);
+        }
+    }
+    Ok(is_of_others(block, local))
+}
+
+/// A block to compare with the organizations that we know. If its orderers only have the MSP ID of
+/// ours, such as `OrdererMSP`, they get another one.
+pub(super) fn without_namesakes(
+    block: &BlockContent,
+    local: LocalState<'_>,
+) -> Result<BlockContent, Stop> {
+    let mut block = block.clone();
+    if is_followable(&block, local)? {
+        for id in local.network.orgs.iter().map(|org| &org.msp_id) {
+            if block.may_share(id, local.network) {
+                block.disown(id);
+            }
+        }
+    }
+    Ok(block)
+}
+
+/// Returns a problem for each organization whose CAs or TLS CAs differ between a block and the
 /// MSP folders that this party knows.
 pub(super) fn check_roots(
     first: &BlockContent,
@@ -80,20 +131,25 @@ pub(super) fn check_roots(
     for org in &first.orgs {
         // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
         let same = imported.iter().filter(|other| other.msp_id == org.msp_id);
-        let former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
-        for kind in trust::known_msp_folders(&org.msp_id, local, imported)?
+        let mut former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
+        former.extend(folder::former_cas(&org.msp_id, local, imported)?);
+        if let Some(kind) = trust::known_msp_folders(&org.msp_id, local, imported)?
             .iter()
             .flat_map(|known| org.mismatched_ca_kinds(known, &former))
+            .next()
         {
             let message = format!(
                 "the {which} block of channel `{}` contains another {kind} for `{}` than your \
                  files",
                 first.channel, org.msp_id
             );
-            found.push(Problem::new(Code::BlockWithOtherCas, message).help(
-                "the block belongs to another network, or somebody has changed it: ask the \
-                 company that created the channel, for example by phone",
-            ));
+            let mut help = "the block belongs to another network, or somebody has changed it: ask \
+                            the company that created the channel, for example by phone"
+                .to_owned();
+            if is_of_others(first, local) {
+                help = format!("{}; otherwise, {help}", channel::SAME_ID);
+            }
+            found.push(Problem::new(Code::BlockWithOtherCas, message).help(help));
         }
     }
     Ok(found)

@@ -1,22 +1,21 @@
-//! Saves the certificates and genesis blocks from the files of other parties. Existing files are
-//! never overwritten; conflicts are errors.
+//! Saves the certificates and genesis blocks from the files of other parties. An organization
+//! replaces its earlier certificates, but a genesis block is never replaced.
 
 use super::blocks::{Channels, SentBlock};
+use super::folder::Folder;
 use super::organization::{self, Organization};
 use super::{ImportedFile, KIND, VERSION, configtx, first_blocks, other_nodes, printed_org, trust};
 use crate::channel;
-use crate::crypto;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, alike_msp_ids};
-use fabkube_model::fs::{FileMode, NewFile};
+use fabkube_model::fs::FileMode;
+use fabkube_model::guard;
 use fabkube_model::input::{STRICT, given};
 use fabkube_model::lock::{self, ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
 use fabkube_model::store::Store;
-use fabkube_model::words::count;
 use fabkube_model::yaml::{self, Dialect, Spanned};
-use fabkube_model::{advice, command, guard};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -55,8 +54,9 @@ pub struct Import {
     organizations: Vec<Spanned<Organization>>,
     /// Lines for the user: what each file makes this party trust, and what the import changes.
     pub messages: Vec<String>,
-    keys: New,
-    blocks: New,
+    folders: Vec<Folder>,
+    /// The imported genesis blocks, by their files in the store.
+    blocks: BTreeMap<PathBuf, Vec<u8>>,
     /// The lock file's entry for each imported genesis block, by channel name.
     begun: BTreeMap<String, ChannelLock>,
     /// The imported channels that this import adds or changes.
@@ -121,7 +121,7 @@ impl Import {
     }
 
     /// Adds certificates and blocks to their stores, and returns the paths of the new files.
-    /// Renewed certificates replace the old ones, which are kept.
+    /// Certificates that are replaced or removed are kept as copies.
     pub fn store(&mut self, keys: &Store, blocks: &Store) -> Result<Vec<String>, Stop> {
         let mut made = Vec::new();
         if !self.blocks.is_empty() || self.channels.has_newer_blocks() {
@@ -129,45 +129,17 @@ impl Import {
             // folder is read-only.
             blocks.dir().try_writing()?;
         }
-        for (dir, files) in &self.keys {
-            // NodeOUs define the administrators now, see `check_together`.
-            let lists_admins = files.keys().any(|path| path.starts_with("msp/admincerts"));
-            if keys.has(&dir.join("msp/admincerts"))? && !lists_admins {
-                crypto::retire_admincerts(keys, dir)?;
+        for folder in &self.folders {
+            self.messages.extend(folder.store(keys, &mut made)?);
+        }
+        keys.sync_to_disk()?;
+        for (file, bytes) in &self.blocks {
+            if !blocks.has(file)? {
+                blocks.add(file, bytes, FileMode::Public)?;
+                made.push(blocks.path(file).display().to_string());
             }
         }
-        for (store, new) in [(keys, &self.keys), (blocks, &self.blocks)] {
-            for (dir, files) in new {
-                let mut lacking = Vec::new();
-                let mut renewed = Vec::new();
-                for (path, bytes) in files {
-                    match store.read(&dir.join(path))? {
-                        Some(known) if known == *bytes => {}
-                        Some(_) => renewed.push((path.as_path(), bytes.as_slice())),
-                        None => {
-                            made.push(store.path(&dir.join(path)).display().to_string());
-                            lacking.push(NewFile {
-                                path,
-                                bytes,
-                                mode: FileMode::Public,
-                            });
-                        }
-                    }
-                }
-                store.add_all(dir, &lacking)?;
-                if !renewed.is_empty() {
-                    let kept = crypto::take_renewed(store, dir, &renewed)?;
-                    let renewed = count(renewed.len(), "certificate");
-                    let kept = store.path(&kept);
-                    self.messages.push(format!(
-                        "renewed {renewed} of `{}`; the old files are in `{}`",
-                        dir.display(),
-                        kept.display()
-                    ));
-                }
-            }
-            store.sync_to_disk()?;
-        }
+        blocks.sync_to_disk()?;
         made.extend(self.channels.store(blocks)?);
         Ok(made)
     }
@@ -273,6 +245,7 @@ pub fn read(
         let (first, place) = (&block.received.content, &block.place);
         let ids = first.orgs.iter().map(|org| org.msp_id.as_str());
         let mut found = alike_msp_ids(ids, known_ids.iter().copied());
+        let first = &first_blocks::without_namesakes(first, local)?;
         found.extend(first_blocks::check_members(first, local));
         problems.extend(found.into_iter().map(|problem| problem.at(place)));
         let found = import.check_trust(block, local)?;
@@ -285,8 +258,8 @@ pub fn read(
 impl Import {
     /// Compares the CAs and administrators in a new block with those that this party knows.
     fn check_trust(&self, block: &SentBlock, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
-        let first = &block.received.content;
         let organizations = &self.organizations;
+        let first = &first_blocks::without_namesakes(&block.received.content, local)?;
         // Members may have replaced their CAs since this party has accepted the block.
         let known = local.lock.channels.get(&first.channel);
         let new = match self.begun.get(&first.channel) {
@@ -315,43 +288,32 @@ impl Import {
             problems.push(problem);
             return Ok(());
         }
-        organization::check_together(&organization, local.network, local.keys, problems)?;
         trust::check_organization(&organization, local, &self.organizations, problems)?;
         self.messages.extend(trust::describe(&organization));
         let dir = organization.dir();
-        for (path, text) in &organization.files {
-            // Revocations add up, so a list never replaces another one.
-            let is_other_list = path.starts_with("msp/crls/")
-                && local
-                    .keys
-                    .read(&dir.join(path))?
-                    .is_some_and(|stored| stored != text.as_bytes());
-            let renamed = is_other_list.then(|| {
-                let digest = &channel::sha256(text.as_bytes())[7..15];
-                path.replacen("crls/", &format!("crls/{digest}-"), 1)
-            });
-            let has_holder = path.starts_with("orderers/") || path.starts_with("msp/admincerts/");
-            let later = if has_holder || !organization.former_cas.is_empty() {
-                crypto::newer_of_holder
+        if let Some(same) = self.organizations.iter().find(|other| other.dir() == dir) {
+            let what = if same.nodes == organization.nodes {
+                "certificates"
             } else {
-                crypto::newer_renewal
+                "addresses"
             };
-            let file = Received {
-                dir: &dir,
-                path: renamed.as_ref().unwrap_or(path),
-                bytes: text.as_bytes(),
-                place: &organization.place,
-            };
-            add(&mut self.keys, file, later, local.keys, problems)?;
-        }
-        let same = self.organizations.iter().find(|other| other.dir() == dir);
-        if same.is_some_and(|other| other.nodes != organization.nodes) {
-            let message = format!(
-                "two files contain different addresses for the nodes of `{}`",
-                organization.name
-            );
-            let help = "import only the newer file";
-            problems.report_at(Code::InvalidImport, &organization.place, message, help);
+            if (&same.msp_id, &same.nodes, &same.files)
+                != (
+                    &organization.msp_id,
+                    &organization.nodes,
+                    &organization.files,
+                )
+            {
+                let domain = &organization.domain;
+                let message = format!("two files contain different {what} for `{domain}`");
+                let help = "import only the newer file; if they describe different organizations, \
+                            import each with its own domain";
+                problems.report_at(Code::InvalidImport, &organization.place, message, help);
+            }
+        } else {
+            let folder = Folder::plan(&organization, local, problems)?;
+            self.messages.extend(folder.changes(&organization.msp_id));
+            self.folders.push(folder);
         }
         self.organizations.push(organization);
         Ok(())
@@ -379,19 +341,13 @@ impl Import {
             return Ok(());
         }
         // The genesis block of a channel never changes, not even for renewed certificates.
-        let received = Received {
-            dir: Path::new(""),
-            path: &file,
-            bytes,
-            place,
-        };
-        add(
-            &mut self.blocks,
-            received,
-            |_, _| None,
-            local.blocks,
-            problems,
-        )?;
+        let file = PathBuf::from(file);
+        let stored = local.blocks.read(&file)?;
+        let earlier = self.blocks.insert(file.clone(), bytes.clone());
+        if earlier.iter().chain(&stored).any(|known| known != bytes) {
+            let problem = first_blocks::other_than_stored(&file).at(&local.blocks.place(&file));
+            problems.push(problem.at(place));
+        }
         let hash = channel::sha256(bytes);
         let locked = local.lock.channels.get(name);
         let block = ChannelLock {
@@ -400,19 +356,13 @@ impl Import {
                 && locked.is_none_or(|locked| locked.unchecked || locked.block != hash),
             block: hash,
         };
-        if locked.is_some_and(|locked| locked.block != block.block)
-            && local.blocks.read(Path::new(&file))?.is_none()
-        {
+        if locked.is_some_and(|locked| locked.block != block.block) && stored.is_none() {
             problems.push(first_blocks::other_than_locked(first, place));
         }
         self.begun.insert(name.clone(), block);
         Ok(())
     }
 }
-
-/// The content of the files to add, by folder and then by path within it. The files of an org are
-/// added together or not at all.
-type New = BTreeMap<PathBuf, BTreeMap<PathBuf, Vec<u8>>>;
 
 /// What a file contains.
 enum Content {
@@ -490,59 +440,4 @@ fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<Impor
         return None;
     }
     Some(read)
-}
-
-/// A file that another party sent, with its path in the store: `path` below `dir`.
-#[derive(Clone, Copy)]
-struct Received<'a> {
-    dir: &'a Path,
-    path: &'a str,
-    bytes: &'a [u8],
-    place: &'a Place,
-}
-
-/// Adds a file. Reports a different one with the same path, here or in the import, unless `later`
-/// can choose between the two.
-fn add(
-    new: &mut New,
-    received: Received<'_>,
-    later: impl for<'a> Fn(&'a [u8], &'a [u8]) -> Option<&'a [u8]>,
-    store: &Store,
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    let Received { bytes, place, .. } = received;
-    let files = new.entry(received.dir.to_path_buf()).or_default();
-    let path = PathBuf::from(received.path);
-    let file = received.dir.join(&path);
-    let known = match files.get(&path) {
-        Some(known) => Some(known.clone()),
-        None => store.read(&file)?,
-    };
-    let known = known.filter(|known| known != bytes);
-    if let Some(latest) = known.as_ref().and_then(|known| later(known, bytes)) {
-        files.insert(path, latest.to_vec());
-        return Ok(());
-    }
-    if known.is_some() {
-        let message = format!("a different `{}` already exists", file.display());
-        let help = if file.extension().is_some_and(|end| end == "block") {
-            advice!(
-                "find out which block is right; if it is the imported one, and your network has \
-                 never run, give up all your blocks with {}, and import again. If two companies \
-                 run the same channel, one of them must give it up (`fabkube explain parties`). \
-                 If two different channels have the same name, ask the sender to export only the \
-                 shared channel: `fabkube export --channel NAME`",
-                command::fabkube("crypto generate --new-network")
-            )
-        } else {
-            advice!(
-                "find out which file is right; if it is the imported one, move yours away, and \
-                 import again"
-            )
-        };
-        let places = [&store.place(&file), place];
-        problems.report_at_both(Code::ImportConflict, places, message, help);
-    }
-    files.insert(path, bytes.to_vec());
-    Ok(())
 }

@@ -6,6 +6,7 @@ mod blocks;
 mod configtx;
 mod external_access;
 mod first_blocks;
+mod folder;
 mod import;
 mod organization;
 mod other_nodes;

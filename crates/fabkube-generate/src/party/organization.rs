@@ -1,10 +1,9 @@
 //! The description of an organization in a party's file, and its checks.
 
 use crate::crypto::{self, MspFolder};
-use fabkube_model::diag::{Code, Problem, Problems, Stop};
+use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::ExternalNodeLock;
 use fabkube_model::network::{HostPort, Network, OrgKind, Policy, Role};
-use fabkube_model::store::Store;
 use fabkube_model::yaml::Spanned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -70,6 +69,11 @@ impl Organization {
     pub(super) fn dir(&self) -> PathBuf {
         let kind = self.kind().unwrap_or(OrgKind::Peer);
         kind.dir(&self.domain)
+    }
+
+    /// Whether an `MSPDir` of configtx.yaml is the folder that an import of this organization writes.
+    pub(super) fn has_msp_dir(&self, msp_dir: &Path) -> bool {
+        msp_dir.ends_with(self.dir().join("msp"))
     }
 
     /// The first value that `export` never writes, and that is unsafe to use.
@@ -156,43 +160,14 @@ pub(super) fn check(
         );
         return Err(refusal(message).help(
             "if you run this organization, do not import the file; if another company runs it, \
-             remove it from crypto-config.yaml",
+             remove it from crypto-config.yaml; if these are two organizations, they cannot share \
+             a channel, so ask the sender to leave this one out with `export --org NAME`",
         ));
     }
     crypto::check_of_others(&organization.files, network.fabric_version).map_err(|reason| {
         let message = format!("the organization `{name}` cannot be imported: {reason}");
         refusal(message).help(ASK_AGAIN)
     })
-}
-
-/// Reports an MSP that is only invalid together with the files that exist here, because its folder
-/// will contain both.
-pub(super) fn check_together(
-    organization: &Spanned<Organization>,
-    network: &Network,
-    keys: &Store,
-    problems: &mut Problems,
-) -> Result<(), Stop> {
-    let msp = organization.dir().join("msp");
-    let mut files = super::files(&MspFolder::read_unchecked(keys, &msp)?);
-    // If NodeOUs define the administrators now, the import removes the old ones.
-    let is_listed = |path: &String| path.starts_with("msp/admincerts/");
-    let lists_admins = organization.files.keys().any(is_listed);
-    files.retain(|path, _| lists_admins || !is_listed(path));
-    files.extend(organization.files.clone());
-    if files.len() > organization.files.len()
-        && let Err(reason) = crypto::check_of_others(&files, network.fabric_version)
-    {
-        let message = format!(
-            "the certificates of `{}` do not match those that are already in the folder: {reason}",
-            organization.name
-        );
-        let help = "if the organization has replaced certificates, move the old ones out of the \
-                    folder, and import the file again";
-        let places = [&organization.place, &keys.place(&msp)];
-        problems.report_at_both(Code::ImportConflict, places, message, help);
-    }
-    Ok(())
 }
 
 /// Whether a word is safe as an ID, a host or the name of a node, which become parts of paths and

@@ -1,13 +1,13 @@
 //! What an import makes this party trust. Anybody can write an export, so more trust in a known
 //! organization needs consent.
 
+use super::folder::external_members;
 use super::import::LocalState;
 use super::organization::Organization;
 use crate::channel::BlockContent;
 use crate::crypto::{MspFolder, Trusted};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock;
-use fabkube_model::network::OrgKind;
 use fabkube_model::yaml::Spanned;
 
 /// The MSP folders that this party has for an MSP ID: of its own orgs, of those in configtx.yaml,
@@ -26,9 +26,8 @@ pub(super) fn known_msp_folders(
         let dir = org.dir().join("msp");
         all.push(MspFolder::read_unchecked(local.keys, &dir)?);
     }
-    let members = [OrgKind::Orderer, OrgKind::Peer]
-        .into_iter()
-        .flat_map(|kind| local.network.external_members(kind));
+    let is_replaced = |dir| imported.iter().any(|org| org.has_msp_dir(dir));
+    let members = external_members(local.network).filter(|(_, dir)| !is_replaced(*dir));
     for (_, dir) in members.filter(|(member, _)| member.msp_id == msp_id) {
         all.push(MspFolder::elsewhere(dir, &mut Problems::new())?);
     }
@@ -36,7 +35,7 @@ pub(super) fn known_msp_folders(
     Ok(all)
 }
 
-/// Reports new CAs, administrators and addresses of an organization that this party knows, or that
+/// Reports new CAs, administrators, NodeOUs and addresses of an organization that this party knows, or that
 /// an `earlier` file describes.
 pub(super) fn check_organization(
     organization: &Spanned<Organization>,
@@ -48,9 +47,7 @@ pub(super) fn check_organization(
     let new = organization.msp();
     let mut folders = known_msp_folders(&organization.msp_id, local, earlier)?;
     folders.push(MspFolder::read_unchecked(local.keys, &dir.join("msp"))?);
-    for other in earlier.iter().filter(|other| other.dir() == dir) {
-        folders.push(other.msp());
-    }
+    folders.dedup();
 
     let name = &organization.msp_id;
     let mut ask = |added: &Trusted, message: String| {
@@ -70,13 +67,21 @@ pub(super) fn check_organization(
     let locked = local.lock.external_nodes.get(&lock::key(&dir));
     let has_new_addresses = locked != Some(&organization.addresses());
     for known in folders.iter().filter(|folder| !folder.cacerts.is_empty()) {
-        let mut additions = new.trusted_beyond(known);
-        if known.config.is_none() {
-            additions.extend(node_ous(&new));
-        }
+        let additions = new.trusted_beyond(known);
         for added in additions {
             let message = format!("this file adds the {added} to the known organization `{name}`");
             ask(&added, message);
+        }
+        if new.config != known.config && !new.has_units_of(known) {
+            // The fingerprint must be one that the sender's `export` prints.
+            let changed = node_ous(&new).or_else(|| new.trusted().into_iter().next());
+            let message = format!(
+                "this file changes the NodeOUs of the known organization `{name}`, which decide \
+                 who its administrators are"
+            );
+            if let Some(changed) = changed {
+                ask(&changed, message);
+            }
         }
         if has_new_addresses && let Some(added) = addresses(organization) {
             let lines = address_lines(organization);
@@ -146,7 +151,7 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
 }
 
 /// The `config.yaml` of an MSP, which decides who is an administrator.
-fn node_ous(msp: &MspFolder) -> Option<Trusted> {
+pub(super) fn node_ous(msp: &MspFolder) -> Option<Trusted> {
     let config = msp.config.as_ref()?;
     Some(Trusted::file("NodeOUs in", "msp/config.yaml", config))
 }

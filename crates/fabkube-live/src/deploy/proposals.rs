@@ -121,8 +121,14 @@ pub(super) async fn sign(
     };
     fs::named::write(&file, &proposal.to_envelope(), FileMode::Public).map_err(Stop::from)?;
     let missing: BTreeSet<_> = missing.into_iter().map(str::to_owned).collect();
+    let mut own_missing = &missing & &target.live.limits.signers;
+    // The orderers of a followed channel can have the MSP ID of ours.
+    let mut channels = target.live.desired.channels.iter();
+    if let Some(channel) = channels.find(|channel| channel.name == proposal.channel) {
+        own_missing.retain(|id| !channel.external_msp_ids.contains(id));
+    }
     Ok(Some(WaitingProposal {
-        own_missing: &missing & &target.live.limits.signers,
+        own_missing,
         missing,
         changes: review.changes,
         file: file.to_path_buf(),

@@ -369,6 +369,22 @@ impl Network {
                 .any(|alias| alias.hostnames.iter().any(|name| name == host))
     }
 
+    /// The node that our pods reach when they dial an address; `None` if it leads elsewhere.
+    pub fn node_at(&self, address: &HostPort) -> Option<&Node> {
+        let host = addresses::plain(&address.host);
+        self.nodes().find(|node| {
+            let exposure = node.exposure.as_ref();
+            // Several companies can share an external host, with different ports.
+            match exposure.and_then(|exposure| exposure.address(Listener::Grpc)) {
+                Some(external) if external.host == host => external.port == address.port,
+                _ => {
+                    self.is_service_name(node, &host)
+                        || node.dialled.contains(&host) && !node.is_external_host(&host)
+                }
+            }
+        })
+    }
+
     /// Whether any channel has an organization with this MSP ID.
     pub fn has_member(&self, msp_id: &str) -> bool {
         self.members().any(|member| member.msp_id == msp_id)

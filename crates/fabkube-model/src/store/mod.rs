@@ -1,6 +1,6 @@
 //! A folder where files are added, but never overwritten or deleted. Only renewals, revocations,
-//! new networks and `channel genesis --replace` replace files. `crypto` and `channel` decide what
-//! is in it.
+//! imports, new networks and `channel genesis --replace` replace files. `crypto` and `channel`
+//! decide what is in it.
 
 mod staged;
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use super::genesis::{ReceivedBlock, as_created, sha256};
 use super::history::History;
 use super::overrides::{OrdererHistory, endpoints};
-use super::{drift, followed, imported};
+use super::{drift, followed, imported, ownership};
 use crate::channel::config::block;
 use crate::channel::encode::groups;
 use crate::channel::encode::input::{AddressForm, Encoding};
@@ -106,6 +106,7 @@ pub(crate) fn encode(
             };
             drift::check(&stored, channel, encoding, problems);
             if let Some(newest) = &stored.newest {
+                problems.extend(ownership::check(&newest.content, channel, network, public));
                 let first = endpoints(&stored.group);
                 orderers.follow(&channel.name, first, later, newest.content.orderers());
             }

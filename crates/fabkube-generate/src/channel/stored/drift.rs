@@ -2,6 +2,7 @@
 //! one to the other, and stored blocks are never changed.
 
 use super::genesis::StoredGenesis;
+use super::ownership::SAME_ID;
 use crate::channel::config::addresses::orderer_addresses;
 use crate::channel::config::orgs::{KnownRoots, stored_msp};
 use crate::channel::encode::input::Encoding;
@@ -20,7 +21,8 @@ pub(super) fn check(
 ) {
     let found = problems.count(Severity::Error);
     check_roots(stored, channel, encoding, problems);
-    if problems.count(Severity::Error) == found {
+    // The orderers of a followed channel are not ours, even if they have the same names.
+    if problems.count(Severity::Error) == found && channel.followed.is_none() {
         check_hosts(stored, channel, encoding.network, problems);
     }
 }
@@ -91,10 +93,15 @@ fn check_roots(
                 org.name,
                 encoding.network.org(id).dir().join("msp").display()
             );
-            let help = start_again_or(
-                "undo any change of the org's `Domain` or `ID`, and add a new org instead (`fabkube \
+            let help = if channel.followed.is_some() {
+                format!("{SAME_ID}; otherwise, restore the keys with which you became a member")
+                    .into()
+            } else {
+                start_again_or(
+                    "undo any change of the org's `Domain` or `ID`, and add a new org instead (`fabkube \
                  explain changes`); or restore the keys of this channel, or its original block",
-            );
+                )
+            };
             let places = [&Place::file(&stored.path), &org.place];
             problems.report_at_both(Code::BlockWithOtherCas, places, message, help);
         }

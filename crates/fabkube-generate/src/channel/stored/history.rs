@@ -110,6 +110,11 @@ pub(crate) fn history(
         let mut stored = bytes.and_then(|bytes| stored(channel, path, bytes, known, problems));
         if let Some(stored) = &mut stored {
             stored.newest = followed::newest(channel, &stored.bytes, network, store, problems)?;
+        }
+        // Names in the block of a followed channel do not show that anything in it is ours.
+        if let Some(stored) = &stored
+            && channel.followed.is_none()
+        {
             brokers::check(stored, channel, network, problems);
             history
                 .consenter_keys

@@ -12,6 +12,7 @@ mod brokers;
 mod description;
 mod drift;
 pub(super) mod overrides;
+pub(super) mod ownership;
 
 #[cfg(test)]
 mod tests;

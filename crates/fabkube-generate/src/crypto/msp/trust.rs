@@ -2,6 +2,7 @@
 
 use super::chains::Authorities;
 use super::folder::{MspFolder, PemFile};
+use super::ou_config::OuConfig;
 use super::revocations::Revocations;
 use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
@@ -114,6 +115,24 @@ impl MspFolder {
                 .any(|old| (old.kind, &old.fingerprint) == (new.kind, &new.fingerprint))
         });
         all
+    }
+
+    /// Whether two MSP folders have the same OUs with the same roles and CAs, whatever their files
+    /// are called.
+    pub(crate) fn has_units_of(&self, other: &Self) -> bool {
+        let [own, other] = [self, other].map(|msp| {
+            let config = OuConfig::read_unchecked(msp.config.as_ref());
+            let required = config.organizational_unit_identifiers.iter().flatten();
+            let roles = config.roles().into_iter();
+            let units = roles
+                .map(|(role, unit)| (Some(role), unit))
+                .chain(required.map(|unit| (None, unit)));
+            let ca = |path| key_fingerprint(&msp.file(path)?.bytes);
+            units
+                .map(|(role, unit)| (role, unit.name().to_owned(), ca(unit.path())))
+                .collect::<BTreeSet<_>>()
+        });
+        own == other
     }
 
     /// Whether one of this MSP's CAs for `usage` has issued the certificate.

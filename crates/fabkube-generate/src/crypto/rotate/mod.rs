@@ -33,7 +33,7 @@ pub use new_authority::{NewAuthorities, NewAuthority};
 pub use new_keys::{NewKeys, ReplacedKeys};
 use rayon::prelude::*;
 use replace::Replacement;
-pub(crate) use replace::{newer_of_holder, newer_renewal, retire_admincerts, take_renewed};
+pub(crate) use replace::{newer_of_holder, newer_renewal, replace_keeping_copies};
 pub use revoke::Revoked;
 pub(crate) use revoke::revoke;
 use std::path::{Path, PathBuf};

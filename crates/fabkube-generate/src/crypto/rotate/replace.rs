@@ -69,22 +69,25 @@ pub(crate) fn newer_of_holder<'a>(one: &'a [u8], other: &'a [u8]) -> Option<&'a 
     newer_renewal(one, other).or((of_one.subject == of_other.subject).then_some(newer))
 }
 
-/// Replaces certificates in a folder with those that another party renewed. Returns the folder with
-/// the old ones.
-pub(crate) fn take_renewed(
+/// Gives files in a folder the content that another party sent, or removes those that have `None`.
+/// Returns the folder with copies of the old ones.
+pub(crate) fn replace_keeping_copies(
     store: &Store,
     dir: &Path,
-    renewed: &[(&Path, &[u8])],
+    files: &[(&Path, Option<&[u8]>)],
 ) -> Result<PathBuf, Stop> {
     let mut old = Vec::new();
-    for (path, _) in renewed {
+    for (path, _) in files {
         let bytes = store.read(&dir.join(path))?;
         old.push((path.to_path_buf(), bytes.unwrap_or_default()));
     }
     let kept = keep_in(store, dir, &old, issue::now().date())?;
     store.sync_to_disk()?;
-    for (path, bytes) in renewed {
-        store.replace(&dir.join(path), bytes)?;
+    for (path, bytes) in files {
+        match bytes {
+            Some(bytes) => store.replace(&dir.join(path), bytes)?,
+            None => store.remove(&dir.join(path))?,
+        }
     }
     Ok(kept)
 }
@@ -205,7 +208,7 @@ pub(super) fn define_by_node_ous(
 
 /// Moves `msp/admincerts` of the folder `dir` to a folder `renewed-…`, copies `config.yaml` there,
 /// and returns that folder. An MSP with NodeOUs cannot contain certificates without a role.
-pub(crate) fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
+fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     let old = MspFolder::read_administration(store, &dir.join("msp"))?;
     let mut files: Vec<_> = below("msp/admincerts", &old.admincerts).collect();
     if let Some(config) = &old.config {

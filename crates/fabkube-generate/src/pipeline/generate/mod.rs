@@ -42,8 +42,9 @@ pub fn generate(
     input_files::warn_of_missing(options.project, &stores.old_lock, problems)?;
     chaincode::preflight(&network, problems)?;
     new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
-    let generated = namespace::check_blocks(options.project, &network, &stores.blocks)
-        .and_then(|()| keys_and_blocks(options, &network, &mut stores, problems));
+    let generated =
+        namespace::check_blocks(options.project, &network, &stores.blocks, &stores.old_lock)
+            .and_then(|()| keys_and_blocks(options, &network, &mut stores, problems));
     let (material, artifacts) =
         generated.map_err(|stop| new_network::advise(options, stop, problems))?;
 

@@ -99,7 +99,7 @@ fn may_run_beside(
     }
     let unreported = &mut Problems::new();
     Ok(
-        namespace::check_blocks(project, network, &stores.blocks).is_err()
+        namespace::check_blocks(project, network, &stores.blocks, former).is_err()
             || check_isolation(project, network, former, LockPolicy::Use, unreported).is_err(),
     )
 }

@@ -204,6 +204,10 @@ impl Diagnosis<'_> {
 
     fn revocations(&mut self, channel: &DesiredChannel, config: &Membership) {
         for org in &self.desired.orgs {
+            // The orderers of a followed channel can have the MSP ID of ours.
+            if channel.external_msp_ids.contains(&org.msp_id) {
+                continue;
+            }
             let applied = config.revoked.get(&org.msp_id);
             let missing = applied.map_or(0, |applied| {
                 org.current_revocations.difference(applied).count()

@@ -7,7 +7,7 @@ use crate::diag::Code;
 use crate::input::configtx::OrganizationEntry;
 use crate::input::network_file::ChannelEntry;
 use crate::network::resolve::roster::drafts::OrgDraft;
-use crate::network::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, MemberOrg, OrgKind};
+use crate::network::{ApplicationConfig, Channel, ChannelConfig, CreatedBy, MemberOrg};
 use crate::yaml::Spanned;
 
 impl Reader<'_> {
@@ -16,19 +16,6 @@ impl Reader<'_> {
     pub(super) fn followed_channel(&self, entry: &Spanned<ChannelEntry>) -> Option<Channel> {
         let name = &entry.name;
         let imported = self.cx.lock.imported(name)?;
-        let mut ordering = self.orgs.iter().filter(|org| org.kind == OrgKind::Orderer);
-        if let Some(org) = ordering.find(|org| imported.members.contains(&org.msp_id)) {
-            let message = format!(
-                "the channel `{name}` needs a profile, because your `{}` orders for it",
-                org.short_name
-            );
-            let help = "write its `profile` in network.yaml, and share that profile of \
-                        configtx.yaml with the other companies (`fabkube explain parties`)";
-            self.cx
-                .report_at(Code::UnknownProfile, &name.place, message, help);
-            return None;
-        }
-
         let orgs = self.own_members(entry)?;
         // Only the running channel knows its capabilities, so those of our peers are assumed.
         let (of_channel, of_application) = if self.cx.version.features().lifecycle {

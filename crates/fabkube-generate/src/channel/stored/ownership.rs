@@ -1,0 +1,124 @@
+//! Tells the organizations and orderers of a followed channel from ours. Only its application
+//! organizations can be ours, but the others may have the same default names as our own orderers.
+
+use super::genesis::BlockContent;
+use crate::channel::config::orgs::{KnownRoots, all_orgs, msp_id_of, msp_of, orgs_in};
+use crate::crypto::{MspFolder, PublicMaterial};
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::{Channel, Network, Org, OrgKind};
+use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::msp::MspConfig;
+use prost::Message as _;
+
+/// The help for another company's organization that has the MSP ID of one that we know.
+pub(crate) const SAME_ID: &str = "if another company's organization has the same MSP ID, peers \
+     cannot tell the two apart: one of them needs another `ID` in configtx.yaml, or you follow the \
+     channel with a new organization in a separate project";
+
+impl BlockContent {
+    /// Whether one of our orgs is among those that order for the channel. `msp` is its folder, and
+    /// `former` has the fingerprints of the CAs that it has replaced.
+    pub(crate) fn is_ordered_by(&self, org: &Org, msp: &MspFolder, former: &[String]) -> bool {
+        let mut ordering = orgs_in(&self.group, "Orderer").filter_map(msp_of);
+        org.kind == OrgKind::Orderer
+            && ordering.any(|found| {
+                let kinds = KnownRoots::of(found.clone()).mismatched_ca_kinds(msp, former);
+                found.name == org.msp_id && !kinds.contains(&"CA")
+            })
+    }
+
+    /// Whether another company may use an MSP ID of ours in this block: only if the ID belongs to
+    /// orderers on both sides. Fabric keeps the MSPs of each channel apart, but a peer's gossip
+    /// knows application organizations by their IDs in all its channels (fabric
+    /// `internal/peer/gossip/sa.go`).
+    pub(crate) fn may_share(&self, msp_id: &str, network: &Network) -> bool {
+        let channels = network.channels.iter();
+        let mut members = channels.flat_map(|channel| channel.config.application_orgs());
+        let mut own = network.orgs.iter().filter(|org| org.msp_id == msp_id);
+        own.all(|org| org.kind == OrgKind::Orderer)
+            && members.all(|member| member.msp_id != msp_id)
+            && !has_id(&self.group, "Application", msp_id)
+    }
+
+    /// Renames the ordering organization with this MSP ID, so that checks of this copy do not take
+    /// it for ours.
+    pub(crate) fn disown(&mut self, msp_id: &str) {
+        let section = self.group.at_mut(&["Orderer"]).into_iter();
+        for org in section.flat_map(|section| section.groups.values_mut()) {
+            if let Some(mut msp) = msp_of(org).filter(|msp| msp.name == msp_id) {
+                msp.name = format!("{msp_id} of another company");
+                let value = MspConfig {
+                    config: msp.encode_to_vec(),
+                    ..MspConfig::default()
+                };
+                org.replace_value("MSP", &value);
+            }
+        }
+        let msps = all_orgs(&self.group).filter_map(msp_of);
+        self.orgs = msps.map(KnownRoots::of).collect();
+    }
+
+    /// The problem of a followed channel whose orderer has the address of one of our nodes.
+    pub(crate) fn check_addresses(&self, network: &Network) -> Option<Problem> {
+        let mut addresses = self.orderers().into_keys();
+        let (node, address) =
+            addresses.find_map(|text| Some((network.node_at(&text.parse().ok()?)?, text)))?;
+        let message = format!(
+            "an orderer of `{}` has the same address as your `{}`, so your peers cannot reach it: \
+             `{}`",
+            self.channel,
+            node.name,
+            address.escape_debug()
+        );
+        let help = "ask the channel's members to give their orderers public hosts, and import the \
+                    channel's genesis block and newest config block in one command; or follow the \
+                    channel from a separate project, in another namespace";
+        Some(Problem::new(Code::SameOrdererAddress, message).help(help))
+    }
+}
+
+fn has_id(root: &ConfigGroup, section: &str, msp_id: &str) -> bool {
+    orgs_in(root, section).any(|org| msp_id_of(org).is_some_and(|id| id == msp_id))
+}
+
+/// The problem of a followed channel whose `newest` block does not fit our own orgs or nodes. Our
+/// files may have changed since the block was imported.
+pub(super) fn check(
+    newest: &BlockContent,
+    channel: &Channel,
+    network: &Network,
+    public: &PublicMaterial,
+) -> Option<Problem> {
+    let name = &channel.name;
+    for org in &network.orgs {
+        let own = public.org(org.id);
+        let former = own.retired_ca_fingerprints();
+        if newest.is_ordered_by(org, &own.msp, &former) {
+            let message = format!(
+                "the channel `{name}` needs a profile, because your `{}` orders for it",
+                org.short_name
+            );
+            let help = "write its `profile` in network.yaml, and share that profile of \
+                        configtx.yaml with the other companies (`fabkube explain parties`)";
+            let problem = Problem::new(Code::UnknownProfile, message);
+            return Some(problem.at(&channel.place).help(help));
+        }
+
+        // Our members are compared with the running channel, which may have newer CAs.
+        let is_member =
+            channel.members.contains(&org.id) && has_id(&newest.group, "Application", &org.msp_id);
+        let mut same = newest.orgs.iter().filter(|one| one.msp_id == org.msp_id);
+        if !is_member
+            && !newest.may_share(&org.msp_id, network)
+            && same.any(|one| one.mismatched_ca_kinds(&own.msp, &former).contains(&"CA"))
+        {
+            let message = format!(
+                "`{name}` has an organization with other CAs, but the same MSP ID as your `{}`: `{}`",
+                org.short_name, org.msp_id
+            );
+            let problem = Problem::new(Code::BlockWithOtherCas, message);
+            return Some(problem.at(&channel.place).help(SAME_ID));
+        }
+    }
+    Some(newest.check_addresses(network)?.at(&channel.place))
+}
