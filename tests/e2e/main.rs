@@ -37,6 +37,7 @@ mod gitops;
 mod guides;
 mod k8s_builder;
 mod leak;
+mod mutual;
 mod obedient;
 mod operations;
 mod pages;
