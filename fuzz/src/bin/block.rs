@@ -13,7 +13,8 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         let _ = (inspection.json(), inspection.summary());
     }
     if let Ok(block) = fabkube_generate::channel::read_genesis_block(bytes) {
-        let _ = (block.msps(), block.foreign_policies("Org1MSP"));
+        let own = SAMPLE.with(|sample| sample.deployment.payload.configs["mychannel"].own_orgs());
+        let _ = (block.msps(), block.foreign_rights(&own, None));
         drop(block.in_words());
     }
     if let Ok(current) = RunningConfig::from_bytes(bytes, Place::default(), problems) {

@@ -16,6 +16,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     };
     SAMPLE.with(|sample| {
         let local = LocalState {
+            definitions: &[],
             network: &sample.generated.network,
             lock: &Lock::default(),
             keys: &Store::open(&project().crypto_store()).expect("a folder without links"),

@@ -61,6 +61,9 @@ pub(super) fn explain(error: Error, args: &ProjectArgs) -> anyhow::Error {
 /// Prints the steps that wait for other companies, and how to get their consent. Returns the error
 /// for exit code 3.
 fn wait_for_others(plan: &Plan, waiting: &[WaitingProposal], args: &ProjectArgs) -> anyhow::Error {
+    if !plan.foreign_rights.is_empty() {
+        drop(refuse(args, &plan.foreign_rights));
+    }
     let mut steps: Vec<_> = plan
         .steps
         .iter()
@@ -101,7 +104,7 @@ fn explain_ending(ending: Ending, args: &ProjectArgs, timeout: Duration) -> anyh
     let reason = one_line(&fabkube_live::engine::summary(&ending).1.unwrap_or_default());
     match ending {
         Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
-        Ending::Refused(plan) => refuse(args, &[plan.refusals, plan.obstacles].concat()),
+        Ending::Refused(plan) => refuse(args, &plan.problems().cloned().collect::<Vec<_>>()),
         Ending::Broken(findings) => {
             for finding in &findings {
                 // Without `--quiet`, the progress has already shown the details and the remedy.

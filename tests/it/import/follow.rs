@@ -54,7 +54,7 @@ fn with_tls_root(bytes: &[u8], change: impl Fn(&[u8]) -> Vec<u8>) -> Vec<u8> {
     })
 }
 
-fn edited(bytes: &[u8], number: u64, change: impl FnOnce(&mut ConfigGroup)) -> Vec<u8> {
+pub(super) fn edited(bytes: &[u8], number: u64, change: impl FnOnce(&mut ConfigGroup)) -> Vec<u8> {
     let mut block = Block::decode(bytes).unwrap();
     let data = &mut block.data.as_mut().unwrap().data[0];
     let mut envelope = Envelope::decode(&**data).unwrap();

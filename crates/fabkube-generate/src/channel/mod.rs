@@ -52,6 +52,7 @@ pub(crate) use stored::overrides::OrdererHistory;
 pub(crate) use stored::ownership::SAME_ID;
 pub use update::changes::{ConfigChange, between};
 pub use update::compute::{ChannelUpdate, Form};
+pub use update::control::{ForeignRight, OwnOrg};
 pub use update::current::{ConsensusState, RunningConfig};
 pub use update::edit::Edit;
 pub use update::order::{Operation, UpdateGroup, UpdateOrder};

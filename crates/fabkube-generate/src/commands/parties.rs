@@ -9,7 +9,7 @@ use fabkube_model::diag::{Place, Problems, Progress, Silent, Stop};
 use fabkube_model::fs;
 use fabkube_model::input::Inputs;
 use fabkube_model::lock::{Lock, LockPolicy};
-use fabkube_model::network::{CreatedBy, Network, Stage};
+use fabkube_model::network::{CreatedBy, MemberOrg, Network, Stage, StandaloneOrg};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
 use fabkube_model::yaml;
@@ -81,6 +81,7 @@ pub fn import(
         files,
         LocalState {
             network: &before,
+            definitions: &definitions(&inputs, &known, &before),
             lock: &known,
             keys: &keys,
             blocks: &blocks,
@@ -161,4 +162,17 @@ fn edit_to_follow(import: &Import, inputs: &Inputs, network: &Network) -> Option
         Some(_) => format!("write `{}` under `network`", settings.join("` and `")),
         None => format!("write `network: {{{}}}`", settings.join(", ")),
     })
+}
+
+/// The valid entries of the network's own orgs in configtx.yaml. A block can be imported before its
+/// channel is listed, so these say which rights the files grant.
+fn definitions(inputs: &Inputs, lock: &Lock, network: &Network) -> Vec<MemberOrg> {
+    let entries = network.orgs.iter().filter_map(|org| {
+        let quiet = &mut Problems::new();
+        match fabkube_model::network::organization(inputs, lock, &org.msp_id, None, quiet).ok()? {
+            StandaloneOrg::Orderer(entry) | StandaloneOrg::Application(entry) => Some(entry),
+            StandaloneOrg::Foreign => None,
+        }
+    });
+    entries.collect()
 }

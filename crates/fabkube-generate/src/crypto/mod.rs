@@ -40,7 +40,7 @@ pub(crate) use store::material::{
 pub(crate) use store::provenance::{lacks_service_sans, own_tls_certificate};
 pub(crate) use store::provision::provision;
 pub(crate) use store::public_keys::public_keys;
-pub(crate) use store::reader::retired::RetiredCa;
+pub(crate) use store::reader::retired::{RetiredCa, former_msps};
 pub use store::reader::retired::{RetiredKeys, former_keys};
 pub(crate) use store::replaced::{Replaced, artifact_files, warn_of_keys_in_replaced};
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};

@@ -2,8 +2,9 @@
 
 use super::build::partner_namespaces;
 use super::{Desired, Key};
+use crate::channel::OwnOrg;
 use crate::crypto::{EntryRole, Wallet};
-use fabkube_model::network::{Network, Storage, backup, names};
+use fabkube_model::network::{Channel, Network, Storage, backup, names};
 use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
 
@@ -17,6 +18,8 @@ pub struct ProjectFacts {
     pub certificates: Vec<CertificateValidity>,
     /// The [`Wallet::revoked_users`] of each org, by MSP ID.
     pub revoked_users: BTreeMap<String, BTreeSet<String>>,
+    /// The project's members of each channel, by channel name.
+    pub own_orgs: BTreeMap<String, Vec<OwnOrg>>,
     /// The namespaces that the files name only for redirections to partners.
     pub partner_namespaces: BTreeSet<String>,
     /// The administrators' Secrets, if `render` may print them for Jobs.
@@ -69,6 +72,9 @@ impl ProjectFacts {
             revoked_users: orgs
                 .map(|(org, wallet)| (org.msp_id.clone(), wallet.revoked_users.clone()))
                 .collect(),
+            own_orgs: (network.channels.iter())
+                .map(|channel| (channel.name.clone(), own_orgs(network, channel, wallets)))
+                .collect(),
             partner_namespaces: partner_namespaces(network),
             job_secrets: job_secrets(network),
             backup_claim: match &network.agents.backups.store {
@@ -94,6 +100,30 @@ impl ProjectFacts {
                 .iter()
                 .any(|workload| workload.key.namespace == namespace)
     }
+}
+
+/// The project's members of a channel that it shares with other companies. Empty for any other
+/// channel.
+fn own_orgs(network: &Network, channel: &Channel, wallets: &[Wallet]) -> Vec<OwnOrg> {
+    let members: Vec<_> = channel.config.orgs().map(|(_, member)| member).collect();
+    if channel.followed.is_none() && members.iter().all(|member| member.org().is_some()) {
+        return Vec::new();
+    }
+    let mut all = Vec::new();
+    for (org, wallet) in network.orgs.iter().zip(wallets) {
+        let mut entries = members.clone();
+        entries.retain(|member| member.org() == Some(org.id));
+        if !entries.is_empty() && !wallet.msp.cacerts.is_empty() {
+            let former = wallet.former_msps.clone();
+            all.push(OwnOrg::new(
+                &org.msp_id,
+                &entries,
+                wallet.msp.clone(),
+                former,
+            ));
+        }
+    }
+    all
 }
 
 /// The volumes that the StatefulSets of nodes and Fabric CAs claim.

@@ -2,7 +2,7 @@
 //! signature leads from a genesis block to a newer one, so a person has to confirm what that adds.
 
 use super::import::{LocalState, PartyFile, WHAT_TO_SEND};
-use super::{first_blocks, trust};
+use super::{control, first_blocks, trust};
 use crate::channel::{self, BlockContent, OrdererHistory, ReceivedBlock};
 use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
@@ -229,6 +229,8 @@ impl Channels {
                 continue;
             };
             problems.extend(block.check_own_orgs(local)?);
+            let rights = control::check(&block, Some(&blocks.newest.content), local)?;
+            problems.extend(rights.into_iter().map(|problem| problem.at(&block.place)));
             problems.extend(block.check_trust(&blocks.newest.content, local));
             blocks.newest = block.received.clone();
             changed.insert(name.clone(), blocks);

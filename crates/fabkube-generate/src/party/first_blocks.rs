@@ -5,7 +5,7 @@ use super::import::LocalState;
 use super::organization::Organization;
 use super::{PartyChannel, folder, trust};
 use crate::channel::{self, BlockContent};
-use crate::crypto::MspFolder;
+use crate::crypto::{MspFolder, former_msps};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
@@ -132,6 +132,19 @@ pub(super) fn check_roots(
         // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
         let same = imported.iter().filter(|other| other.msp_id == org.msp_id);
         let mut former: Vec<_> = same.flat_map(|other| other.former_cas.clone()).collect();
+        for own in local
+            .network
+            .orgs
+            .iter()
+            .filter(|own| own.msp_id == org.msp_id)
+        {
+            let kept = former_msps(local.keys, own)?;
+            former.extend(
+                kept.iter()
+                    .flat_map(MspFolder::trusted)
+                    .map(|old| old.fingerprint),
+            );
+        }
         former.extend(folder::former_cas(&org.msp_id, local, imported)?);
         if let Some(kind) = trust::known_msp_folders(&org.msp_id, local, imported)?
             .iter()

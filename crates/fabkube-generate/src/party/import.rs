@@ -4,7 +4,9 @@
 use super::blocks::{Channels, SentBlock};
 use super::folder::Folder;
 use super::organization::{self, Organization};
-use super::{ImportedFile, KIND, VERSION, configtx, first_blocks, other_nodes, printed_org, trust};
+use super::{
+    ImportedFile, KIND, VERSION, configtx, control, first_blocks, other_nodes, printed_org, trust,
+};
 use crate::channel;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -13,7 +15,7 @@ use fabkube_model::fs::FileMode;
 use fabkube_model::guard;
 use fabkube_model::input::{STRICT, given};
 use fabkube_model::lock::{self, ChannelLock, Lock};
-use fabkube_model::network::{Channel, Network};
+use fabkube_model::network::{Channel, MemberOrg, Network};
 use fabkube_model::store::Store;
 use fabkube_model::yaml::{self, Dialect, Spanned};
 use std::collections::BTreeMap;
@@ -149,6 +151,8 @@ impl Import {
 #[derive(Clone, Copy)]
 pub struct LocalState<'a> {
     pub network: &'a Network,
+    /// The entries of this party's own organizations in configtx.yaml.
+    pub definitions: &'a [MemberOrg],
     pub lock: &'a Lock,
     /// The store of keys and certificates: `crypto-config/`.
     pub keys: &'a Store,
@@ -267,7 +271,11 @@ impl Import {
             _ => return Ok(Vec::new()),
         };
         let mut found = first_blocks::check_roots(first, local, organizations)?;
-        if new.unchecked && found.is_empty() {
+        if !found.is_empty() {
+            return Ok(found);
+        }
+        found.extend(control::check(block, None, local)?);
+        if new.unchecked {
             found.extend(trust::check_block(
                 first,
                 &block.fingerprint,

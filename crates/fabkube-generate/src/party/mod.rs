@@ -4,6 +4,7 @@
 
 mod blocks;
 mod configtx;
+mod control;
 mod external_access;
 mod first_blocks;
 mod folder;

@@ -93,7 +93,7 @@ pub(super) fn check_organization(
     Ok(())
 }
 
-/// The problem of a genesis block that lets others act for an organization that this party knows;
+/// The problem of a genesis block that lets others act for a partner that this party knows;
 /// `None` if it does not. The help offers `hash` for `--trust`.
 pub(super) fn check_block(
     block: &BlockContent,
@@ -103,22 +103,13 @@ pub(super) fn check_block(
 ) -> Result<Option<Problem>, Stop> {
     let mut lines = Vec::new();
     for (id, msp) in block.msps() {
-        let is_own = local.network.orgs.iter().any(|org| org.msp_id == id);
-        let mut folders = known_msp_folders(&id, local, imported)?;
-        if is_own && folders.is_empty() {
-            folders.push(MspFolder::default());
+        if local.network.orgs.iter().any(|org| org.msp_id == id) {
+            continue;
         }
+        let folders = known_msp_folders(&id, local, imported)?;
         if let Some(folder) = folders.first() {
             for trusted in msp.trusted_beyond(folder) {
                 lines.push(format!("\n`{id}` has the {trusted}"));
-            }
-        }
-        if is_own {
-            for policy in block.foreign_policies(&id) {
-                let policy = policy.escape_debug();
-                lines.push(format!(
-                    "\nothers can satisfy the policy `{policy}` of `{id}`"
-                ));
             }
         }
     }

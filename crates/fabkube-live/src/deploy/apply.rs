@@ -13,6 +13,7 @@ use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending};
 use fabkube_generate::channel::Signable;
 use fabkube_generate::pipeline;
+use fabkube_model::diag::{Problem, Problems};
 
 /// Shows the proposals of other companies, and returns the first plan that `apply` would carry
 /// out. Writes nothing.
@@ -72,13 +73,13 @@ impl<U: UserInterface> Apply<'_, U> {
             self.sign(proposal).await?;
         }
 
-        self.apply_stage().await?;
+        let mut rights = self.apply_stage().await?;
         while self.target.next_stage()? {
             self.state.summary = (
                 RunOutcome::Waiting,
                 Some("a CA is being replaced".to_owned()),
             );
-            self.apply_stage().await?;
+            rights = self.apply_stage().await?;
         }
 
         let DeployTarget {
@@ -99,9 +100,17 @@ impl<U: UserInterface> Apply<'_, U> {
             }
         }
         if !self.waiting.is_empty() {
+            let plan = Plan {
+                foreign_rights: rights,
+                ..Plan::default()
+            };
             let reason = "a proposal needs more signatures".to_owned();
             self.state.summary = (RunOutcome::Waiting, Some(reason));
-            return Err(Error::Others(Box::default(), self.waiting.clone()));
+            return Err(Error::Others(plan.into(), self.waiting.clone()));
+        }
+        if let Some(problem) = rights.first() {
+            self.state.summary = (RunOutcome::Failed, Some(problem.message.clone()));
+            return Err(Error::Refused(rights));
         }
 
         self.state.summary = (RunOutcome::Done, None);
@@ -132,12 +141,13 @@ impl<U: UserInterface> Apply<'_, U> {
         Ok(())
     }
 
-    /// Makes the network equal to the files, for the current stage of any CA replacement.
-    async fn apply_stage(&mut self) -> Result<(), Error> {
+    /// Makes the network equal to the files, for the current stage of any CA replacement. Returns
+    /// the rights that others still have over our organizations.
+    async fn apply_stage(&mut self) -> Result<Vec<Problem>, Error> {
         let user = self.user;
         let (mut plan, unbuilt) = self.target.plan().await?;
         if plan.is_empty() && self.target.is_replacing_ca() {
-            return Ok(());
+            return Ok(plan.foreign_rights);
         }
         self.target.announce_stage(user);
         let mut consent = self.confirm(&plan).await?;
@@ -152,7 +162,7 @@ impl<U: UserInterface> Apply<'_, U> {
         let target = &self.target;
         while !plan.is_empty() {
             plan = match self.state.converge(target, plan, &consent, user).await? {
-                Ending::Done => break,
+                Ending::Done => return Ok(self.state.plan().foreign_rights.clone()),
                 Ending::Unconfirmed(plan) => plan,
                 Ending::Others(plan) => {
                     proposals::write(target, &plan, &mut self.waiting, &self.state.journal, user)
@@ -163,7 +173,7 @@ impl<U: UserInterface> Apply<'_, U> {
             };
             consent = self.confirm(&plan).await?;
         }
-        Ok(())
+        Ok(plan.foreign_rights)
     }
 
     /// Shows a plan, and returns the user's consent. Fails if the plan has refusals.
@@ -171,6 +181,12 @@ impl<U: UserInterface> Apply<'_, U> {
         if !plan.refusals.is_empty() {
             self.user.note(&self.target.live.heading());
             return Err(Error::Refused(plan.refusals.clone()));
+        }
+        // The rights explain the destructive steps that take them back.
+        if !plan.hazards().is_empty() && !plan.foreign_rights.is_empty() {
+            let mut rights = Problems::new();
+            rights.extend(plan.foreign_rights.iter().cloned());
+            self.user.tell(Message::Warnings(&rights));
         }
         Ok(self.user.confirm_plan(&self.target, plan).await?)
     }

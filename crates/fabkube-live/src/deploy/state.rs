@@ -72,6 +72,11 @@ impl State {
         Ok(ending?)
     }
 
+    /// The newest plan of the loop.
+    pub(super) fn plan(&self) -> &Plan {
+        &self.progress.plan
+    }
+
     /// Runs the loop after a repair or a restore has changed volumes. Consent for that change does
     /// not extend to any other destructive step, so such a step ends the run with a refusal.
     pub(super) async fn follow_up(

@@ -319,6 +319,14 @@ impl AgentLoop {
         while !run.time_left(&progress).is_zero() {
             let ended = run.converge(&mut progress).await;
             let since = forbidden_since.take().unwrap_or_else(Instant::now);
+            let rights = &progress.plan.foreign_rights;
+            let ended = ended.map(|ending| match ending {
+                Ending::Done if !rights.is_empty() => Ending::Refused(Plan {
+                    obstacles: rights.clone(),
+                    ..Plan::default()
+                }),
+                ending => ending,
+            });
             let pause = match ended {
                 Ok(ending) => match pause_after(&ending) {
                     Some(pause) => pause,
@@ -390,7 +398,7 @@ impl AgentLoop {
 
     /// Logs why a plan cannot proceed: its problems, or what its steps wait for.
     fn explain(&self, plan: &Plan) {
-        let problems = plan.refusals.iter().chain(&plan.obstacles).map(|problem| {
+        let problems = plan.problems().map(|problem| {
             let help = problem.help.clone().unwrap_or_default().without_options();
             format!("{}: {}; {help}", problem.code, problem.message)
         });

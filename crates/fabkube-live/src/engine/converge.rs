@@ -255,7 +255,7 @@ fn log(plan: &Plan) {
     for (_, reason) in plan.waits() {
         debug!("waiting: {reason}");
     }
-    for problem in plan.refusals.iter().chain(&plan.obstacles) {
+    for problem in plan.problems() {
         debug!("{}: {}", problem.code, problem.message);
     }
 }

@@ -25,8 +25,8 @@ struct MetricValues {
 }
 
 impl Metrics {
-    /// Computes the metrics from the newest plan and its observation. An empty plan makes the
-    /// operator ready for good.
+    /// Computes the metrics from the newest plan and its observation. A plan without steps or
+    /// problems makes the operator ready for good.
     pub(super) fn update(&self, scope: RunScope<'_>, observed: &Observed, plan: &Plan) {
         let mut lags = Vec::new();
         for node in scope.managed_nodes() {
@@ -38,7 +38,7 @@ impl Metrics {
             }
         }
         let pending = plan.steps.iter().filter(|step| step.effect != Effect::None);
-        let blocked = plan.refusals.len() + plan.obstacles.len();
+        let blocked = plan.problems().count();
         let one = |value: u64| vec![(String::new(), value)];
         let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
 
@@ -74,7 +74,7 @@ impl Metrics {
         }
         if let Ok(mut values) = self.0.lock() {
             values.text = text;
-            values.is_ready |= plan.is_empty();
+            values.is_ready |= plan.is_empty() && plan.foreign_rights.is_empty();
         }
     }
 

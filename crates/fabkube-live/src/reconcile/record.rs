@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The digest of a value that does not exist.
-const ABSENT: &str = "none";
+pub(super) const ABSENT: &str = "none";
 
 /// What fabkube has last applied to one channel, as it is stored in a ConfigMap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -52,8 +52,9 @@ impl Args {
                 Format::Json => format!("{:#}\n", as_json(&plan, &target, args)).into(),
             });
 
-            if !plan.refusals.is_empty() || !plan.obstacles.is_empty() {
-                return Err(refuse(args, &[plan.refusals, plan.obstacles].concat()));
+            let problems: Vec<_> = plan.problems().cloned().collect();
+            if !problems.is_empty() {
+                return Err(refuse(args, &problems));
             }
             if self.check && (plan.changes().next().is_some() || target.is_replacing_ca()) {
                 return Err(Stop::Reported.into());
@@ -82,7 +83,7 @@ fn as_json(plan: &Plan, target: &DeployTarget, args: &ProjectArgs) -> serde_json
         steps.push(fields);
     }
     let mut problems = Vec::new();
-    for problem in plan.refusals.iter().chain(&plan.obstacles) {
+    for problem in plan.problems() {
         let code = problem.code.to_string();
         let help = problem.help.as_ref().map(|help| args.reporter.write(help));
         problems.push(json!({"code": code, "message": problem.message, "help": help}));

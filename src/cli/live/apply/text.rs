@@ -46,7 +46,7 @@ pub(crate) fn text(plan: &Plan, heading: &str) -> Text {
 /// kind: `+`, `~`, `-`, `?` for a wait, or `!` for a problem.
 pub(crate) fn lines(plan: &Plan, reporter: &Reporter) -> String {
     let mut lines = steps(&visible(plan)).to_string();
-    for problem in plan.refusals.iter().chain(&plan.obstacles) {
+    for problem in plan.problems() {
         let _ = writeln!(lines, "! {}", report::in_color(problem, reporter));
     }
     lines
@@ -163,9 +163,10 @@ pub(crate) fn summary(plan: &Plan) -> String {
     let steps = visible(plan);
     let number = |effect| steps.iter().filter(|step| step.effect == effect).count();
     let [add, change, remove] = [Effect::Add, Effect::Change, Effect::Remove].map(number);
+    let problems = plan.problems().count();
     let mut summary = match add + change + remove {
         _ if !plan.refusals.is_empty() => return "refused".to_owned(),
-        0 if steps.is_empty() && plan.obstacles.is_empty() => return "no changes".to_owned(),
+        0 if steps.is_empty() && problems == 0 => return "no changes".to_owned(),
         _ => format!("{add} to add, {change} to change, {remove} to remove"),
     };
     let destructive = steps.iter().filter(|step| !step.hazards.is_empty()).count();
@@ -175,7 +176,7 @@ pub(crate) fn summary(plan: &Plan) -> String {
             number(Effect::Wait),
             "more can follow when the nodes work".to_owned(),
         ),
-        (plan.obstacles.len(), count(plan.obstacles.len(), "problem")),
+        (problems, count(problems, "problem")),
     ] {
         if number > 0 {
             summary += &format!("; {text}");

@@ -23,7 +23,7 @@ use fabric_proto::peer::{self, Acls, AnchorPeers, ApiResource};
 use prost::Message;
 
 /// The name of the policy that controls nearly all changes: the usual `mod_policy`.
-pub(super) const ADMINS: &str = "Admins";
+pub(in crate::channel) const ADMINS: &str = "Admins";
 
 /// The key of an org's MSP.
 pub(super) const MSP: &str = "MSP";

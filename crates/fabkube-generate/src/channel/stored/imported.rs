@@ -2,10 +2,10 @@
 
 use super::genesis::{BlockContent, StoredGenesis, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::orgs::{all_orgs, msp_of, orgs_with_paths};
-use crate::channel::config::policy::required;
+use crate::channel::config::orgs::{all_orgs, msp_of};
 use crate::channel::inspect::summary::is_revocation;
 use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
+use crate::channel::update::control::{ForeignRight, OwnOrg, foreign_rights};
 use crate::channel::update::normalize::normalize;
 use crate::channel::update::wanted::use_names_of_channel;
 use crate::crypto::MspFolder;
@@ -22,29 +22,11 @@ impl BlockContent {
             .collect()
     }
 
-    /// The names of the policies through which others could act for an MSP in this block, or change
-    /// it. Empty if only its own identities satisfy them.
-    pub fn foreign_policies(&self, msp_id: &str) -> Vec<String> {
-        let mut found = Vec::new();
-        for (path, org) in orgs_with_paths(&self.group) {
-            if msp_of(org).is_none_or(|msp| msp.name != msp_id) {
-                continue;
-            }
-            let path: Vec<_> = path.iter().map(String::as_str).collect();
-            let of_values = org.values.values().map(|value| &value.mod_policy);
-            let guards = of_values
-                .chain(org.policies.values().map(|policy| &policy.mod_policy))
-                .chain([&org.mod_policy]);
-            for name in org.policies.keys().chain(guards) {
-                let rule = required(&self.group, &path, name);
-                if rule.is_open_to(|principal| principal.msp_id != msp_id) {
-                    found.push(name.clone());
-                }
-            }
-        }
-        found.sort();
-        found.dedup();
-        found
+    /// The rights over our organizations in this block that our files do not grant. An older
+    /// definition of our own counts only if it has come back since the `known` block.
+    pub fn foreign_rights(&self, own: &[OwnOrg], known: Option<&Self>) -> Vec<ForeignRight> {
+        let earlier = known.filter(|known| known.number <= self.number);
+        foreign_rights(&self.group, earlier.map(|earlier| &earlier.group), own)
     }
 }
 

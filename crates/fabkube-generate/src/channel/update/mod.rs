@@ -2,6 +2,7 @@
 
 pub(super) mod changes;
 pub(super) mod compute;
+pub(super) mod control;
 pub(super) mod current;
 pub(super) mod normalize;
 pub(super) mod proposal;

@@ -3,6 +3,7 @@
 
 use super::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use super::checks::named_msp_ids;
+use super::control::foreign_rights;
 use super::current::RunningConfig;
 use super::followed;
 use super::settings::{Setting, settings};
@@ -108,6 +109,13 @@ impl RunningConfig {
             }
         } else if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
+        }
+        let own = wanted.map(WantedConfig::own_orgs).unwrap_or_default();
+        let known = self.foreign_rights(&own);
+        for right in foreign_rights(&after, Some(&self.group), &own) {
+            if known.iter().all(|known| known.text != right.text) {
+                hazards.insert(format!("afterwards, {}", right.text));
+            }
         }
         let objections = self.objections(
             &after,

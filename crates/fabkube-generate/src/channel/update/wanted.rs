@@ -202,6 +202,11 @@ impl WantedConfig {
         self.content.is_followed
     }
 
+    /// Whether one of the network's own orgs has this MSP ID.
+    pub(super) fn is_own(&self, msp_id: &str) -> bool {
+        self.content.own.iter().any(|own| own == msp_id)
+    }
+
     /// The encoded list of the orgs and consenters that the files only name.
     pub(super) fn elsewhere(&self) -> Vec<u8> {
         self.content.elsewhere.encode_to_vec()

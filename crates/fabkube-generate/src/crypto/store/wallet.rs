@@ -4,10 +4,11 @@
 use super::ca_rotation;
 use super::inventory::{self, CertificateEntry};
 use super::material::OrgCerts;
-use super::reader::retired::RetiredCa;
+use super::reader::retired::{RetiredCa, former_msps};
 use super::reader::{self, StoredMember, StoredOrg};
 use super::request::KeyRequest;
 use super::signing_identity::SigningIdentity;
+use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::key::PrivateKey;
@@ -34,6 +35,10 @@ pub struct Wallet {
     pub tls_roots: Vec<u8>,
     /// The CAs that the org has replaced, the newest first.
     pub retired_cas: Vec<RetiredCa>,
+    /// The org's MSP folder. Empty from [`Wallet::public`].
+    pub msp: MspFolder,
+    /// What the project has kept of the org's earlier MSPs. Empty from [`Wallet::public`].
+    pub former_msps: Vec<MspFolder>,
     /// The certificates that the lists in the org's MSP revoke.
     pub revocations: Revocations,
     /// The serial numbers, in hex, in those revocation lists that concern neither a node nor the
@@ -68,15 +73,17 @@ pub fn wallets(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<Vec<
             }
         }
         let authorities = Usage::BOTH.map(|usage| found.authorities(usage));
-        Wallet {
+        Ok(Wallet {
+            msp: found.msp.clone(),
+            former_msps: former_msps(store, org)?,
             revocations: Revocations::of(&found.msp),
             revoked_users: revoked_users(org, found, request.lock),
             certificates: inventory::entries(org, found, store),
             users,
             ..Wallet::of_authorities(&authorities, &found.retired_cas)
-        }
+        })
     });
-    Ok(wallets.collect())
+    wallets.collect()
 }
 
 /// The serial numbers, in hex, in an org's revocation lists that concern only users.

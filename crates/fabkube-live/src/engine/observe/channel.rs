@@ -2,10 +2,11 @@
 
 use super::node::{Client, NodeProbe};
 use crate::cluster::concurrently;
+use crate::engine::Live;
 use crate::reconcile::observed::{
     Approved, Compared, Definition, Fact, ObservedChaincode, ObservedChannel,
 };
-use fabkube_generate::channel::{Membership, RunningConfig, WantedConfig};
+use fabkube_generate::channel::{ForeignRight, Membership, RunningConfig, WantedConfig};
 use fabkube_generate::desired::{self, PlanFacts};
 use fabkube_model::network::Lifecycle;
 use fabric_client::Error;
@@ -59,6 +60,11 @@ pub(super) async fn observe(
         _ => None,
     };
 
+    let foreign_rights = match (&config, members.first()) {
+        (Some(Ok(config)), Some(probe)) => foreign_rights(probe.live, desired, wanted, config),
+        _ => Vec::new(),
+    };
+
     let peers = members.iter().filter_map(|probe| match &probe.client {
         Ok(Client::Peer(peer)) => Some((*probe, peer)),
         _ => None,
@@ -88,7 +94,26 @@ pub(super) async fn observe(
         height,
         config: config.map(|answer| answer.map(|config| Membership::of(&config))),
         comparison,
+        foreign_rights,
         chaincodes,
+    }
+}
+
+/// The rights over our organizations in a channel that other companies share.
+fn foreign_rights(
+    live: &Live,
+    desired: &desired::DesiredChannel,
+    wanted: Option<&WantedConfig>,
+    config: &Config,
+) -> Vec<ForeignRight> {
+    if desired.external_msp_ids.is_empty() && !desired.has_other_consenters {
+        return Vec::new();
+    }
+    let current = RunningConfig::new(&desired.name, config.clone());
+    match live.project.own_orgs.get(&desired.name) {
+        Some(own) => current.foreign_rights(own),
+        // An agent has no project.
+        None => current.foreign_rights(&wanted.map(WantedConfig::own_orgs).unwrap_or_default()),
     }
 }
 

@@ -10,7 +10,7 @@ pub use secrets::{Controller, StaleSecret};
 
 use super::record::{PublishedSignature, Record};
 use crate::reconcile::RunScope;
-use fabkube_generate::channel::{Comparison, Membership, RunningConfig};
+use fabkube_generate::channel::{Comparison, ForeignRight, Membership, RunningConfig};
 use fabkube_generate::desired::{self, Key, ObjectKey, ProjectFacts};
 use fabkube_model::diag::Problem;
 use fabkube_model::network::{FabricVersion, names, quantity};
@@ -509,6 +509,9 @@ pub struct ObservedChannel {
     /// The running configuration compared with the files, or the problems that prevent an update to
     /// the files. `None` if it was not read, or if the observation is not for a plan.
     pub comparison: Option<Result<Compared, Vec<Problem>>>,
+    /// The rights over our organizations that the files do not grant, including those that earlier
+    /// files have granted.
+    pub foreign_rights: Vec<ForeignRight>,
     /// The definitions of each chaincode in the files, by chaincode name. A chaincode has no entry
     /// if no peer could be asked.
     pub chaincodes: BTreeMap<String, Fact<ObservedChaincode>>,

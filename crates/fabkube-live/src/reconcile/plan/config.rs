@@ -6,6 +6,7 @@ use super::groups::Groups;
 use super::planner::Planner;
 use super::view::View;
 use crate::reconcile::action::{Effect, Step};
+use crate::reconcile::control::foreign_rights;
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::DifferenceOrigin;
 use fabkube_generate::channel::{Comparison, ConsensusState, Edit, SettingPart, UpdateGroup};
@@ -22,7 +23,8 @@ impl<'a> Planner<'a> {
         let Some(comparison) = view.comparison else {
             return;
         };
-        let all = self.differences(view, comparison, lost, out);
+        let mut all = self.differences(view, comparison, lost, out);
+        self.take_back_rights(view, &mut all);
         let (theirs, mut to_apply): (Vec<_>, Vec<_>) = all
             .iter()
             .partition(|difference| difference.origin == DifferenceOrigin::Channel);
@@ -64,6 +66,27 @@ impl<'a> Planner<'a> {
         if !has_ready_update {
             self.cosign(view, &all, out);
         }
+    }
+
+    /// Makes the plan undo the changes that have given others rights over our organizations. That
+    /// needs consent, so it comes after revocations, which must not wait for any.
+    fn take_back_rights(&self, view: &View<'a>, differences: &mut Vec<Difference<'a>>) {
+        let rights = foreign_rights(self.desired, self.observed, view.name());
+        let keys: Vec<_> = rights.iter().flat_map(|right| &right.setting).collect();
+        let is_revoking = differences.iter().any(|difference| {
+            difference.origin == DifferenceOrigin::Files
+                && difference.revoking_msp_id().is_some()
+                && self.can_sign(difference.guard)
+        });
+        differences.retain_mut(|difference| {
+            if difference.origin != DifferenceOrigin::Channel
+                || keys.iter().all(|(key, _)| key != difference.key)
+            {
+                return true;
+            }
+            difference.origin = DifferenceOrigin::Both;
+            !is_revoking
+        });
     }
 
     /// Whether a difference is the new key of a consenter that this run does not manage. A key
@@ -152,7 +175,11 @@ impl<'a> Planner<'a> {
                     .is_some_and(|(record, old)| record.has_digest(old)),
                 _ => false,
             };
-            if view.is_new || is_lost || has_new_key || is_added_again {
+            // Other companies add a member without its anchor peers, also for a second time.
+            let lacks_anchors = running.is_none()
+                && key.is_value("AnchorPeers")
+                && !view.desired.external_msp_ids.is_empty();
+            if view.is_new || is_lost || has_new_key || is_added_again || lacks_anchors {
                 origin = DifferenceOrigin::Files;
             }
             if origin == DifferenceOrigin::Files {

@@ -17,6 +17,9 @@ pub struct Plan {
     pub refusals: Vec<Problem>,
     /// Differences that no step resolves. They do not stop the steps.
     pub obstacles: Vec<Problem>,
+    /// The rights that others have over our organizations. They delay nothing, so even an empty
+    /// plan can have them.
+    pub foreign_rights: Vec<Problem>,
     /// The forks and other damage that were found. Each is also listed in `obstacles`.
     pub damage: Vec<Damage>,
 }
@@ -25,6 +28,12 @@ impl Plan {
     /// Whether the network equals the files, and works.
     pub fn is_empty(&self) -> bool {
         self.steps.is_empty() && self.refusals.is_empty() && self.obstacles.is_empty()
+    }
+
+    /// All problems to report: refusals, obstacles, and the rights of others.
+    pub fn problems(&self) -> impl Iterator<Item = &Problem> {
+        let all = self.refusals.iter().chain(&self.obstacles);
+        all.chain(&self.foreign_rights)
     }
 
     /// The steps that can run now.

@@ -40,7 +40,7 @@ pub(crate) use guards::other_channel;
 pub use guards::other_network;
 
 use super::damage::Damage;
-use super::{Observed, older};
+use super::{Observed, control, older};
 use crate::reconcile::PlanInput;
 use planner::Planner;
 use restarts::Reasons;
@@ -93,6 +93,10 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     }
     plan = planner.with_marks(plan);
     plan = planner.with_digests(plan);
+    for view in &views {
+        let problems = control::problems(&input.desired, observed, view.name());
+        plan.foreign_rights.extend(problems);
+    }
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan
 }

@@ -1,6 +1,7 @@
 //! The quorum, the leader, the heights and the anchor peers of a channel.
 
 use super::{Cause, Diagnosis};
+use crate::reconcile::control;
 use crate::reconcile::quorum::{self, Vote};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{DesiredChannel, DesiredNode};
@@ -67,6 +68,13 @@ impl Diagnosis<'_> {
         if let Some(config) = config {
             self.anchor_peers(channel, config);
             self.revocations(channel, config);
+        }
+        for problem in control::problems(desired, observed, &channel.name) {
+            let help = problem.help.unwrap_or_default();
+            self.report(
+                &channel.name,
+                Cause::ForeignRights.finding(problem.message, help),
+            );
         }
 
         ChannelStatus {

@@ -45,6 +45,8 @@ pub enum Cause {
     NotDeployed,
     /// A ledger has forked, or has lost data.
     Damaged,
+    /// A channel gives rights over one of our organizations that the files do not grant.
+    ForeignRights,
     JobFailed,
     /// A sidecar keeps the Job from ending.
     JobHeld,

@@ -185,7 +185,11 @@ impl Status {
         let is_final = |finding: &Finding| {
             matches!(
                 finding.cause,
-                Cause::OlderFiles | Cause::OtherNetwork | Cause::Damaged | Cause::JobFailed
+                Cause::OlderFiles
+                    | Cause::OtherNetwork
+                    | Cause::Damaged
+                    | Cause::ForeignRights
+                    | Cause::JobFailed
             )
         };
         let has_ended = self.health == Health::Healthy

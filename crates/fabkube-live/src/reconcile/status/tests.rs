@@ -141,6 +141,7 @@ fn healthy() -> Case {
             height: 9,
             config: Some(Ok(config)),
             comparison: None,
+            foreign_rights: Vec::new(),
             chaincodes,
         },
     );

@@ -124,6 +124,30 @@ pub(crate) fn kept_authorities(store: &Store, org: &Org) -> Result<Vec<RetiredCa
     Ok(all)
 }
 
+/// What an org's folders `renewed-…` keep of its earlier MSPs: CAs, `admincerts`, revocation lists
+/// and `config.yaml`.
+pub(crate) fn former_msps(store: &Store, org: &Org) -> Result<Vec<MspFolder>, Stop> {
+    let mut all = Vec::new();
+    for dir in kept_dirs(store, &org.dir())? {
+        all.push(MspFolder::read_unchecked(store, &dir.join("msp"))?);
+    }
+    for RetiredCa {
+        usage,
+        certificate,
+        mut msp,
+        ..
+    } in kept_authorities(store, org)?
+    {
+        let files = match usage {
+            Usage::Identity => &mut msp.cacerts,
+            Usage::Tls => &mut msp.tlscacerts,
+        };
+        files.push(PemFile::new(String::new(), certificate.pem.clone()));
+        all.push(msp);
+    }
+    Ok(all)
+}
+
 /// The last pair that a former CA issued to a member.
 pub(crate) struct KeptPair {
     /// The path of the member's folder `renewed-…` that keeps the pair.

@@ -2,6 +2,7 @@
 
 mod agents;
 mod consenters;
+mod control;
 mod digests;
 mod keys;
 mod lessons;

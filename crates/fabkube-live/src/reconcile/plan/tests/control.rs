@@ -1,0 +1,60 @@
+//! Rights that other companies have over our organizations.
+
+use super::*;
+use crate::reconcile::status::{Cause, Status};
+use fabkube_generate::channel::ForeignRight;
+
+impl Case {
+    fn add_right(&mut self, right: ForeignRight) {
+        let channel = self.observed.channels.get_mut("one").unwrap();
+        channel.foreign_rights.push(right);
+    }
+
+    /// Changes the running channel's batch size, as if that gave a right to others.
+    fn change_to_right(&mut self) {
+        let mut running = self.comparison().running.iter_mut();
+        let (key, setting) = running.find(|(key, _)| key.is_value("BatchSize")).unwrap();
+        setting.digest = "theirs".into();
+        setting.facts = [("theirs".into(), String::new())].into();
+        let setting = Some((key.clone(), setting.digest.clone()));
+        self.add_right(ForeignRight {
+            setting,
+            ..ForeignRight::default()
+        });
+    }
+}
+
+#[test]
+fn a_right_is_reported_and_delays_nothing() {
+    let mut case = Case::running();
+    case.add_right(ForeignRight::default());
+    let plan = case.plan();
+    assert!(plan.is_empty());
+    assert_eq!(plan.foreign_rights[0].code, Code::ForeignRights);
+
+    let now = fabkube_model::clock::now();
+    let status = Status::new(case.input.scope(), &case.input.project, &case.observed, now);
+    assert_eq!(status.problems[0].cause, Cause::ForeignRights);
+}
+
+#[test]
+fn a_right_is_taken_back_with_consent() {
+    let mut case = Case::running();
+    case.change_to_right();
+    let plan = case.plan();
+    assert_eq!((plan.obstacles.len(), plan.foreign_rights.len()), (0, 1));
+    assert!(plan.ready().any(|step| !step.hazards.is_empty()));
+}
+
+#[test]
+fn a_right_that_our_earlier_files_granted_is_not_reported() {
+    let mut case = Case::new(|world| world.files.batch_size = 1);
+    let mut running = case.comparison().running.iter();
+    let (key, setting) = running.find(|(key, _)| key.is_value("BatchSize")).unwrap();
+    let setting = Some((key.clone(), setting.digest.clone()));
+    case.add_right(ForeignRight {
+        setting,
+        ..ForeignRight::default()
+    });
+    assert_eq!(case.plan().foreign_rights, []);
+}
