@@ -74,6 +74,8 @@ set_up_channel() {
   if is_recorded; then is_new=false; else join_orderers; fi
   await "the channel was not created" create_channel
   if $is_new; then
+    # The record must not claim a definition that the other companies have written differently.
+    if holds channel.is_followed; then await "could not read the configuration" compare_configuration; fi
     await "the record could not be written" exclusively announce_configuration
     await "the configuration was not updated" update_configuration
   fi
@@ -117,6 +119,7 @@ compare_configuration() {
   fetch_block config "$work/config.block"
   configtxlator proto_decode --type common.Block --input "$work/config.block" |
     jq '.data.data[0].payload.data.config' >"$work/config.json"
+  check_own_definitions
   with_record 'differing_parts(edited_subjects($record); $config[0])' \
     --slurpfile config "$work/config.json" >"$work/parts.json"
   [[ -s $work/parts.json ]] || return 0
@@ -127,6 +130,14 @@ compare_configuration() {
   holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
     | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
     refuse "the channel has a member that your files lack"
+}
+
+# Stops if $work/config.json defines one of our members of a followed channel differently from the files.
+check_own_definitions() {
+  local difference
+  difference=$(with_record 'first(differing_definitions($config[0]; $copy[0] != null))' \
+    --slurpfile config "$work/config.json")
+  [[ -z $difference ]] || refuse "the channel differs from your files in $difference"
 }
 
 # Succeeds only once the channel has been read back with all parts, including those that the Jobs

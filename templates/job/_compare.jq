@@ -20,6 +20,41 @@ def differing_parts($edited; $config):
     else select(($found | content) != (.element | content)) end
   | .found = ($found | content);
 
+# An MSP without the differences that tools cause: the order of lists, and white space in PEM.
+def msp_content:
+  def pem: @base64d | split("\n") | add // "" | split("\r") | add;
+  walk(if type == "object" then with_entries(select(.value | IN(null, false, "", [], {}) | not)) else . end)
+  | walk(if type == "object" and .certificate then .certificate |= pem else . end)
+  | .config |= (del(.crypto_config | select(.signature_hash_family // "SHA2" | . == "SHA2"))
+    | map_values(if type == "array" then map(if type == "string" then pem else . end) | unique else . end));
+
+# Whether a channel's MSP is that of the files. `fabkube apply` keeps other lists that revoke the same
+# certificates, which jq cannot read. So once the files are recorded, the lists are only counted.
+def is_same_msp($wanted; $is_recorded):
+  [., $wanted] | map(msp_content)
+  | if $is_recorded and (map(.config.revocation_list | length) | .[0] >= .[1])
+    then map(del(.config.revocation_list)) else . end
+  | .[0] == .[1];
+
+# Where a configuration defines our members of a followed channel differently from the files, in words.
+# The Job sets anchor peers itself, unless the channel has the member under another name.
+def differing_definitions($config; $is_recorded):
+  .definitions // {} | to_entries[] | .key as $name | .value as $wanted
+  | $wanted.values.MSP.value.config.name as $id
+  | [$config.channel_group.groups | to_entries[] | .key as $section | .value.groups // {} | to_entries[]
+    | select(.value.values.MSP.value.config.name? == $id) | . + {$section}]
+  | if map(.section) != ["Application"] then "the membership"
+    else .[0] | .key as $key | .value
+      | if [., .values[], .policies[]?] | map(.mod_policy) - ["Admins", "/Channel/Application/\($key)/Admins"] != []
+        then "a `mod_policy`"
+        elif [., $wanted] | map(.policies // {} | map_values(content)) | .[0] != .[1] then "the policies"
+        elif .values.MSP.value | is_same_msp($wanted.values.MSP.value; $is_recorded) | not then "the MSP"
+        elif $key != $name and $wanted.values.AnchorPeers
+          and .values.AnchorPeers.value != $wanted.values.AnchorPeers.value then "the anchor peers"
+        else empty end
+    end
+  | "\(.) of \($id)";
+
 # Sets or removes a part in a channel configuration, which is the input. An element that exists keeps
 # its `mod_policy`, which the files cannot set.
 def set_part($part):

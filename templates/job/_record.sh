@@ -36,6 +36,9 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
   if ! is_recorded; then
     of_apply=$(fetch_note "$(get channel.record_of_apply)")
     [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
+    if holds 'channel | .is_followed and .is_bft'; then
+      refuse "this Job cannot read how a BFT channel defines your organization"
+    fi
   fi
 
   removed=$(with_record 'first(removed_collections($record))')

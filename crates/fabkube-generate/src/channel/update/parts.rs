@@ -41,6 +41,19 @@ impl WantedConfig {
         all
     }
 
+    /// Our members of a followed channel in configtxlator's JSON, by the names of their groups.
+    /// Empty for any other channel.
+    pub(crate) fn own_definitions(&self) -> BTreeMap<String, Value> {
+        let mut all = BTreeMap::new();
+        if self.is_followed() {
+            for name in self.group().groups_at(&["Application"]).keys() {
+                let key = SettingKey::new(&["Application", name], SettingPart::Group);
+                all.extend(element(self.group(), &key).map(|group| (name.clone(), group)));
+            }
+        }
+        all
+    }
+
     /// The parts that a Job's scripts may have to set in a channel that began with the
     /// configuration `first`. A member comes before its content.
     pub(super) fn editable_parts(&self, first: &ConfigGroup) -> Vec<EditablePart> {

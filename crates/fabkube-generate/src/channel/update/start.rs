@@ -92,7 +92,7 @@ impl ChannelStart {
 }
 
 /// The differences of our members that the block of a followed channel lacks. The others add them
-/// without anchor peers. Scripts cannot read a BFT channel, so they cannot set those there.
+/// without anchor peers.
 fn of_later_members(block: &ConfigGroup, own: &ConfigGroup) -> BTreeMap<String, Option<String>> {
     let mut all = BTreeMap::new();
     for name in own.groups_at(&["Application"]).keys() {
@@ -100,9 +100,6 @@ fn of_later_members(block: &ConfigGroup, own: &ConfigGroup) -> BTreeMap<String, 
         if block.at(&path).is_none() {
             let key = SettingKey::new(&path, SettingPart::Value(ANCHOR_PEERS.into()));
             all.insert(format!("value of {key}"), None);
-            if is_bft(block) {
-                all.insert(key.to_string(), None);
-            }
         }
     }
     all

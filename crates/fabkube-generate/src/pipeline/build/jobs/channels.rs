@@ -43,6 +43,10 @@ pub(super) struct JobChannel<'a> {
     /// chaincodes.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_followed: bool,
+    /// Our members of a followed channel as the files define them, by the names of their groups.
+    /// The Job compares them with the channel's, which the others have written.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    definitions: &'a BTreeMap<String, Value>,
     /// The orgs of this namespace whose nodes have the channel's ledger.
     orgs: Vec<&'a str>,
     /// The orgs of this namespace whose orderers join the channel with its genesis block.
@@ -104,6 +108,8 @@ pub(in crate::pipeline::build) struct PreparedChannel<'a> {
     digests: Digests,
     first_bytes: Option<String>,
     start: ChannelStart,
+    /// Our members of a followed channel, in JSON.
+    definitions: BTreeMap<String, Value>,
     /// The orderers of a followed channel.
     imported_orderers: Vec<JobEndpoint>,
     /// The project's orgs that are in the channel's configuration, or whose nodes join it.
@@ -211,6 +217,7 @@ impl<'a> PreparedChannel<'a> {
             first_bytes,
             setters: setters(network, channel, &members, &start.parts),
             start,
+            definitions: configs[name].own_definitions(),
             members,
         })
     }
@@ -255,6 +262,7 @@ impl<'a> PreparedChannel<'a> {
             is_bft: desired.is_bft,
             is_shared: !desired.external_msp_ids.is_empty(),
             is_followed: channel.followed.is_some(),
+            definitions: &self.definitions,
             orgs,
             ordering_orgs: named(&|org| {
                 has_ledger(org)
