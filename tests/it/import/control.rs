@@ -241,6 +241,7 @@ fn update(from: &[u8], to: &[u8]) -> ConfigUpdate {
     raise_versions(&old, &mut new);
     ConfigUpdate {
         channel_id: "trade".into(),
+        read_set: Some(ConfigGroup::default()),
         write_set: Some(new),
         ..ConfigUpdate::default()
     }

@@ -2,6 +2,7 @@
 
 use super::Job;
 use crate::import::control::Admission;
+use crate::support::{copy_tree, root};
 
 /// What a Job does in a new channel, up to the step that joins its peers.
 const SET_UP: &str = "for_each_org() { :; }; update_configuration() { :; }
@@ -18,15 +19,10 @@ impl Job {
 
 fn following(admission: &Admission) -> Job {
     let project = admission.follower();
+    let answers = root().join("tests/fixtures/job/answers");
+    copy_tree(&answers, &project.join("answers"));
     project.write("values.yaml", "network: {name: p}\nnamespaces: {name: p}");
-    let job = Job::new();
-    for folder in ["answers", "bin"] {
-        crate::support::copy_tree(&job.0.join(folder), &project.join(folder));
-    }
-    project.write("token", "");
-    let job = Job(project);
-    job.render();
-    job
+    Job::of(project)
 }
 
 #[test]

@@ -34,7 +34,11 @@ struct Job(Project);
 
 impl Job {
     fn new() -> Self {
-        let job = Self(Project::copy_of(&root().join("tests/fixtures/job")));
+        Self::of(Project::copy_of(&root().join("tests/fixtures/job")))
+    }
+
+    fn of(project: Project) -> Self {
+        let job = Self(project);
         job.0.write("token", "");
         job.set_answer("persistentvolumeclaims", &json!({"items": []}));
         for (name, script) in [
