@@ -43,7 +43,9 @@ fn our_definition_is_recorded_only_if_the_channel_has_it_with_jq() {
 
     for block in admission.honest() {
         job.serve(&block);
-        job.run(&format!("{set_up}; check_own_definitions")).ok();
+        job.run("channel=trade; rm -f answers/$(get channel.record).json")
+            .ok();
+        assert_contains!(job.prints(&set_up), "PATCH");
     }
     job.serve(&admission.hostile()[0].1);
     let later = "channel=trade; check_record; compare_configuration";
