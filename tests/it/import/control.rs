@@ -64,10 +64,10 @@ impl Admission {
     }
 
     /// The block in which a policy of Mill needs `n` of these roles.
-    fn with_policy(&self, name: &str, n: i32, roles: &[(&str, i32)]) -> Vec<u8> {
+    fn with_policy(&self, name: &str, n: i32, signers: &[(&str, i32)]) -> Vec<u8> {
         let mut policy = SignaturePolicyEnvelope::default();
         let mut rules = Vec::new();
-        for (index, &(msp_id, role)) in (0..).zip(roles) {
+        for (index, &(msp_id, role)) in (0..).zip(signers) {
             let msp_identifier = msp_id.to_owned();
             policy.identities.push(MspPrincipal {
                 principal: MspRole {
