@@ -13,6 +13,8 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::UnknownFollowedMember, "needs an imported block"),
     (Code::DisputedOrderer, "needs the blocks of two channels"),
     (Code::SameOrdererAddress, "needs an imported block"),
+    (Code::ForeignRights, "needs a running channel"),
+    (Code::ForeignRightsInBlock, "needs an imported block"),
     (Code::UnusedImport, "needs the certificates of a partner"),
     (Code::CanEnrollAgain, "needs a certificate from another CA"),
     (Code::CannotAdopt, "needs a certificate from another CA"),

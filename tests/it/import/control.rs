@@ -1,6 +1,6 @@
 //! A host writes our definition into its channel, and tries to keep control of our organization.
 
-use super::follow::{edited, mill, refused, send};
+use super::follow::{edited, genesis, mill, refused, send};
 use crate::support::Project;
 use fabkube_generate::channel::{RunningConfig, Signable, Standing};
 use fabkube_live::deploy::{self, DeployOptions};
@@ -151,6 +151,10 @@ impl Admission {
                 self.with_msp(|msp, ca| msp.root_certs.push(ca)),
             ),
             (
+                "that you have not issued",
+                self.with_msp(|msp, _| msp.root_certs[0] = forged(&msp.root_certs[0])),
+            ),
+            (
                 "has the intermediate CA",
                 self.with_msp(|msp, ca| msp.intermediate_certs.push(ca)),
             ),
@@ -203,6 +207,14 @@ impl Admission {
             self.with_msp(|msp, _| msp.tls_root_certs[0].push(b'\n')),
         ]
     }
+}
+
+/// A copy of a CA's certificate that names ECDSA with SHA-224, which fabkube cannot verify. Fabric
+/// does not verify a root at all, so a forger could change any field of it.
+pub(super) fn forged(certificate: &[u8]) -> Vec<u8> {
+    let der = hex::encode(pem::parse(certificate).unwrap().contents());
+    let der = der.replace("2a8648ce3d040302", "2a8648ce3d040301");
+    pem::encode(&pem::Pem::new("CERTIFICATE", hex::decode(der).unwrap())).into_bytes()
 }
 
 /// The genesis block of a new host, with the definition that a project sends now.
@@ -309,6 +321,23 @@ fn rights_that_our_files_grant_are_not_reported() {
     project.ok("crypto generate");
     send(&project, &admit(&project));
     project.ok("import sent --deny-warnings");
+}
+
+#[test]
+fn our_orderer_org_is_checked_in_a_channel_without_a_profile() {
+    let project = Project::empty();
+    project.ok("init --org Mill --peers 1 --orderers 1");
+    project.ok("channel genesis");
+    let own = project.bytes("channel-artifacts/mychannel.block");
+    let own = Block::from_bytes(&own).unwrap().config().unwrap();
+    let mut own = own.channel_group.unwrap();
+    let mut orgs = own.groups.remove("Orderer").unwrap().groups;
+    orgs.values_mut().next().unwrap().mod_policy = HOST.into();
+    let block = edited(&genesis("trade", "orderer.harbor.test:7050"), 0, |root| {
+        root.at_mut(&["Orderer"]).unwrap().groups = orgs;
+    });
+    send(&project, &block);
+    assert_contains!(refused(&project, "import sent"), "`mod_policy`");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! An import replaces what the partner said before.
 
+use super::control::forged;
 use super::follow::{mill, refused, send};
 use crate::support::Project;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -87,6 +88,36 @@ fn other_node_ous_need_consent() {
 }
 
 #[test]
+fn a_forged_certificate_with_the_key_of_a_known_ca_needs_consent() {
+    let harbor = harbor();
+    let mut sent = definition(&mill_with_keys());
+    harbor.ok(&send_json(&harbor, &sent));
+    let real = msp(&mut sent)["root_certs"][0].as_str().unwrap().to_owned();
+    let other = BASE64_STANDARD.encode(forged(&BASE64_STANDARD.decode(&real).unwrap()));
+    let sent = sent.to_string().replace(&real, &other);
+    send_json(&harbor, &sent.parse().unwrap());
+    assert_contains!(refused(&harbor, IMPORT), "adds the CA");
+}
+
+#[test]
+fn swapping_the_files_of_two_cas_changes_the_node_ous() {
+    let (harbor, mill) = (harbor(), mill_with_keys());
+    let indented = |project: &Project| {
+        let ca = project.read(&format!("{MILL}/ca/ca.mill.example.com-cert.pem"));
+        format!("        {}\n", ca.trim_end().replace('\n', "\n        "))
+    };
+    let [first, second] = [&mill, &mill_with_keys()].map(indented);
+    let export = mill.stdout("export --same-cluster");
+    let with_both = |one: &str, other: &str| {
+        export.replace(&first, &format!("{one}      msp/cacerts/z.pem: |\n{other}"))
+    };
+    harbor.write("sent", &with_both(&first, &second));
+    harbor.ok("import sent");
+    harbor.write("sent", &with_both(&second, &first));
+    assert_contains!(refused(&harbor, "import sent"), "changes the NodeOUs");
+}
+
+#[test]
 fn an_old_export_undoes_no_revocation_and_no_new_ca() {
     let (harbor, mill) = (harbor(), mill_with_keys());
     let export = |file| harbor.write(file, &mill.stdout("export --same-cluster"));
@@ -94,7 +125,8 @@ fn an_old_export_undoes_no_revocation_and_no_new_ca() {
     export("old.yaml");
     mill.ok("crypto revoke User1@mill.example.com");
     export("revoked.yaml");
-    harbor.ok("import revoked.yaml");
+    harbor.ok("import old.yaml");
+    assert_contains!(harbor.stderr("import revoked.yaml"), "has revoked 1 more");
     harbor.ok("import old.yaml");
     assert!(tree(&harbor, "crls") == tree(&mill, "crls"));
 

@@ -1,12 +1,12 @@
 //! Checks who controls this party's own organizations in a block that others have sent.
 
 use super::blocks::SentBlock;
+use super::first_blocks::without_namesakes;
 use super::import::LocalState;
 use crate::channel::{BlockContent, ForeignRight, OwnOrg};
 use crate::crypto::{MspFolder, former_msps};
 use fabkube_model::advice;
 use fabkube_model::diag::{Code, Problem, Stop};
-use fabkube_model::network::OrgKind;
 
 /// A problem for each of our organizations over which a block gives rights that our files do not
 /// grant. They are warnings if the user trusts the block. `known` is the channel's newest block so
@@ -16,10 +16,12 @@ pub(super) fn check(
     known: Option<&BlockContent>,
     local: LocalState<'_>,
 ) -> Result<Vec<Problem>, Stop> {
-    let content = &block.received.content;
+    let content = without_namesakes(&block.received.content, local)?;
+    let known = known.map(|known| without_namesakes(known, local));
+    let known = known.transpose()?;
     let mut problems = Vec::new();
     for org in own_orgs(&content.channel, local)? {
-        let rights = content.foreign_rights(&[org], known);
+        let rights = content.foreign_rights(&[org], known.as_ref());
         let Some(ForeignRight { msp_id, .. }) = rights.first() else {
             continue;
         };
@@ -45,11 +47,9 @@ pub(super) fn check(
     Ok(problems)
 }
 
-/// The organizations of this party that can be in a channel. In a channel without a profile, these
-/// are only those with peers.
+/// The organizations of this party, as its files define them for a channel.
 fn own_orgs(channel: &str, local: LocalState<'_>) -> Result<Vec<OwnOrg>, Stop> {
     let channel = local.network.channel(channel);
-    let has_profile = channel.is_some_and(|channel| channel.followed.is_none());
     let members = channel.iter().flat_map(|channel| channel.config.orgs());
     let members: Vec<_> = members.map(|(_, member)| member).collect();
 
@@ -61,11 +61,9 @@ fn own_orgs(channel: &str, local: LocalState<'_>) -> Result<Vec<OwnOrg>, Stop> {
             let mut definitions = local.definitions.iter();
             entries.extend(definitions.find(|entry| entry.org() == Some(org.id)));
         }
-        if has_profile || org.kind == OrgKind::Peer {
-            let msp = MspFolder::read_unchecked(local.keys, &org.dir().join("msp"))?;
-            let former = former_msps(local.keys, org)?;
-            all.push(OwnOrg::new(&org.msp_id, &entries, msp, former));
-        }
+        let msp = MspFolder::read_unchecked(local.keys, &org.dir().join("msp"))?;
+        let former = former_msps(local.keys, org)?;
+        all.push(OwnOrg::new(&org.msp_id, &entries, msp, former));
     }
     Ok(all)
 }

@@ -179,6 +179,13 @@ pub(super) fn check_members(first: &BlockContent, local: LocalState<'_>) -> Opti
     let all = local.network.orgs.iter().map(|org| org.msp_id.as_str());
     if expected.is_empty() && !all.clone().any(|id| is_in_block(&id)) {
         expected.extend(all);
+        // A company with peers needs no place for its own orderers in the channels of others.
+        if expected
+            .iter()
+            .any(|id| !first.may_share(id, local.network))
+        {
+            expected.retain(|id| !first.may_share(id, local.network));
+        }
     }
     expected.retain(|id| !is_in_block(id));
     if expected.is_empty() || local.lock.channels.contains_key(&first.channel) {

@@ -3,16 +3,15 @@
 
 use super::import::LocalState;
 use super::organization::Organization;
-use super::trust;
 use crate::channel;
-use crate::crypto::{self, MspFolder, Trusted};
+use crate::crypto::{self, MspFolder, Revocations, Trusted};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{FileMode, NewFile};
 use fabkube_model::network::{MemberOrg, Network, OrgKind};
 use fabkube_model::store::Store;
 use fabkube_model::words::count;
 use fabkube_model::yaml::Spanned;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 const REVOCATIONS: &str = "msp/crls/";
@@ -78,10 +77,18 @@ impl Folder {
         }
         for (verb, one, other) in [("gains", &after, &before), ("loses", &before, &after)] {
             let mut all = one.trusted_beyond(other);
-            if one.config != other.config && !one.has_units_of(other) {
-                all.extend(trust::node_ous(one));
+            if !one.has_units_of(other) {
+                all.extend(one.units());
             }
             lines.extend(all.iter().map(|one| format!("`{msp_id}` {verb} the {one}")));
+        }
+        let known: BTreeSet<_> = Revocations::of(&before).names().collect();
+        let revocations = Revocations::of(&after);
+        let revoked = revocations.names().filter(|name| !known.contains(name));
+        let revoked = revoked.count();
+        if revoked > 0 {
+            let certificates = count(revoked, "more certificate");
+            lines.push(format!("`{msp_id}` has revoked {certificates}"));
         }
         for path in self.before.keys() {
             if let Some(node) = path.strip_prefix("orderers/")

@@ -72,9 +72,9 @@ pub(super) fn check_organization(
             let message = format!("this file adds the {added} to the known organization `{name}`");
             ask(&added, message);
         }
-        if new.config != known.config && !new.has_units_of(known) {
+        if !new.has_units_of(known) {
             // The fingerprint must be one that the sender's `export` prints.
-            let changed = node_ous(&new).or_else(|| new.trusted().into_iter().next());
+            let changed = new.units().or_else(|| new.trusted().into_iter().next());
             let message = format!(
                 "this file changes the NodeOUs of the known organization `{name}`, which decide \
                  who its administrators are"
@@ -129,7 +129,7 @@ pub(super) fn check_block(
 pub(super) fn describe(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
     let mut trusted = msp.trusted();
-    trusted.extend(node_ous(&msp));
+    trusted.extend(msp.units());
     trusted.extend(addresses(organization));
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
@@ -139,12 +139,6 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
     lines.extend(trusted.iter().map(|trusted| format!("  {trusted}")));
     lines.extend(address_lines(organization));
     lines
-}
-
-/// The `config.yaml` of an MSP, which decides who is an administrator.
-pub(super) fn node_ous(msp: &MspFolder) -> Option<Trusted> {
-    let config = msp.config.as_ref()?;
-    Some(Trusted::file("NodeOUs in", "msp/config.yaml", config))
 }
 
 /// One fingerprint for all addresses of an organization, if it has any.
@@ -172,7 +166,7 @@ pub(super) fn describe_block(channel: &str, hash: &str) -> String {
 /// and to pass it to `--trust`.
 pub(super) fn ask_for_checksum(fingerprint: &str) -> String {
     format!(
-        "ask the sender by phone whether `sha256sum` prints this number for the file; if so, add \
-         `--trust {fingerprint}`"
+        "ask the sender by phone whether this is their newest file, and compare its `sha256sum`; \
+         if both are right, add `--trust {fingerprint}`"
     )
 }

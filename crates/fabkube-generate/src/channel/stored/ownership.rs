@@ -6,6 +6,7 @@ use crate::channel::config::orgs::{KnownRoots, all_orgs, msp_id_of, msp_of, orgs
 use crate::crypto::{MspFolder, PublicMaterial};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Channel, Network, Org, OrgKind};
+use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::msp::MspConfig;
 use prost::Message as _;
@@ -70,9 +71,11 @@ impl BlockContent {
             node.name,
             address.escape_debug()
         );
-        let help = "ask the channel's members to give their orderers public hosts, and import the \
-                    channel's genesis block and newest config block in one command; or follow the \
-                    channel from a separate project, in another namespace";
+        let help = advice!(
+            "if your network has never run, give it another namespace, or other hosts; otherwise, \
+             join with a new organization in another namespace, and send its definition: {}",
+            command::fabkube("init DIR --join --org NAME")
+        );
         Some(Problem::new(Code::SameOrdererAddress, message).help(help))
     }
 }

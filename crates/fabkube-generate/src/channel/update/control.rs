@@ -312,7 +312,7 @@ impl OwnOrg {
         let own = keys_of_issuers(&self.msp);
         for ca in msp.issuers(Usage::Identity) {
             if own.contains(ca.key_fingerprint.as_bytes())
-                && !ca.is_issued_by_one_of(self.issuers())
+                && !ca.is_signed_by_one_of(self.issuers())
                 && !self.issuers().any(|own| own.is_same_as(ca))
             {
                 found.push(Found::beyond_files(format!(

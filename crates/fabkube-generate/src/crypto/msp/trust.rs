@@ -4,7 +4,6 @@ use super::chains::Authorities;
 use super::folder::{MspFolder, PemFile};
 use super::ou_config::OuConfig;
 use super::revocations::Revocations;
-use crate::crypto::x509::certificate::signature::Signed;
 use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
 use crate::crypto::x509::profile::Usage;
 use fabkube_model::network::{MspVersion, PrincipalRole};
@@ -21,7 +20,7 @@ pub struct Trusted {
     /// certificate.
     pub name: String,
     /// The fingerprint of the public key, which stays the same after a renewal. For a file that is
-    /// not a readable certificate, the digest of its bytes.
+    /// not a readable certificate, or a CA's whose signature is unproven, the digest of its bytes.
     pub fingerprint: String,
 }
 
@@ -93,6 +92,14 @@ impl MspFolder {
         for (kind, files) in kinds {
             for file in files {
                 let mut all = Trusted::all(kind, &file.bytes);
+                // Anybody can put a CA's key into a certificate with another key identifier. Fabric
+                // accepts that as a root, and then ignores the CA's revocation lists.
+                if matches!(kind, "CA" | "intermediate CA")
+                    && let (Ok(ca), Some(first)) = (file.certificate(), all.first_mut())
+                    && !ca.is_signed_by_one_of(self.issuers(Usage::Identity))
+                {
+                    first.fingerprint = fingerprint(&ca.der);
+                }
                 // Only TLS reads further certificates. Moving one to the front gives it new rights.
                 if !kind.ends_with("TLS CA") {
                     for further in all.iter_mut().skip(1) {
@@ -117,21 +124,29 @@ impl MspFolder {
         all
     }
 
-    /// Whether two MSP folders have the same OUs with the same roles and CAs, whatever their files
-    /// are called.
+    /// One fingerprint for the OUs of `config.yaml` with their roles and the keys of their CAs,
+    /// whatever the files are called. `None` if there are no OUs.
+    pub(crate) fn units(&self) -> Option<Trusted> {
+        let config = OuConfig::read_unchecked(self.config.as_ref());
+        let required = config.organizational_unit_identifiers.iter().flatten();
+        let roles = config.roles().into_iter();
+        let units = roles
+            .map(|(role, unit)| (role.as_str(), unit))
+            .chain(required.map(|unit| ("required", unit)));
+        let ca = |path| key_fingerprint(&self.file(path)?.bytes);
+        let lines: BTreeSet<_> = units
+            .map(|(role, unit)| {
+                let ca = ca(unit.path()).unwrap_or_default();
+                format!("{role} {ca} {}\n", hex::encode(unit.name()))
+            })
+            .collect();
+        let text: String = lines.into_iter().collect();
+        (!text.is_empty()).then(|| Trusted::file("NodeOUs in", "msp/config.yaml", text.as_bytes()))
+    }
+
+    /// Whether two MSP folders have the same [`Self::units`].
     pub(crate) fn has_units_of(&self, other: &Self) -> bool {
-        let [own, other] = [self, other].map(|msp| {
-            let config = OuConfig::read_unchecked(msp.config.as_ref());
-            let required = config.organizational_unit_identifiers.iter().flatten();
-            let roles = config.roles().into_iter();
-            let units = roles
-                .map(|(role, unit)| (Some(role), unit))
-                .chain(required.map(|unit| (None, unit)));
-            let ca = |path| key_fingerprint(&msp.file(path)?.bytes);
-            units
-                .map(|(role, unit)| (role, unit.name().to_owned(), ca(unit.path())))
-                .collect::<BTreeSet<_>>()
-        });
+        let [own, other] = [self, other].map(|msp| msp.units().map(|units| units.fingerprint));
         own == other
     }
 
@@ -197,8 +212,7 @@ impl<'a> ChannelMsp<'a> {
     /// fabkube cannot verify the algorithm, [`Self::roles`] believes the name of the issuer, which
     /// anybody can claim.
     pub(crate) fn vouches_for(&self, certificate: &Certificate) -> bool {
-        let mut authorities = self.authorities.all();
-        authorities.any(|ca| certificate.signed_by(ca) == Signed::Yes)
+        certificate.is_signed_by_one_of(self.authorities.all())
             || self.folder.lists_admin(certificate)
     }
 

@@ -277,6 +277,17 @@ impl Certificate {
             .any(|authority| self.is_issued_by(authority))
     }
 
+    /// Whether the key of one of these CAs has certainly signed this certificate. Unlike
+    /// [`Self::is_issued_by_one_of`], this is false if fabkube cannot verify the algorithm.
+    pub(crate) fn is_signed_by_one_of<'a>(
+        &self,
+        authorities: impl IntoIterator<Item = &'a Certificate>,
+    ) -> bool {
+        authorities
+            .into_iter()
+            .any(|authority| self.signed_by(authority) == Signed::Yes)
+    }
+
     /// Whether it has the name and the key identifier of this CA as its issuer. The signature is
     /// not verified.
     fn names_issuer(&self, authority: &Certificate) -> bool {
