@@ -339,6 +339,8 @@ data:
       if is_recorded; then is_new=false; else join_orderers; fi
       await "the channel was not created" create_channel
       if $is_new; then
+        # The record must not claim a definition that the other companies have written differently.
+        if holds channel.is_followed; then await "could not read the configuration" compare_configuration; fi
         await "the record could not be written" exclusively announce_configuration
         await "the configuration was not updated" update_configuration
       fi
@@ -382,6 +384,7 @@ data:
       fetch_block config "$work/config.block"
       configtxlator proto_decode --type common.Block --input "$work/config.block" |
         jq '.data.data[0].payload.data.config' >"$work/config.json"
+      check_own_definitions
       with_record 'differing_parts(edited_subjects($record); $config[0])' \
         --slurpfile config "$work/config.json" >"$work/parts.json"
       [[ -s $work/parts.json ]] || return 0
@@ -392,6 +395,14 @@ data:
       holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
         | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
         refuse "the channel has a member that your files lack"
+    }
+
+    # Stops if $work/config.json defines one of our members of a followed channel differently from the files.
+    check_own_definitions() {
+      local difference
+      difference=$(with_record 'first(differing_definitions($config[0]; $copy[0] != null))' \
+        --slurpfile config "$work/config.json")
+      [[ -z $difference ]] || refuse "the channel differs from your files in $difference"
     }
 
     # Succeeds only once the channel has been read back with all parts, including those that the Jobs
@@ -683,6 +694,41 @@ data:
         elif $config | getpath($part.path[:-2]) == null then select($is_edited)
         else select(($found | content) != (.element | content)) end
       | .found = ($found | content);
+
+    # An MSP without the differences that tools cause: the order of lists, and white space in PEM.
+    def msp_content:
+      def pem: @base64d | split("\n") | add // "" | split("\r") | add;
+      walk(if type == "object" then with_entries(select(.value | IN(null, false, "", [], {}) | not)) else . end)
+      | walk(if type == "object" and .certificate then .certificate |= pem else . end)
+      | .config |= (del(.crypto_config | select(.signature_hash_family // "SHA2" | . == "SHA2"))
+        | map_values(if type == "array" then map(if type == "string" then pem else . end) | unique else . end));
+
+    # Whether a channel's MSP is that of the files. `fabkube apply` keeps other lists that revoke the same
+    # certificates, which jq cannot read. So once the files are recorded, the lists are only counted.
+    def is_same_msp($wanted; $is_recorded):
+      [., $wanted] | map(msp_content)
+      | if $is_recorded and (map(.config.revocation_list | length) | .[0] >= .[1])
+        then map(del(.config.revocation_list)) else . end
+      | .[0] == .[1];
+
+    # Where a configuration defines our members of a followed channel differently from the files, in words.
+    # The Job sets anchor peers itself, unless the channel has the member under another name.
+    def differing_definitions($config; $is_recorded):
+      .definitions // {} | to_entries[] | .key as $name | .value as $wanted
+      | $wanted.values.MSP.value.config.name as $id
+      | [$config.channel_group.groups | to_entries[] | .key as $section | .value.groups // {} | to_entries[]
+        | select(.value.values.MSP.value.config.name? == $id) | . + {$section}]
+      | if map(.section) != ["Application"] then "the membership"
+        else .[0] | .key as $key | .value
+          | if [., .values[], .policies[]?] | map(.mod_policy) - ["Admins", "/Channel/Application/\($key)/Admins"] != []
+            then "a `mod_policy`"
+            elif [., $wanted] | map(.policies // {} | map_values(content)) | .[0] != .[1] then "the policies"
+            elif .values.MSP.value | is_same_msp($wanted.values.MSP.value; $is_recorded) | not then "the MSP"
+            elif $key != $name and $wanted.values.AnchorPeers
+              and .values.AnchorPeers.value != $wanted.values.AnchorPeers.value then "the anchor peers"
+            else empty end
+        end
+      | "\(.) of \($id)";
 
     # Sets or removes a part in a channel configuration, which is the input. An element that exists keeps
     # its `mod_policy`, which the files cannot set.
@@ -1443,6 +1489,9 @@ data:
       if ! is_recorded; then
         of_apply=$(fetch_note "$(get channel.record_of_apply)")
         [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
+        if holds 'channel | .is_followed and .is_bft'; then
+          refuse "this Job cannot read how a BFT channel defines your organization"
+        fi
       fi
 
       removed=$(with_record 'first(removed_collections($record))')

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-3bdbd6df98
+  name: sample-job-739c4ef72d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "f034cfe4539bc543742e9a20072b20709c405412c8c9783a3328da7caadca3be"
+            - "1fee16aca59b5ae8ff75b02fa0606cb88ecff7aecd39d484b97b15050718cd51"
           env:
             - name: NAMESPACE
               value: fabric
