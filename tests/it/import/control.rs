@@ -94,9 +94,11 @@ impl Admission {
 
     /// Genesis blocks with hostile definitions of Mill, each with the words that must report it.
     pub fn hostile(&self) -> Vec<(&'static str, Vec<u8>)> {
+        [self.hostile_policies(), self.hostile_msps()].concat()
+    }
+
+    fn hostile_policies(&self) -> Vec<(&'static str, Vec<u8>)> {
         let both = [("MillMSP", ADMIN), ("HarborMSP", ADMIN)];
-        let peer = "peers/peer0.mill.example.com/msp/signcerts/peer0.mill.example.com-cert.pem";
-        let peer = self.mill.bytes(&format!("{MILL}/{peer}"));
         let guard_msp = |name: &str| {
             self.with_org(|org| org.values.get_mut("MSP").unwrap().mod_policy = name.into())
         };
@@ -118,7 +120,7 @@ impl Admission {
             (
                 "the policy `Admins` of `MillMSP` has the `mod_policy`",
                 self.with_org(|org| {
-                    org.policies.get_mut("Admins").unwrap().mod_policy = HOST.into()
+                    org.policies.get_mut("Admins").unwrap().mod_policy = HOST.into();
                 }),
             ),
             (
@@ -146,6 +148,13 @@ impl Admission {
                 self.with_policy("Admins", 1, &[("MillMSP", MEMBER)]),
             ),
             ("administrators cannot", self.with_policy("Admins", 1, &[])),
+        ]
+    }
+
+    fn hostile_msps(&self) -> Vec<(&'static str, Vec<u8>)> {
+        let peer = "peers/peer0.mill.example.com/msp/signcerts/peer0.mill.example.com-cert.pem";
+        let peer = self.mill.bytes(&format!("{MILL}/{peer}"));
+        vec![
             (
                 "has the CA",
                 self.with_msp(|msp, ca| msp.root_certs.push(ca)),
