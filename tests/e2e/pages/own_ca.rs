@@ -198,7 +198,7 @@ impl Order {
 /// Sets `$ID` to the enrollment ID that a message tells the reader to revoke.
 fn set_id(project: &mut Project, message: &str) {
     let (_, rest) = message.split_once("revoke -e ").expect(message);
-    project.sh(&format!("ID={}", rest.split(' ').next().unwrap()));
+    project.sh(&format!("ID={}", rest.split([' ', '`']).next().unwrap()));
 }
 
 /// The home folder of the CA of an org, outside of the project.
