@@ -46,8 +46,8 @@ pub struct Imported {
     pub entries: String,
     /// Whether companies outside the cluster can reach any of the project's nodes.
     pub is_exposed: bool,
-    /// The edit of network.yaml that follows the imported channels that it does not list; `None` if
-    /// there are no such channels.
+    /// How to edit network.yaml to follow the imported channels. `None` if it already lists all of
+    /// them.
     pub edit_to_follow: Option<String>,
 }
 

@@ -67,7 +67,7 @@ struct Found {
 }
 
 impl Found {
-    /// A right that lies in something that the files cannot set.
+    /// A right that no edit of our files can take back, such as one from a `mod_policy`.
     fn beyond_files(text: String) -> Self {
         Self {
             text,

@@ -195,8 +195,8 @@ struct Issuing<'a> {
 }
 
 impl<'a> Issuing<'a> {
-    /// Opens the CAs of an org whose keys are here; `None` if one of them is unusable, which is
-    /// reported.
+    /// Opens each of the org's CAs whose private key is in the project. If one is unusable, reports
+    /// that and returns `None`.
     fn open(
         request: &'a KeyRequest<'a>,
         org: &Org,

@@ -84,8 +84,8 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Whether the network needs the member's certificate for this usage. It needs none of a user
-    /// who is no administrator and has no Secret.
+    /// Whether the network needs the member's certificate for this usage. An ordinary user without
+    /// a Secret needs no certificates.
     pub(crate) fn needs(self, usage: Usage) -> bool {
         match (self, usage) {
             (Member::User(user), Usage::Identity) => user.administers() || self.has_secret(),

@@ -57,7 +57,7 @@ impl ScopeBuilder<'_> {
             ]);
             roots.insert(file.to_owned(), orderer.roots.pem.to_vec());
         }
-        // Fabric's `peer` fails if it is told to present a certificate that does not exist.
+        // Fabric's `peer` fails if its settings name a missing TLS client certificate.
         let admin = self.material.public().org(org.id).admin(org);
         if admin.is_some_and(|admin| admin.tls.is_none()) {
             cli.env
