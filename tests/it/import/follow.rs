@@ -270,6 +270,8 @@ fn printed_entry_never_repeats_an_anchor() {
         "\nOrganizations:\n",
         &format!("\nOrganizations:\n{entry}"),
     );
+    assert_eq!(project.stdout(import), "");
+    project.replace("configtx.yaml", "'Harbor.peer')", "'Harbor.member')");
     assert_eq!(project.stdout(import), entry);
 }
 

@@ -74,6 +74,14 @@ pub(super) fn entry(organization: &Organization, configtx: &str) -> String {
     text
 }
 
+/// Whether the text of configtx.yaml has each line of an organization's [`entry`], apart from
+/// comments and indentation.
+pub(super) fn has_entry(organization: &Organization, configtx: &str) -> bool {
+    let entry = entry(organization, configtx);
+    let mut lines = entry.lines().map(str::trim);
+    lines.all(|line| line.starts_with('#') || configtx.lines().any(|own| own.trim() == line))
+}
+
 /// The lines below `Policies`: those that the organization has sent, or else the usual ones.
 fn policies(organization: &Organization) -> String {
     let line = |name: &str, kind: &str, rule: &str| {

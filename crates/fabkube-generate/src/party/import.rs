@@ -67,11 +67,13 @@ pub struct Import {
 
 impl Import {
     /// The YAML entries of the imported organizations, to copy into configtx.yaml. `configtx` is
-    /// that file's current text.
+    /// that file's current text. Entries that it already contains are left out.
     pub fn for_configtx(&self, configtx: &str) -> String {
         let mut entries = String::new();
         for organization in &self.organizations {
-            entries += &configtx::entry(organization, &format!("{configtx}{entries}"));
+            if !configtx::has_entry(organization, configtx) {
+                entries += &configtx::entry(organization, &format!("{configtx}{entries}"));
+            }
         }
         entries
     }
@@ -388,6 +390,12 @@ fn read_file(given: &PartyFile, problems: &mut Problems) -> Option<Content> {
         return None;
     }
     let text = String::from_utf8_lossy(bytes);
+    if text.trim().is_empty() {
+        let help = "ask the sender for the file again";
+        let place = Place::file(file);
+        problems.report_at(Code::InvalidImport, &place, "this file is empty", help);
+        return None;
+    }
     if text.contains("PRIVATE KEY") || guard::holds_key(bytes) {
         let message = "this file contains a private key, which must never be sent to others";
         let help = "delete the file, and tell the sender to replace the key";
