@@ -199,9 +199,12 @@ fn import_rejects_a_different_genesis_block() {
     mill.ok("import one.yaml");
     assert_eq!(mill.tree("channel-artifacts"), blocks);
 
-    let remedy = "crypto generate --new-network";
-    assert_contains!(mill.refusal("import other.yaml"), remedy);
-    mill.ok(remedy);
+    assert_contains!(mill.refusal("import other.yaml"), "move the other block");
+    mill.remove("channel-artifacts/trade.block");
+    let lock = mill.read("fabkube.lock");
+    let mut lock: serde_json::Value = serde_yaml::from_str(&lock).unwrap();
+    lock["channels"].as_object_mut().unwrap().remove("trade");
+    mill.write("fabkube.lock", &serde_yaml::to_string(&lock).unwrap());
     mill.ok("import other.yaml");
 }
 

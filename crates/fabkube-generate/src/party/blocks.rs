@@ -132,7 +132,13 @@ impl SentBlock {
             .keys()
             .filter(|old| !orderers.contains_key(*old))
         {
-            lines.insert(format!("no orderer at {} any more, so your peers redirect that address in all their channels", address.escape_debug()));
+            let mut line = format!("no orderer at {} any more", address.escape_debug());
+            // The address of our own node is never redirected.
+            let parsed = address.parse().ok();
+            if parsed.is_none_or(|address| local.network.node_at(&address).is_none()) {
+                line += ", so your peers redirect that address in all their channels";
+            }
+            lines.insert(line);
         }
         if self.received.content.lock_entry().bft != known.lock_entry().bft {
             lines.insert("another type of consensus".to_owned());

@@ -9,7 +9,6 @@ use crate::crypto::{MspFolder, former_msps};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
-use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -70,14 +69,14 @@ pub(super) fn other_than_locked(first: &BlockContent, place: &Place) -> Problem 
 /// The problem of a genesis block whose `file` already has another one.
 pub(super) fn other_than_stored(file: &Path) -> Problem {
     let message = format!("a different `{}` already exists", file.display());
-    Problem::new(Code::ImportConflict, message).help(advice!(
-        "find out which block is right; if it is the imported one, and your network has never run, \
-         give up all your blocks with {}, and import again. If two companies run the same channel, \
+    Problem::new(Code::ImportConflict, message).help(
+        "find out which block is right; if it is the imported one, and none of your nodes has \
+         joined the channel, move the other block away, delete the channel's entry under \
+         `channels` in `fabkube.lock`, and import again. If two companies run the same channel, \
          one of them must give it up (`fabkube explain parties`). If two different channels have \
          the same name, ask the sender to export only the shared channel: `fabkube export \
          --channel NAME`",
-        command::fabkube("crypto generate --new-network")
-    ))
+    )
 }
 
 /// Whether no profile of ours defines a block's channel, so that we can only follow it.

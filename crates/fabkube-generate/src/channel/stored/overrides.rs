@@ -247,8 +247,14 @@ impl OrdererHistory {
                     "new peers may not catch up with `{name}`: its former orderer {from} cannot be \
                      redirected, because `{other}` names it too"
                 );
-                let help = "import the newest config block of both channels; if they still \
-                            disagree, ask their members, or start new peers with `joinBy: snapshot`";
+                let help = if self.own.contains_key(other) {
+                    "if your network has never run, give it another namespace, or other hosts; \
+                     otherwise, start new peers with `joinBy: snapshot` from one that has caught \
+                     up, or join with a new organization in another namespace"
+                } else {
+                    "import the newest config block of both channels; if they still disagree, ask \
+                     their members, or start new peers with `joinBy: snapshot`"
+                };
                 found.push(Problem::new(Code::DisputedOrderer, message).help(help));
             }
         }

@@ -163,8 +163,10 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
     let is_shared = |channel: &&Channel| channel::shared_with(channel).is_some();
     let mut help = if channels.iter().all(is_shared) {
         advice!(
-            "if no company has run the channel, start again: {}\nto keep the channel, {}",
+            "if no company has run the channel, start again: {}, and as the founder, then {}\n\
+             to keep the channel, {}",
             command::fabkube("crypto generate --new-network"),
+            command::fabkube("channel genesis --found"),
             remedy.advice()
         )
     } else {
