@@ -42,10 +42,10 @@ pub struct Audience<'a> {
 /// The result of sealing a store's private keys, as numbers of keys.
 #[derive(Debug, Default)]
 pub struct Sealed {
-    /// The number of keys that were sealed for the first time.
+    /// The number of keys that were sealed for the first time, or again for the same recipients, as
+    /// after a move to an environment.
     pub added: usize,
-    /// The number of keys that were sealed again, because the recipients have changed or the sealed
-    /// file was unusable.
+    /// The number of keys that were sealed again, because the recipients have changed.
     pub changed: usize,
     /// The number of keys that were already sealed for these recipients.
     pub unchanged: usize,
@@ -247,7 +247,8 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<Sealed, Stop
             let plain = [first_line(store, &key.path).as_bytes(), key.file.expose()].concat();
             let file = encryption::encrypt_as_text(recipients, SecretBytes::new(plain).expose())?;
             store.replace(&name.file(), &file)?;
-            if before.iter().any(|name| name.is_of(key)) {
+            let mut earlier = before.iter().filter(|name| name.is_of(key));
+            if earlier.any(|name| !name.audience.starts_with(audience)) {
                 sealed.changed += 1;
             } else {
                 sealed.added += 1;
