@@ -8,7 +8,7 @@ use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
 use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Error};
-use fabkube_live::engine::backup::BackupStore;
+use fabkube_live::engine::backup::{self, BackupStore};
 use fabkube_live::reconcile::PlanInput;
 use fabkube_live::reconcile::backup::BackupIndex;
 use fabkube_model::words::{count, timestamp};
@@ -19,9 +19,9 @@ use std::time::Duration;
 pub(crate) enum Command {
     /// Save the volumes of all peers, Fabric CAs and one orderer
     ///
-    /// One node stops at a time. Backups go to the store in `backup` in values.yaml; by default, to
-    /// the folder `backups`. They are encrypted with `crypto-config/backup.key`, and do not include
-    /// `crypto-config`.
+    /// Copies what is new while the nodes run, and stops one node at a time for the rest. Backups go
+    /// to the store in `backup` in values.yaml; by default, to the folder `backups`. They are
+    /// encrypted with `crypto-config/backup.key`, and do not include `crypto-config`.
     #[command(after_help = "Examples:\n  fabkube backup create friday")]
     Create {
         /// A new name for the backup (default: the current time)
@@ -167,42 +167,37 @@ impl Command {
 }
 
 async fn list(input: &PlanInput, store: &BackupStore) -> anyhow::Result<()> {
-    let mut all = Vec::new();
-    for (name, file) in store.list().await.map_err(Error::from)? {
-        let index = file.and_then(|file| file.open(&name, store.key.as_ref()));
-        all.push((name, index));
+    // Only the rows are kept, because each index of a large network has megabytes.
+    let mut rows = Vec::new();
+    for name in store.names().await.map_err(Error::from)? {
+        let (created, time, content) = match store.index(&name).await {
+            Ok(index) => {
+                let content = index.check_network(input).map(|()| content(&index));
+                (Some(index.created), index.time(), content)
+            }
+            Err(backup::Error::Refused(problem)) => (None, String::new(), Err(*problem)),
+            Err(error) => return Err(Error::from(error).into()),
+        };
+        let content = content.unwrap_or_else(|problem| {
+            let subject = format!("the backup `{name}` ");
+            problem.message.replace(&subject, "")
+        });
+        rows.push((created, [name, time, content]));
     }
-    if all.is_empty() {
+    if rows.is_empty() {
         report::line("the store has no backups; `backup` in values.yaml says where it is");
         return Ok(());
     }
-    all.sort_by_key(|(_, index)| index.as_ref().map(|index| index.created).ok());
+    rows.sort();
     let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
-    for (name, index) in &all {
-        let created = index.as_ref().map(BackupIndex::time).unwrap_or_default();
-        let usable = index
-            .clone()
-            .and_then(|index| index.check_network(input).map(|()| index));
-        let content = match usable {
-            Ok(index) => content(&index),
-            Err(problem) => problem
-                .message
-                .replace(&format!("the backup `{name}` "), ""),
-        };
-        table.row(&[name.clone(), created, content]);
+    for (_, row) in &rows {
+        table.row(row);
     }
     print(table.text())
 }
 
 /// Describes a backup by its size and its number of volumes, such as `1.50 GiB in 5 volumes`.
 pub(super) fn content(index: &BackupIndex) -> String {
-    let size = index
-        .volumes
-        .iter()
-        .fold(0, |sum, volume| volume.size().saturating_add(sum));
-    format!(
-        "{} in {}",
-        HumanBytes(size),
-        count(index.volumes.len(), "volume")
-    )
+    let volumes = count(index.volumes.len(), "volume");
+    format!("{} in {volumes}", HumanBytes(index.size()))
 }

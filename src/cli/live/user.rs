@@ -137,10 +137,11 @@ impl UserInterface for Terminal<'_> {
             }
             Message::Plan(target, plan) => show(text::text(plan, &target.live.heading())),
             Message::Review(proposal, review) => show(proposals::text(proposal, review)),
-            Message::Saved(index) => reporter.line(format!(
-                "saved `{}`: {}",
-                index.name,
-                backup::content(index)
+            Message::Saved(saved) => reporter.line(format!(
+                "saved `{}`: {}; wrote {} to the store",
+                saved.index.name,
+                backup::content(&saved.index),
+                indicatif::HumanBytes(saved.written)
             )),
             Message::Intact(index) => reporter.line(format!(
                 "`{}` is intact: {}",

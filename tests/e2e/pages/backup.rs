@@ -61,10 +61,10 @@ fn long_couchdb_in_s3_and_an_interrupted_restore() {
     project.set("peer: {stateDatabase: couchdb}");
     let _server = S3Server::start(&mut project);
     project.deploy();
-    project.sh("kubectl -n $NS create secret generic s3 --from-literal accessKeyId=ada --from-literal secretAccessKey=lovelace");
+    project.sh(S3_SECRET);
 
     project.procedure(&Page::only("backup", "Back up").section("Back up"));
-    project.sh("find ../bucket/backups -name '*.age' | grep couchdb; [ ! -e backups ]");
+    project.sh("find ../bucket/backups -name '*.age' | grep -c parts=; [ ! -e backups ]");
     project.going_back(|project| {
         kill_a_restore(project);
         let refusal = project.try_sh("fabkube apply").unwrap_err();
@@ -88,12 +88,14 @@ fn kill_a_restore(project: &mut Project) {
     );
 }
 
+pub const S3_SECRET: &str = "kubectl -n $NS create secret generic s3 --from-literal accessKeyId=ada --from-literal secretAccessKey=lovelace";
+
 /// Serves the folder `bucket` beside the project, until it is dropped.
-struct S3Server(Child);
+pub struct S3Server(Child);
 
 impl S3Server {
-    /// Also makes it the project's store, with the credentials in the Secret `s3`.
-    fn start(project: &mut Project) -> Self {
+    /// Also makes it the project's store, with the credentials in the Secret of [`S3_SECRET`].
+    pub fn start(project: &mut Project) -> Self {
         let folder = project.dir().with_file_name("bucket");
         std::fs::create_dir_all(folder.join("backups")).unwrap();
         let address = TcpListener::bind("127.0.0.1:0")

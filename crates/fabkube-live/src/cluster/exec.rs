@@ -18,7 +18,7 @@ const BUFFER: usize = 1 << 20;
 #[derive(Clone, Copy)]
 pub struct Script<'a> {
     pub pod: &'a Key,
-    pub container: &'static str,
+    pub container: &'a str,
     /// The source code of the script.
     pub text: &'static str,
     pub arguments: &'a [&'a str],
@@ -31,8 +31,8 @@ const STALL_LIMIT: Duration = Duration::from_secs(600);
 pub struct Stream<'a, T> {
     script: Script<'a>,
     process: AttachedProcess,
-    /// Resolves to whether the script has succeeded, or to `None` if the connection breaks first.
-    /// kube does not close the pipes in that case.
+    /// Resolves to whether the script has succeeded, or to `None` if it is killed or the connection
+    /// breaks first. kube does not close the pipes of a broken connection.
     ended: Shared<BoxFuture<'static, Option<bool>>>,
     pipe: T,
 }
@@ -78,7 +78,12 @@ impl<'a, T> Stream<'a, T> {
             .take_status()
             .zip(pipe)
             .ok_or_else(|| super::unexpected("a stream is missing"))?;
-        let ended = status.map(|status| Some(status?.status.as_deref() == Some("Success")));
+        let ended = status.map(|status| {
+            let status = status?;
+            // This is the exit code after SIGKILL, which all processes get when their pod stops.
+            let is_killed = status.message.is_some_and(|text| text.ends_with(" 137"));
+            (!is_killed).then(|| status.status.as_deref() == Some("Success"))
+        });
         Ok(Self {
             script,
             process,
@@ -91,8 +96,21 @@ impl<'a, T> Stream<'a, T> {
     /// connection is lost. Its input stays open, because before Kubernetes 1.30, the end of the
     /// input ends the connection.
     pub async fn finish(mut self) -> Result<(), Error> {
+        self.outcome().await
+    }
+
+    /// Waits until the script ends, and returns why it no longer reads or writes.
+    pub async fn failure(&mut self) -> Error {
+        let outcome = timeout(REQUEST_DEADLINE, self.outcome()).await;
+        match outcome {
+            Ok(Err(error)) => error,
+            Ok(Ok(())) | Err(_) => Error::Disconnected(self.script.pod.clone()),
+        }
+    }
+
+    async fn outcome(&mut self) -> Result<(), Error> {
         let pod = self.script.pod;
-        match timeout(STALL_LIMIT, self.ended).await {
+        match timeout(STALL_LIMIT, self.ended.clone()).await {
             Ok(Some(true)) => return Ok(()),
             Ok(Some(false)) => {}
             Ok(None) | Err(_) => return Err(Error::Disconnected(pod.clone())),
@@ -133,6 +151,22 @@ impl Cluster {
             .max_stdin_buf_size(BUFFER);
         let mut process = self.start(script, options).await?;
         let pipe = process.stdin();
+        Stream::new(script, process, pipe)
+    }
+
+    /// Starts a script, and returns a stream that writes to its stdin and reads its stdout. The
+    /// input ends when the stream is dropped.
+    pub async fn dialogue_with<'a>(
+        &self,
+        script: Script<'a>,
+    ) -> Result<Stream<'a, impl AsyncRead + AsyncWrite + Unpin + use<>>, Error> {
+        let options = AttachParams::default()
+            .stdin(true)
+            .max_stdin_buf_size(BUFFER)
+            .max_stdout_buf_size(BUFFER);
+        let mut process = self.start(script, options).await?;
+        let pipes = process.stdout().zip(process.stdin());
+        let pipe = pipes.map(|(output, input)| tokio::io::join(output, input));
         Stream::new(script, process, pipe)
     }
 

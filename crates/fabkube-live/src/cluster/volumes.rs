@@ -29,6 +29,14 @@ pub struct StatefulSet {
     found: Value,
 }
 
+/// Where the pods of a StatefulSet have one of their volumes.
+pub struct Mount<'a> {
+    /// The name of the container that keeps its data in the volume.
+    pub container: &'a str,
+    /// The absolute path of the volume in that container.
+    pub path: &'a str,
+}
+
 fn stateful_sets(namespace: &str) -> Request {
     collection("apps/v1", "StatefulSet", namespace)
 }
@@ -80,6 +88,21 @@ impl StatefulSet {
     /// The keys of the claims that the StatefulSet's first `pods` pods have for [`Self::volumes`].
     pub fn claims(&self, pods: usize) -> impl Iterator<Item = Key> {
         (0..pods).flat_map(move |pod| self.volumes().map(move |volume| self.claim(volume, pod)))
+    }
+
+    /// The key of the pod with this ordinal.
+    pub fn pod(&self, ordinal: usize) -> Key {
+        Key::new(&self.key.namespace, &format!("{}-{ordinal}", self.key))
+    }
+
+    /// Where the pods have `volume`; `None` if no container mounts it.
+    pub fn mount(&self, volume: &str) -> Option<Mount<'_>> {
+        let owner = owner_of(&self.found["spec"]["template"]["spec"], volume);
+        let mount = items(&owner["volumeMounts"]).find(|mount| mount["name"] == volume)?;
+        Some(Mount {
+            container: owner["name"].as_str()?,
+            path: mount["mountPath"].as_str()?,
+        })
     }
 
     /// The manifest of a helper pod that mounts `claim`, with the image and the settings of the

@@ -5,8 +5,8 @@ use super::{Error, Message, Question, UserInterface, quietly};
 use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::Loaded;
-use crate::engine::backup::{self, BackupStore, Run};
-use crate::reconcile::backup::BackupIndex;
+use crate::engine::backup::{self, BackupStore, Run, pool_folder};
+use crate::reconcile::backup::{BackupIndex, IndexFile, KeyedHash};
 use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{BackupKey, Wallet};
@@ -60,9 +60,10 @@ impl BackupSession {
         if matches!(access, BackupAccess::Create | BackupAccess::Restore) {
             check_administrators(input.scope(), &wallets)?;
         }
-        let key = match access {
-            BackupAccess::Delete => None,
-            _ => commands::backup_key(&options.project, &network)?,
+        let key = match commands::backup_key(&options.project, &network) {
+            // A backup whose key is lost can still be deleted.
+            Err(_) if access == BackupAccess::Delete => None,
+            key => key?,
         };
 
         let mut location = network.agents.backups.store.clone();
@@ -112,7 +113,8 @@ impl BackupSession {
         create(self.live()?, &self.input, &self.store, name, user).await?;
         if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
-                "note: it is only in `{}`, and not in git; keep a copy on another machine",
+                "note: it is only in `{}`, and not in git; keep a copy of that whole folder on another \
+                 machine",
                 self.options.project.env_path(path).display()
             ));
         }
@@ -122,8 +124,10 @@ impl BackupSession {
     /// Generates the project's key for backups. Fails if the store already has a complete backup:
     /// the key was then probably lost, as can happen after each run in CI.
     async fn generate_first_key(&self, user: &impl UserInterface) -> Result<BackupKey, Error> {
-        let all = self.store.list().await?;
-        if let Some((name, _)) = all.iter().find(|(_, file)| file.is_ok()) {
+        for name in self.store.names().await? {
+            if self.readable_index(&name).await?.is_none() {
+                continue;
+            }
             let message = format!("the project has no key for backups, but `{name}` is encrypted");
             let help = advice!(
                 "get `backup.key` and `backup.pub` from whoever has saved it; if it is of another \
@@ -159,36 +163,73 @@ impl BackupSession {
         Ok(())
     }
 
-    /// Deletes a backup after the user has agreed. Fails if it does not exist, or its restore is
-    /// unfinished. For an incomplete backup, first waits for the Leases, because it may still be
-    /// being written.
+    /// The index of a backup, without authenticating it; `None` if it is missing or unreadable.
+    async fn readable_index(&self, name: &str) -> Result<Option<IndexFile>, Error> {
+        match self.store.find_index(name).await {
+            Err(backup::Error::Refused(_)) => Ok(None),
+            found => Ok(found?),
+        }
+    }
+
+    /// Deletes a backup after the user has agreed, and frees the parts that no other one needs.
+    /// Fails if it does not exist, or its restore is unfinished. For an incomplete backup, first
+    /// waits for the Leases, because it may still be being written.
     pub async fn delete(&self, name: &str, user: &impl UserInterface) -> Result<(), Error> {
-        let all = self.store.list().await?;
-        let Some((_, index)) = all.iter().find(|(other, _)| other == name) else {
+        if !self.store.names().await?.iter().any(|other| other == name) {
             return Err(BackupIndex::unusable(name, "was not found").into());
-        };
-        let is_complete = index.is_ok();
+        }
+        let index = self.readable_index(name).await?;
         user.confirm(Question::Loss(&format!("delete the backup `{name}`")))
             .await?;
         let remove = self.store.remove(name);
-        if is_complete && self.live.is_err() {
-            return Ok(remove.await?);
+        if index.is_some() && self.live.is_err() {
+            remove.await?;
+        } else {
+            let cluster = &self.announce(user)?.cluster;
+            let namespaces = self.input.scope().managed_namespaces();
+            let restore = cluster
+                .unfinished_restore(&self.input.desired.name, &namespaces)
+                .await?;
+            if restore.is_some_and(|restore| restore.backup == name) {
+                return Err(cluster::Error::Restoring(name.to_owned()).into());
+            }
+            if index.is_some() {
+                remove.await?;
+            } else {
+                let removed = cluster.exclusively(&namespaces, user.timeout(), |_| {}, remove);
+                removed.await??;
+            }
         }
 
-        let cluster = &self.announce(user)?.cluster;
+        let key = self.store.key.as_ref();
+        let own = key.map(|key| KeyedHash::of_pool(key, &self.input.desired.name));
+        // An incomplete backup does not say where its parts are, and one of format 2 has no pool.
+        let Some(pool) = index.map_or(own, |index| index.pool) else {
+            return Ok(());
+        };
+        let folder = pool_folder(pool);
+        if Some(pool) != own {
+            user.note(&format!(
+                "note: its parts stay in `{folder}`, because they belong to another key or \
+                 network; delete that folder after the last backup whose index.json names `{pool}`"
+            ));
+        } else if let Err(error) = self.free_parts(user).await {
+            user.note(&format!(
+                "note: its parts stay in `{folder}` until the next backup: {error}"
+            ));
+        }
+        Ok(())
+    }
+
+    /// Takes the Leases, and frees the parts that no backup needs.
+    async fn free_parts(&self, user: &impl UserInterface) -> Result<(), backup::Error> {
         let namespaces = self.input.scope().managed_namespaces();
-        let restore = cluster
-            .unfinished_restore(&self.input.desired.name, &namespaces)
-            .await?;
-        if restore.is_some_and(|restore| restore.backup == name) {
-            return Err(cluster::Error::Restoring(name.to_owned()).into());
-        }
-        if is_complete {
-            return Ok(remove.await?);
-        }
-        Ok(cluster
-            .exclusively(&namespaces, user.timeout(), |_| {}, remove)
-            .await??)
+        let on_wait = |holder: &str| user.tell(Message::Locked(holder));
+        let free = self.store.free(&self.input.desired.name);
+        self.live()?
+            .cluster
+            .exclusively(&namespaces, user.timeout(), on_wait, free)
+            .await?
     }
 }
 
@@ -267,7 +308,7 @@ pub async fn scheduled_backup(
 
     // Networks can share a store, and even a name.
     let prefix = format!("scheduled-{:.6}-", digest(&recipient));
-    // The remains of killed runs could fill the store.
+    // If `keep` was lowered because the store is full, this makes room.
     prune(live, &store, &prefix, keep, user).await?;
     create(
         live,
@@ -290,7 +331,15 @@ async fn prune(
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let namespaces = live.scope().managed_namespaces();
-    let work = store.prune(prefix, keep);
+    let work = async {
+        let pruned = store.prune(prefix, keep).await?;
+        if pruned.has_complete_backup {
+            Run::new(live, store, user.timeout(), &user.copy_progress())
+                .free_parts()
+                .await;
+        }
+        Ok::<_, backup::Error>(pruned.names)
+    };
     let deleted = live
         .cluster
         .exclusively(&namespaces, user.timeout(), |_| {}, work)
@@ -308,9 +357,9 @@ async fn create(
     name: &str,
     user: &impl UserInterface,
 ) -> Result<(), Error> {
-    let index = Run::new(live, store, user.timeout(), &user.copy_progress())
+    let saved = Run::new(live, store, user.timeout(), &user.copy_progress())
         .create(input, name, user.interrupted())
         .await?;
-    user.tell(Message::Saved(&index));
+    user.tell(Message::Saved(&saved));
     Ok(())
 }

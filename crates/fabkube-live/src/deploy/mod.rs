@@ -85,7 +85,7 @@ pub enum Message<'a> {
     /// What a proposal would do to its channel.
     Review(&'a Signable, &'a Review),
     /// The backup with this index has been saved completely.
-    Saved(&'a BackupIndex),
+    Saved(&'a backup::SavedBackup),
     /// The backup with this index has been verified.
     Intact(&'a BackupIndex),
     /// The command waits, because the run with this name holds the Lease.

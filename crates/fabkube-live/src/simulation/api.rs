@@ -6,6 +6,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -191,7 +192,17 @@ async fn serve<C: Controller>(
         .unwrap())
 }
 
-/// A port-forward that answers once, or a command that prints a small archive.
+/// What the shell of a backup answers to a request, for a volume with one file of 512 zeros.
+fn shell_answer(request: &[u8]) -> Vec<u8> {
+    let files = "0//\n81a4|512|0|0|1|./file//\n.";
+    match request.split(|byte| *byte == b' ').next() {
+        Some(b"text") => format!("{:010}{files}", files.len()).into(),
+        Some(b"digest") => format!("{:x}  -\n", Sha256::digest([0; 512])).into(),
+        _ => vec![0; 512],
+    }
+}
+
+/// A port-forward that answers once, or the shell of a backup.
 async fn stream(request: Request<Value>, fault: Option<Fault>) -> Response<Full<Bytes>> {
     let is_command = request.uri().path().ends_with("/exec");
     let (near, far) = tokio::io::duplex(1 << 16);
@@ -205,16 +216,20 @@ async fn stream(request: Request<Value>, fault: Option<Fault>) -> Response<Full<
         };
         let mut socket = tokio_tungstenite::accept_hdr_async(far, agree).await.ok()?;
         // The first byte of a message is its channel. A port-forward begins with its port on both.
-        let messages = if is_command {
-            [
-                [&[1][..], &[0; 512], b"end of volume"].concat(),
-                b"\x03{\"status\": \"Success\"}".to_vec(),
-                vec![1],
-            ]
-        } else {
-            [vec![0, 0, 0], vec![1, 0, 0], vec![0, 1]]
-        };
-        for message in messages {
+        let mut greetings = [vec![0, 0, 0], vec![1, 0, 0], vec![0, 1]].into_iter();
+        loop {
+            let message = if is_command {
+                let request = socket.next().await?.ok()?.into_data();
+                let Some((0, request)) = request.split_first() else {
+                    continue;
+                };
+                [vec![1], shell_answer(request)].concat()
+            } else {
+                let Some(greeting) = greetings.next() else {
+                    break;
+                };
+                greeting
+            };
             socket.send(Message::binary(message)).await.ok()?;
             match fault {
                 Some(Fault::Silence) => std::future::pending().await,

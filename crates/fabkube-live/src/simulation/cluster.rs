@@ -65,6 +65,8 @@ fn manifest(files: &Files, object: &ObjectKey) -> Value {
     });
     if is_node {
         manifest["spec"]["volumeClaimTemplates"] = json!([{"metadata": {"name": "data"}}]);
+        manifest["spec"]["template"]["spec"]["containers"][0]["volumeMounts"] =
+            json!([{"name": "data", "mountPath": "/data"}]);
     }
     if org(name) == "o" {
         let volume = json!({"secret": {"secretName": format!("{name}-tls")}});

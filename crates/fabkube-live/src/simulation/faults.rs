@@ -8,7 +8,7 @@ use super::world::World;
 use crate::engine::backup::{self, BackupStore};
 use crate::engine::{AgentLoop, ClusterDriver, Journal, Loaded, Run, VolumeFate, summary};
 use crate::reconcile::RunMode;
-use crate::reconcile::backup::VolumeArchive;
+use crate::reconcile::backup::SavedVolume;
 use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
 use crate::reconcile::status::{Cause, Health, Status};
@@ -190,7 +190,7 @@ async fn back_up(fake: &Fake, stop: impl Future) -> Exit {
 
     let index = store.index("one").await.unwrap();
     store.verify(&index, &()).await.unwrap();
-    let sizes: Vec<_> = index.volumes.iter().map(VolumeArchive::size).collect();
+    let sizes: Vec<_> = index.volumes.iter().map(SavedVolume::size).collect();
     assert_eq!(sizes, [512; 2]);
     Ok(())
 }

@@ -1,53 +1,61 @@
-//! Makes a backup. One pod stops at a time, and all of them run again afterwards, also after a
-//! failure.
+//! Makes a backup. Each volume is copied while its node runs, and the node stops only for the rest.
+//! One node stops at a time, and all of them run again afterwards, also after a failure.
 
-use super::archive::PART;
-use super::store::script;
-use super::{Error, INDEX, Run};
-use crate::cluster;
-use crate::reconcile::backup::{self, BackupIndex, BackupPart, VolumeArchive};
+use super::pool::Pool;
+use super::retries::Retries;
+use super::shell::{NodeState, SHELL, Shell};
+use super::volume::VolumeCopy;
+use super::{Error, Run, script};
+use crate::cluster::{Script, StatefulSet};
+use crate::reconcile::backup::{self, BackupIndex, SavedVolume};
 use crate::reconcile::{Observed, PlanInput};
 use fabkube_generate::desired::{DesiredWorkload, Key};
 use fabkube_model::diag::{Code, Problem};
-use futures_util::stream;
-use rand_core::{OsRng, RngCore};
-use std::cell::Cell;
+use std::collections::BTreeMap;
 use time::OffsetDateTime;
 
-/// A script that prints a volume as a tar archive, and then [`END`]. It leaves out `lost+found`,
-/// which belongs to the file system, and skips tar for an empty volume, which tar would refuse.
-const PACK: &str = r#"cd /volume; set --
-    for f in * .[!.]*; do [ ! -e "$f" ] || [ "$f" = lost+found ] || set -- "$@" "./$f"; done
-    [ $# = 0 ] || tar -c -f - "$@" && printf "end of volume""#;
+/// A pass that has to read less than this many bytes takes about a second, so another one would not
+/// shorten the time for which the node is stopped.
+const SMALL_PASS: u64 = 128 << 20;
 
-/// What [`PACK`] prints last. It is in the last part, because tar writes multiples of 512 bytes.
-const END: &[u8] = b"end of volume";
+/// The copies of volumes that have begun, by claim.
+#[derive(Default)]
+struct Copies(BTreeMap<Key, VolumeCopy>);
+
+impl Copies {
+    fn of(&mut self, claim: Key) -> &mut VolumeCopy {
+        let entry = self.0.entry(claim);
+        entry.or_insert_with_key(|claim| VolumeCopy::new(claim.name.clone()))
+    }
+}
+
+/// A backup that has been saved.
+pub struct SavedBackup {
+    pub index: BackupIndex,
+    /// How many bytes were written to the store. All other parts were there already.
+    pub written: u64,
+}
 
 impl<'a> Run<'a> {
-    /// Saves a backup of the network under a new name, and returns its index. Stopped nodes are
-    /// started again, also after a failure. Fails if the name is taken, or if `stop` completes
-    /// first.
+    /// Saves a backup of the network under a new name. Stopped nodes are started again, also after
+    /// a failure. Fails if the name is taken, or if `stop` completes first.
     pub(crate) async fn create(
         &self,
         input: &PlanInput,
         name: &str,
         stop: impl Future,
-    ) -> Result<BackupIndex, Error> {
+    ) -> Result<SavedBackup, Error> {
         backup::check_orderers(self.live.scope())?;
-        // Runs with the same name must not mix their parts.
-        let run = &format!("{:08x}", OsRng.next_u32());
         let result = self
-            .until(
-                stop,
-                self.exclusively(Box::pin(self.save(input, name, run))),
-            )
+            .until(stop, self.exclusively(Box::pin(self.save(input, name))))
             .await;
         if result.is_err() {
             self.recover().await;
-            // The index may have been written, even if the answer was lost.
-            match self.store.index_file(name).await {
-                Err(Error::Refused(_)) => drop(self.store.delete(&format!("{name}/{run}")).await),
-                Ok(_) if matches!(result, Err(Error::Interrupted)) => {
+            // The index may have been written, even if the answer was lost. The parts stay in any
+            // case, for the next backup.
+            match self.store.find_index(name).await {
+                Ok(None) => drop(self.store.delete_files(&[trial_path(name)]).await),
+                Ok(Some(_)) if matches!(result, Err(Error::Interrupted)) => {
                     self.report
                         .note(&format!("the backup `{name}` is complete"));
                 }
@@ -57,7 +65,7 @@ impl<'a> Run<'a> {
         result
     }
 
-    async fn save(&self, input: &PlanInput, name: &str, run: &str) -> Result<BackupIndex, Error> {
+    async fn save(&self, input: &PlanInput, name: &str) -> Result<SavedBackup, Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let scope = self.live.scope();
@@ -68,9 +76,8 @@ impl<'a> Run<'a> {
                 cluster.scale(&set.key, set.stateful_pods).await?;
             }
         }
-        let path = format!("{name}/{INDEX}");
         // S3 answers 403 for a missing file if the user may not list the bucket.
-        if let Ok(Some(_)) = self.store.get(&path).await {
+        if let Ok(Some(_)) | Err(Error::Refused(_)) = self.store.find_index(name).await {
             let problem = Problem::new(
                 Code::UnusableBackup,
                 format!("the backup `{name}` already exists"),
@@ -78,33 +85,55 @@ impl<'a> Run<'a> {
             return Err(problem.help("use another name").into());
         }
         // Find out whether the store accepts files before any node stops.
-        let trial = format!("{name}/{run}/network");
-        self.store.put(&trial, desired.name.clone().into()).await?;
+        let network = desired.name.clone();
+        self.store.put(&trial_path(name), network.into()).await?;
+        let pool = &Pool::open(self.store, &desired.name).await?;
 
         let mut index = BackupIndex::new(name, input, OffsetDateTime::now_utc().unix_timestamp());
         index.records = self.live.inventory().await?.records.into_values().collect();
         let mut observed = self.wait_to_stop(&Observed::default()).await?;
-        self.report.note("one node stops at a time");
         for set in backup::workloads_backed_up_first(scope) {
-            self.copy(&[set], run, &mut index).await?;
+            observed = self.copy(&[set], pool, &observed, &mut index).await?;
             observed = self.wait_to_stop(&observed).await?;
         }
 
         let goal = backup::heights(&observed);
-        let (orderer, observed) = self
+        let (orderer, _) = self
             .wait(|observed| backup::orderer_to_back_up(scope, observed, &goal))
+            .await?;
+        let observed = self
+            .copy(orderer.as_slice(), pool, &observed, &mut index)
             .await?;
         index.log_users = backup::log_users(desired, &observed);
         index.describe(scope, &observed);
-        self.copy(orderer.as_slice(), run, &mut index).await?;
-        self.copy(&backup::workloads_backed_up_last(scope), run, &mut index)
-            .await?;
-        self.store.put_index(&index).await?;
+        let brokers = backup::workloads_backed_up_last(scope);
+        if !brokers.is_empty() {
+            self.copy(&brokers, pool, &observed, &mut index).await?;
+        }
+        pool.commit(&mut index).await?;
+
+        self.free_parts().await;
         if let Err(error) = self.wait_to_stop(&observed).await {
             self.report
                 .note(&format!("the backup is complete, but {error}"));
         }
-        Ok(index)
+        let written = pool.written();
+        Ok(SavedBackup { index, written })
+    }
+
+    /// Frees the parts that no backup needs, or tells the user why it cannot. The caller must hold
+    /// this run's Leases. Nothing is freed if those leave out a namespace, because the backup of
+    /// another organization may be under way there.
+    pub(crate) async fn free_parts(&self) {
+        let desired = &self.live.desired;
+        let held = self.live.scope().managed_namespaces();
+        let mut namespaces = desired.workloads.iter().map(|set| &*set.key.namespace);
+        if namespaces.all(|namespace| held.contains(namespace))
+            && let Err(error) = self.store.free(&desired.name).await
+        {
+            self.report
+                .note(&format!("warning: unused parts stay in the store: {error}"));
+        }
     }
 
     /// Waits until the next pod may stop: all are ready, and have caught up with `before`. Returns
@@ -118,83 +147,123 @@ impl<'a> Run<'a> {
             .1)
     }
 
-    /// Stops some StatefulSets, saves their volumes below the folder `run`, adds these to `index`,
-    /// and starts the StatefulSets again.
+    /// Saves the volumes of StatefulSets that stop together, and adds them to `index`. They stop
+    /// only when all nodes have caught up with `before`. Returns the observation from just before
+    /// they stopped.
     async fn copy(
         &self,
         sets: &[&'a DesiredWorkload],
-        run: &str,
+        pool: &Pool<'_>,
+        before: &Observed,
         index: &mut BackupIndex,
-    ) -> Result<(), Error> {
+    ) -> Result<Observed, Error> {
+        let mut copies = self.copy_running(sets, pool).await?;
+        // The copy can take hours, in which another node may have failed.
+        let observed = self.wait_to_stop(before).await?;
+        for set in sets {
+            self.report.note(&format!("stopping {}", set.key));
+        }
         for (wanted, set) in sets.iter().zip(self.stop(sets).await?) {
             for ordinal in 0..wanted.stateful_pods {
                 for name in set.volumes() {
-                    let claim = set.claim(name, ordinal).name;
-                    let mut folder = format!("{run}/{}-{claim}", index.volumes.len());
-                    let pack = async |folder: &str| {
-                        let read =
-                            async |pod: &Key| self.read_archive(pod, &claim, index, folder).await;
-                        self.with_volume(&set, name, ordinal, read).await
+                    let copy = copies.of(set.claim(name, ordinal));
+                    let mut retries = Retries::default();
+                    let content = loop {
+                        let finish = async |pod: &Key| {
+                            let script = script(pod, SHELL, &["/volume"]);
+                            let mut shell = Shell(self.live.cluster.dialogue_with(script).await?);
+                            copy.finish(&mut shell, pool, self.report).await
+                        };
+                        let error = match self.with_volume(&set, name, ordinal, finish).await {
+                            Ok(content) => break content,
+                            Err(error) => error,
+                        };
+                        // A node that somebody has started explains any other error.
+                        if let started @ Err(Error::Failed(_)) = self.check_untouched(&set).await {
+                            started?;
+                        }
+                        let progress = copy.progress().saturating_add(pool.written());
+                        retries.pause(error, progress, self.report).await?;
                     };
-                    let mut parts = pack(&folder).await;
-                    if let Err(Error::Cluster(error)) = &parts
-                        && (error.is_passing() || matches!(error, cluster::Error::NotFound(_)))
-                    {
-                        self.report.note(&format!("trying again: {error}"));
-                        folder += "-again";
-                        parts = pack(&folder).await;
-                    }
-                    index.volumes.push(VolumeArchive {
+                    index.volumes.push(SavedVolume {
                         owner: wanted.owner(ordinal),
                         name: name.to_owned(),
-                        folder,
-                        parts: parts?,
+                        content,
                     });
                 }
             }
             self.check_untouched(&set).await?;
         }
-        self.start().await
+        self.start().await?;
+        Ok(observed)
     }
 
-    /// Copies the volume of a helper into a folder of the backup.
-    async fn read_archive(
+    /// Copies the volumes of running StatefulSets. Their nodes write meanwhile, so this makes more
+    /// passes, as long as each has at most half as much to read as the one before.
+    async fn copy_running(
         &self,
-        pod: &Key,
-        claim: &str,
-        index: &BackupIndex,
-        folder: &str,
-    ) -> Result<Vec<BackupPart>, Error> {
-        let cluster = &self.live.cluster;
-        let size = self
-            .exec(pod, "du -sk /volume 2>/dev/null || true", &[])
-            .await
-            .ok()
-            .and_then(|output| output.split_whitespace().next()?.parse::<u64>().ok());
-        self.report.begin(
-            &format!("saving {claim}"),
-            size.unwrap_or(0).saturating_mul(1024),
-        );
-
-        let mut output = cluster.output_of(script(pod, PACK, &[])).await?;
-        let has_end = &Cell::new(false);
-        let parts = stream::try_unfold(&mut output, async |output| {
-            let mut part = output.read(PART).await?;
-            if part.len() % 512 == END.len() && part.ends_with(END) {
-                part.truncate(part.len() - END.len());
-                has_end.set(true);
+        sets: &[&DesiredWorkload],
+        pool: &Pool<'_>,
+    ) -> Result<Copies, Error> {
+        let mut copies = Copies::default();
+        let mut previous = u64::MAX;
+        loop {
+            let mut size = 0_u64;
+            for wanted in sets {
+                let set = self.live.cluster.stateful_set(&wanted.key).await?;
+                for ordinal in 0..wanted.stateful_pods {
+                    for name in set.volumes() {
+                        let copy = copies.of(set.claim(name, ordinal));
+                        let read = self.pass(&set, name, ordinal, copy, pool).await?;
+                        size = size.saturating_add(read);
+                    }
+                }
             }
-            Ok((!part.is_empty()).then_some((part, output)))
-        });
-        let parts = self
-            .store
-            .write_parts(index, folder, parts, self.report)
-            .await?;
-        output.finish().await?;
-        // Busy machines can lose the end of a stream, and still report success.
-        if !has_end.get() {
-            return Err(cluster::Error::Disconnected(pod.clone()).into());
+            if size < SMALL_PASS || size > previous / 2 {
+                return Ok(copies);
+            }
+            previous = size;
         }
-        Ok(parts)
     }
+
+    /// Makes one pass over a volume of a running pod, and returns how many bytes it had to read. It
+    /// runs in the pod's own container, because a helper might get another machine, which cannot
+    /// mount the volume.
+    async fn pass(
+        &self,
+        set: &StatefulSet,
+        volume: &str,
+        ordinal: usize,
+        copy: &mut VolumeCopy,
+        pool: &Pool<'_>,
+    ) -> Result<u64, Error> {
+        let Some(mount) = set.mount(volume) else {
+            return Ok(0);
+        };
+        let script = Script {
+            pod: &set.pod(ordinal),
+            container: mount.container,
+            text: SHELL,
+            arguments: &[mount.path],
+        };
+        let mut retries = Retries::default();
+        loop {
+            let attempt = async {
+                let mut shell = Shell(self.live.cluster.dialogue_with(script).await?);
+                copy.pass(&mut shell, NodeState::Running, pool, self.report)
+                    .await
+            };
+            let error = match attempt.await {
+                Ok(size) => return Ok(size),
+                Err(error) => error,
+            };
+            let progress = copy.progress().saturating_add(pool.written());
+            retries.pause(error, progress, self.report).await?;
+        }
+    }
+}
+
+/// The path of the first file of a backup, which shows whether the store accepts files.
+fn trial_path(name: &str) -> String {
+    format!("{name}/network")
 }

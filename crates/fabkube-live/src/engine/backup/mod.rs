@@ -1,20 +1,38 @@
-//! Works on the volumes of stopped pods: copies them to a store and back, and repairs them.
-//! [`crate::reconcile::backup`] and `crate::reconcile::damage` decide which.
+//! Works on the volumes of nodes: copies them to a store and back, and repairs them.
+//! [`crate::reconcile::backup`] and `crate::reconcile::damage` decide which, and
+//! docs/backup-format.md describes the files in a store.
+//!
+//! A backup goes from `create` through `volume`, which reads with a `shell`, into the `pool` of
+//! `parts`. A `restore` first runs `verify`, and then sends the archives of `unpack`. The `catalog`
+//! has the indexes, and `store` and `claim` keep the files.
 
-mod archive;
+mod catalog;
+mod claim;
 mod create;
+mod format_2;
 mod missing;
+mod parts;
+mod pool;
 mod repair;
 mod restore;
+mod retries;
+mod shell;
 mod store;
+#[cfg(test)]
+mod tests;
+mod unpack;
+mod verify;
+mod volume;
 
+pub use create::SavedBackup;
 pub(crate) use missing::MissingStatefulSets;
+pub(crate) use pool::pool_folder;
 pub(crate) use repair::Cured;
 pub(crate) use restore::Restoration;
 pub use store::BackupStore;
 
 use super::Live;
-use crate::cluster::{self, Backoff, Cluster, StatefulSet};
+use crate::cluster::{self, Backoff, Cluster, HELPER, Script, StatefulSet};
 use crate::reconcile::retry::RETRY_LIMIT;
 use crate::reconcile::{Observed, other_network};
 use fabkube_generate::desired::{CouchDbLocation, DesiredWorkload, Key};
@@ -93,6 +111,16 @@ pub(crate) struct Run<'a> {
     report: Report<'a>,
     /// The StatefulSets that this run has stopped, and not started again.
     stopped: RefCell<Vec<&'a DesiredWorkload>>,
+}
+
+/// Describes a shell script to run in a helper pod.
+fn script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
+    Script {
+        pod,
+        container: HELPER,
+        text,
+        arguments,
+    }
 }
 
 /// Reads a StatefulSet from the cluster. If it is not deployed, it fails with a problem that has
@@ -227,10 +255,11 @@ impl<'a> Run<'a> {
             cluster.scale(&set.key, 0).await?;
             found.push(cluster.stateful_set(&set.key).await?);
         }
-        for set in sets {
-            for ordinal in 0..set.stateful_pods {
-                let pod = Key::new(&set.key.namespace, &format!("{}-{ordinal}", set.key));
-                cluster.wait_until_gone(&pod, self.timeout).await?;
+        for (wanted, set) in sets.iter().zip(&found) {
+            for ordinal in 0..wanted.stateful_pods {
+                cluster
+                    .wait_until_gone(&set.pod(ordinal), self.timeout)
+                    .await?;
             }
         }
         Ok(found)
@@ -302,9 +331,14 @@ impl<'a> Run<'a> {
         work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let cluster = &self.live.cluster;
-        let claim = set.claim(name, ordinal).name;
+        let claim = set.claim(name, ordinal);
+        // The helper of a failed attempt may still write to the volume.
+        let claims = BTreeSet::from([claim.clone()]);
+        cluster
+            .unmount_all(&self.live.desired.name, &claims, self.timeout)
+            .await?;
         let pod = cluster
-            .mount(set, name, &claim, self.timeout, HELPER_IDLE_LIMIT)
+            .mount(set, name, &claim.name, self.timeout, HELPER_IDLE_LIMIT)
             .await?;
         let result = work(&pod).await;
         cluster.unmount(&pod, self.timeout).await?;
@@ -313,8 +347,14 @@ impl<'a> Run<'a> {
 
     /// Runs a short script in a helper pod, and returns its output.
     async fn exec(&self, pod: &Key, text: &'static str, args: &[&str]) -> Result<String, Error> {
-        let script = store::script(pod, text, args);
+        let script = script(pod, text, args);
         Ok(self.live.cluster.exec(script).await?)
+    }
+
+    /// Runs a script that prints nothing in a helper pod. Unlike a short one, it can take minutes.
+    async fn run_script(&self, pod: &Key, text: &'static str, args: &[&str]) -> Result<(), Error> {
+        let script = script(pod, text, args);
+        Ok(self.live.cluster.output_of(script).await?.finish().await?)
     }
 
     /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.

@@ -1,9 +1,9 @@
 //! Carries out the cures of [`crate::reconcile::damage`].
 
-use super::store::script;
-use super::{Error, Run};
+use super::{Error, Run, script};
 use crate::cluster::StatefulSet;
 use crate::engine::Journal;
+use crate::reconcile::backup::PART;
 use crate::reconcile::damage::{Cure, QuorumRecovery};
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::{Code, Problem};
@@ -251,7 +251,7 @@ impl Run<'_> {
         let script = script(pod, LAST_FILES, &folder);
         let mut output = self.live.cluster.output_of(script).await?;
         let mut files = Vec::new();
-        while let part = output.read(super::archive::PART).await?
+        while let part = output.read(PART).await?
             && !part.is_empty()
         {
             files.extend(part);
@@ -283,8 +283,7 @@ impl Run<'_> {
     /// Fails if the StatefulSet has been changed or started meanwhile.
     async fn discard(&self, set: &StatefulSet, pod: &Key, paths: &[&str]) -> Result<(), Error> {
         self.check_untouched(set).await?;
-        let script = script(pod, DISCARD, paths);
-        Ok(self.live.cluster.output_of(script).await?.finish().await?)
+        self.run_script(pod, DISCARD, paths).await
     }
 }
 

@@ -1,11 +1,12 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
-use super::store::script;
-use super::{Error, MissingStatefulSets, Run};
+use super::retries::Retries;
+use super::unpack::{Archive, UNPACK};
+use super::{Error, MissingStatefulSets, Run, script};
 use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
 use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
-use crate::reconcile::backup::{self, BackupIndex, RestoreTarget, VolumeArchive};
+use crate::reconcile::backup::{self, BackupIndex, RestoreTarget, SavedVolume};
 use crate::reconcile::history::RunOutcome;
 use fabkube_generate::desired::Key;
 use fabkube_model::diag::{Code, Problem};
@@ -14,13 +15,14 @@ use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use futures_util::StreamExt;
 use std::collections::BTreeMap;
-use std::pin::pin;
 
-/// A script that replaces a volume's content with the tar archive on its input. `$1` is the size of
-/// the archive in bytes, and the other arguments are channels whose consensus logs are left out.
-const UNPACK: &str = r#"cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +
-    [ "$1" = 0 ] || head -c "$1" | { tar -x -o -f - && cat >/dev/null; }
-    shift; for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
+/// A script that deletes the content of a volume.
+const CLEAR: &str =
+    "cd /volume; find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +; sync";
+
+/// A script that deletes the consensus logs of the channels in its arguments.
+const DISCARD_LOGS: &str = r#"cd /volume
+    for channel; do rm -rf "etcdraft/wal/$channel" "etcdraft/snapshot/$channel"; done; sync"#;
 
 /// The input of a restore: the backup, the StatefulSets to restore, and what must be deployed.
 pub(crate) struct Restoration<'r, 'a> {
@@ -224,17 +226,33 @@ impl<'a> Run<'a> {
                     .find(|volume| volume.owner == owner && volume.name == name);
                 let (verb, volume) = match saved {
                     Some(volume) => ("restoring", volume),
-                    None => ("emptying", &VolumeArchive::default()),
+                    None => ("emptying", &SavedVolume::default()),
                 };
                 let claim = set.claim(name, ordinal);
                 self.report.begin(&format!("{verb} {claim}"), volume.size());
 
-                self.with_volume(set, name, ordinal, async |pod| {
-                    self.unpack(pod, index, volume, &target.without_logs)
-                        .await?;
-                    self.discard_external_state(&set.key, pod).await
-                })
-                .await?;
+                let archives = self.store.archives(index, &volume.content).await;
+                let archives = archives.map_err(without_help)?;
+                let mut unpacked = 0;
+                let mut retries = Retries::default();
+                loop {
+                    let write = async |pod: &Key| {
+                        if unpacked == 0 {
+                            self.run_script(pod, CLEAR, &[]).await?;
+                        }
+                        for archive in &archives[unpacked..] {
+                            self.unpack(pod, index, archive).await?;
+                            unpacked += 1;
+                        }
+                        self.run_script(pod, DISCARD_LOGS, &target.without_logs)
+                            .await?;
+                        self.discard_external_state(&set.key, pod).await
+                    };
+                    match self.with_volume(set, name, ordinal, write).await {
+                        Ok(()) => break,
+                        Err(error) => retries.pause(error, unpacked as u64, self.report).await?,
+                    }
+                }
             }
         }
         Ok(())
@@ -265,25 +283,23 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
+    /// Unpacks an archive into the volume of the helper `pod`.
     async fn unpack(
         &self,
         pod: &Key,
         index: &BackupIndex,
-        volume: &VolumeArchive,
-        without_logs: &[&str],
+        archive: &Archive<'_>,
     ) -> Result<(), Error> {
-        let size = volume.size().to_string();
-        let arguments = [&[&*size], without_logs].concat();
+        let arguments = ["/volume", &archive.size().to_string()];
         let script = script(pod, UNPACK, &arguments);
         let mut input = self.live.cluster.input_of(script).await?;
-        let mut parts = pin!(self.store.read_parts(index, volume));
-        while let Some(part) = parts.next().await {
-            // The help of a refusal would claim that nothing was changed.
-            let part = part.map_err(|error| Error::Failed(error.to_string()))?;
-            if !input.write(&part).await {
+        let mut pieces = archive.read(self.store, index);
+        while let Some(piece) = pieces.next().await {
+            let piece = piece.map_err(without_help)?;
+            if !input.write(&piece).await {
                 break;
             }
-            self.report.advance(part.len() as u64);
+            self.report.advance(piece.len() as u64);
         }
         Ok(input.finish().await?)
     }
@@ -311,6 +327,14 @@ impl<'a> Run<'a> {
             self.live.write_record(record).await?;
         }
         Ok(())
+    }
+}
+
+/// Turns a refusal into a plain failure, because its help would claim that nothing was changed.
+fn without_help(error: Error) -> Error {
+    match error {
+        Error::Refused(problem) => Error::Failed(problem.message),
+        error => error,
     }
 }
 

@@ -1,14 +1,15 @@
-//! Where backups are kept: files that are written once, by their path.
+//! Where backups are kept: files by their path, in a folder, a claim, S3 or Azure.
 
 use super::Error;
-use super::archive::buffer;
-use crate::cluster::{Cluster, HELPER, Script};
+use super::claim::Claim;
+use super::parts::buffer;
+use crate::cluster::Cluster;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::fs::{self, NamedPath};
 use fabkube_model::network::backup;
 use fabkube_model::{advice, command};
-use futures_util::{StreamExt, TryStreamExt};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::local::LocalFileSystem;
@@ -22,15 +23,14 @@ use std::env;
 use std::io::Read;
 use std::time::Duration;
 
-/// The size limit for a file in the store, in bytes. No part and no index is larger.
-const LARGEST: usize = 256 << 20;
-
 /// How long the helper of a claim waits between two parts. Nodes restart meanwhile.
 const HELPER_LIMIT: Duration = Duration::from_secs(3600);
 
 /// An open store for backups: a folder, a volume claim, an S3 bucket or an Azure container.
 pub struct BackupStore {
     kind: StoreBackend,
+    /// The store's folder, if it is on this machine.
+    dir: Option<fs::Dir>,
     /// The key that encrypts and authenticates backups, which the caller sets after opening the
     /// store. `None` if the project has none yet.
     pub key: Option<BackupKey>,
@@ -39,8 +39,7 @@ pub struct BackupStore {
 enum StoreBackend {
     /// A folder, an S3 bucket or an Azure container.
     Objects(Box<dyn ObjectStore>),
-    /// A volume claim, reached through the helper pod with this key, which mounts it.
-    Claim(Box<Cluster>, Key),
+    Claim(Box<Claim>),
 }
 
 /// An [`Error::Store`] with the text of `error`, shortened and without the queries of URLs.
@@ -114,7 +113,7 @@ impl StoreCredentials {
     }
 }
 
-/// The retry settings for cloud stores. A node is stopped during a copy, so a broken store must
+/// The retry settings for cloud stores. A node may be stopped during a copy, so a broken store must
 /// fail soon.
 fn retries() -> RetryConfig {
     RetryConfig {
@@ -135,7 +134,11 @@ fn client_options() -> ClientOptions {
 
 impl BackupStore {
     fn new(kind: StoreBackend) -> Self {
-        Self { kind, key: None }
+        Self {
+            kind,
+            dir: None,
+            key: None,
+        }
     }
 
     /// Opens the store that `settings` describe, still without its key. Relative folders are below
@@ -190,7 +193,9 @@ impl BackupStore {
             .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
             .await
             .map_err(failed)?;
-        Ok(Self::new(StoreBackend::Claim(cluster.into(), pod)))
+        Ok(Self::new(StoreBackend::Claim(
+            Claim { cluster, pod }.into(),
+        )))
     }
 
     fn s3(
@@ -235,7 +240,10 @@ impl BackupStore {
         dir.make_private().map_err(failed)?;
         let store = LocalFileSystem::new_with_prefix(path).map_err(failed)?;
         let store = store.with_automatic_cleanup(true).with_fsync(true);
-        Ok(Self::new(StoreBackend::Objects(Box::new(store))))
+        Ok(Self {
+            dir: Some(dir),
+            ..Self::new(StoreBackend::Objects(Box::new(store)))
+        })
     }
 
     /// A store without backups, to read from instead of a folder that does not exist.
@@ -247,110 +255,74 @@ impl BackupStore {
 
     /// Closes the store. For a volume claim, this deletes the helper pod that mounts it.
     pub async fn close(self) {
-        if let StoreBackend::Claim(cluster, pod) = self.kind {
+        if let StoreBackend::Claim(claim) = self.kind {
+            let Claim { cluster, pod } = *claim;
             let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
         }
     }
 
-    /// Writes a file completely or not at all. It fails if the file exists, except in object
-    /// stores: there, an existing file other than an index counts as written, and a store without
-    /// conditional writes overwrites the file.
+    /// Writes or replaces a file, completely or not at all. An index is never replaced: this fails
+    /// if it exists, except in an object store without conditional writes.
     pub(super) async fn put(&self, path: &str, bytes: Vec<u8>) -> Result<(), Error> {
         let path = &Path::parse(path).map_err(failed)?;
-        match &self.kind {
-            StoreBackend::Objects(store) => {
-                let payload = object_store::PutPayload::from(bytes);
-                let mut written = store
-                    .put_opts(path, payload.clone(), PutMode::Create.into())
-                    .await;
-                if written
-                    .as_ref()
-                    .is_err_and(|error| error.to_string().contains("501 Not Implemented"))
-                {
-                    written = store.put(path, payload).await;
-                }
-                match written {
-                    // A retry has found the file of the request whose answer was lost.
-                    Err(object_store::Error::AlreadyExists { .. })
-                        if !path.as_ref().ends_with(super::INDEX) =>
-                    {
-                        Ok(())
-                    }
-                    written => written.map(drop).map_err(failed),
-                }
-            }
-            StoreBackend::Claim(cluster, pod) => {
-                let text = r#"f=/volume/$1; umask 007; mkdir -p "${f%/*}"; head -c "$2" >"$f#"
-                    [ "$(wc -c <"$f#")" -eq "$2" ] && [ ! -e "$f" ] || exit 1; sync "$f#"; mv "$f#" "$f""#;
-                let arguments = &[path.as_ref(), &bytes.len().to_string()];
-                let mut stream = cluster.input_of(script(pod, text, arguments)).await?;
-                stream.write(&bytes).await;
-                stream.finish().await.map_err(failed)
+        let store = match &self.kind {
+            StoreBackend::Objects(store) => store,
+            StoreBackend::Claim(claim) => return claim.put(path.as_ref(), &bytes).await,
+        };
+        let payload = object_store::PutPayload::from(bytes);
+        if path.filename() == Some(super::INDEX) {
+            let created = store.put_opts(path, payload.clone(), PutMode::Create.into());
+            match created.await {
+                Err(error) if error.to_string().contains("501 Not Implemented") => {}
+                created => return created.map(drop).map_err(failed),
             }
         }
+        store.put(path, payload).await.map(drop).map_err(failed)
     }
 
-    /// Reads a file of the store. `None` if it does not exist or is empty, or if an object store
-    /// has one that is too large to be fabkube's.
-    pub(super) async fn get(&self, path: &str) -> Result<Option<Vec<u8>>, Error> {
+    /// Reads a file of the store; `None` if it does not exist. A file with more than `limit` bytes
+    /// is not fabkube's, and is returned incomplete, so that it counts as damaged.
+    pub(super) async fn get(&self, path: &str, limit: usize) -> Result<Option<Vec<u8>>, Error> {
         let Ok(path) = &Path::parse(path) else {
             return Ok(None);
         };
-        let bytes = match &self.kind {
-            StoreBackend::Objects(store) => match store.get(path).await {
-                Err(object_store::Error::NotFound { .. }) => return Ok(None),
-                Ok(found) if found.meta.size > LARGEST as u64 => return Ok(None),
-                found => {
-                    let mut bytes = buffer();
-                    match found.map_err(failed)?.payload {
-                        // As a stream, each 8 KB would go through a pool of threads, each with its
-                        // own heap.
-                        GetResultPayload::File(mut file, _) => {
-                            file.read_to_end(&mut bytes).map_err(failed)?;
-                        }
-                        GetResultPayload::Stream(mut chunks) => {
-                            while let Some(chunk) = chunks.try_next().await.map_err(failed)? {
-                                bytes.extend_from_slice(&chunk);
-                            }
-                        }
-                    }
-                    bytes
-                }
-            },
-            StoreBackend::Claim(cluster, pod) => {
-                let text = r#"[ ! -e "/volume/$1" ] || head -c "$2" "/volume/$1""#;
-                let arguments = &[path.as_ref(), &LARGEST.to_string()];
-                let mut stream = cluster.output_of(script(pod, text, arguments)).await?;
-                let bytes = stream.read(LARGEST).await?;
-                stream.finish().await.map(|()| bytes).map_err(failed)?
-            }
+        let found = match &self.kind {
+            StoreBackend::Objects(store) => store.get(path).await,
+            StoreBackend::Claim(claim) => return claim.get(path.as_ref(), limit).await,
         };
-        Ok(Some(bytes).filter(|bytes| !bytes.is_empty()))
+        let payload = match found {
+            Err(object_store::Error::NotFound { .. }) => return Ok(None),
+            Ok(found) if found.meta.size > limit as u64 => return Ok(Some(Vec::new())),
+            found => found.map_err(failed)?.payload,
+        };
+        let mut bytes = buffer();
+        match payload {
+            // As a stream, each 8 KB would go through a pool of threads, each with its own heap.
+            GetResultPayload::File(mut file, _) => {
+                file.read_to_end(&mut bytes).map_err(failed)?;
+            }
+            GetResultPayload::Stream(mut chunks) => {
+                while let Some(chunk) = chunks.try_next().await.map_err(failed)? {
+                    bytes.extend_from_slice(&chunk);
+                }
+            }
+        }
+        Ok(Some(bytes))
     }
 
-    /// The names of the store's top-level folders, one for each backup.
+    /// The names of the store's top-level folders.
     pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
-        let mut names: Vec<String> = match &self.kind {
+        match &self.kind {
             StoreBackend::Objects(store) => {
                 let found = store.list_with_delimiter(None).await.map_err(failed)?;
-                found
-                    .common_prefixes
-                    .iter()
-                    .filter_map(Path::filename)
-                    .map(str::to_owned)
-                    .collect()
+                let names = found.common_prefixes.iter().filter_map(Path::filename);
+                Ok(names.map(str::to_owned).collect())
             }
-            StoreBackend::Claim(cluster, pod) => {
-                let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done"#;
-                let output = cluster.exec(script(pod, text, &[])).await?;
-                output.lines().map(str::to_owned).collect()
-            }
-        };
-        names.retain(|name| name != "lost+found");
-        Ok(names)
+            StoreBackend::Claim(claim) => claim.folders().await,
+        }
     }
 
-    /// The paths of all files below a folder.
+    /// The paths of all files below a folder, which need not exist.
     pub(super) async fn files(&self, folder: &str) -> Result<BTreeSet<String>, Error> {
         let folder = &Path::parse(folder).map_err(failed)?;
         match &self.kind {
@@ -358,50 +330,56 @@ impl BackupStore {
                 let files = store.list(Some(folder)).map_ok(|file| file.location.into());
                 files.try_collect().await.map_err(failed)
             }
-            StoreBackend::Claim(cluster, pod) => {
-                let text = r#"cd /volume; find "./$1" ! -type d | cut -c 3-"#;
-                let output = cluster.exec(script(pod, text, &[folder.as_ref()])).await?;
-                Ok(output.lines().map(str::to_owned).collect())
+            StoreBackend::Claim(claim) => {
+                Ok(BTreeSet::from_iter(claim.files(folder.as_ref()).await?))
             }
         }
     }
 
-    /// Deletes an index, or a folder with its content.
-    pub(super) async fn delete(&self, path: &str) -> Result<(), Error> {
-        let path = &Path::parse(path).map_err(failed)?;
-        match &self.kind {
-            StoreBackend::Objects(store) if path.as_ref().ends_with(super::INDEX) => {
-                match store.delete(path).await {
-                    Err(object_store::Error::NotFound { .. }) => Ok(()),
-                    deleted => deleted.map_err(failed),
+    /// Deletes files, which need not exist.
+    pub(super) async fn delete_files(&self, paths: &[String]) -> Result<(), Error> {
+        let store = match &self.kind {
+            StoreBackend::Objects(store) => store,
+            StoreBackend::Claim(claim) => return claim.delete(paths).await,
+        };
+        let paths: Vec<_> = paths.iter().map(|path| Ok(Path::parse(path)?)).collect();
+        let mut results = store.delete_stream(stream::iter(paths).boxed());
+        while let Some(result) = results.next().await {
+            match result {
+                Ok(_) | Err(object_store::Error::NotFound { .. }) => {}
+                Err(error) => return Err(failed(error)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Deletes a top-level folder with its content.
+    pub(super) async fn delete_folder(&self, name: &str) -> Result<(), Error> {
+        if let StoreBackend::Claim(claim) = &self.kind {
+            return claim.delete(&[name.to_owned()]).await;
+        }
+        self.delete_unfinished(name).await?;
+        self.delete_files(&Vec::from_iter(self.files(name).await?))
+            .await
+    }
+
+    /// Deletes the temporary files that killed runs have left in a top-level folder. Their names
+    /// contain `#`. S3 and Azure have none.
+    pub(super) async fn delete_unfinished(&self, folder: &str) -> Result<(), Error> {
+        if let StoreBackend::Claim(claim) = &self.kind {
+            let mut paths = claim.files(folder).await?;
+            paths.retain(|path| path.contains('#'));
+            return claim.delete(&paths).await;
+        }
+        // object_store neither lists nor deletes these files.
+        if let Some(dir) = &self.dir {
+            let folder = std::path::Path::new(folder);
+            for name in dir.list(folder).map_err(failed)? {
+                if name.contains('#') {
+                    dir.remove(&folder.join(name)).map_err(failed)?;
                 }
             }
-            StoreBackend::Objects(store) => {
-                let files = store.list(Some(path)).map_ok(|file| file.location).boxed();
-                store
-                    .delete_stream(files)
-                    .try_for_each(async |_| Ok(()))
-                    .await
-                    .map_err(failed)
-            }
-            StoreBackend::Claim(cluster, pod) => {
-                let text = r#"f=/volume/$1; rm -rf "$f"; rmdir "${f%/*}" 2>&1 || true"#;
-                cluster
-                    .exec(script(pod, text, &[path.as_ref()]))
-                    .await
-                    .map(drop)
-                    .map_err(failed)
-            }
         }
-    }
-}
-
-/// Describes a shell script to run in a helper pod.
-pub(super) fn script<'a>(pod: &'a Key, text: &'static str, arguments: &'a [&'a str]) -> Script<'a> {
-    Script {
-        pod,
-        container: HELPER,
-        text,
-        arguments,
+        Ok(())
     }
 }

@@ -1,5 +1,6 @@
 //! The list of a backup's content. It is written last, so a backup without it is incomplete.
 
+use super::KeyedHash;
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, PlanInput, RunScope};
 use base64::Engine;
@@ -13,15 +14,24 @@ use std::io::{self, Read};
 use time::OffsetDateTime;
 
 /// The version of the index format. Raise it for a change that another fabkube would misread.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 
-/// The table of contents of a backup: its network, channels, records and volume archives.
+/// The format of backups that have a [`TarArchive`] of each volume, and no pool.
+const TAR_FORMAT: u32 = 2;
+
+/// The table of contents of a backup: its network, channels, records and volumes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct BackupIndex {
     /// The name of the backup, which is also the name of its folder.
     #[serde(skip)]
     pub name: String,
+    /// The pool that has the backup's parts.
+    #[serde(skip)]
+    pub pool: KeyedHash,
+    /// The IDs of all parts that the backup needs, including those of its lists.
+    #[serde(skip)]
+    pub parts: BTreeSet<KeyedHash>,
     /// The name of the network that was saved.
     pub network: String,
     /// When the backup began, in seconds since 1970.
@@ -39,7 +49,7 @@ pub struct BackupIndex {
     pub channels: BTreeMap<String, SavedChannel>,
     /// The records that the channels had at the time of the backup.
     pub records: Vec<Record>,
-    pub volumes: Vec<VolumeArchive>,
+    pub volumes: Vec<SavedVolume>,
 }
 
 /// The height, consensus type and consenters that a channel had at the saved orderer.
@@ -53,23 +63,54 @@ pub struct SavedChannel {
     pub consenters: Vec<String>,
 }
 
-/// A tar archive of one volume, in parts.
+/// One volume in a backup. The default is an empty one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct VolumeArchive {
+pub struct SavedVolume {
     /// The pod that had the volume, as [`fabkube_generate::desired::DesiredWorkload::owner`]
     /// identifies it.
     pub owner: String,
     /// The name of the volume's claim template: `data` or `couchdb`.
     pub name: String,
-    /// The folder with the archive's parts, relative to the backup's folder.
-    pub folder: String,
-    pub parts: Vec<BackupPart>,
+    #[serde(flatten)]
+    pub content: VolumeContent,
 }
 
-/// One part of a volume's archive: a gzip file, encrypted with age. The decrypted parts of a volume
+/// Where a backup has the files of a volume.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum VolumeContent {
+    /// The files are parts in the pool.
+    Files {
+        /// The sum of the files' sizes, in bytes.
+        size: u64,
+        /// The parts of the text that has a line for each [`super::Entry`].
+        list: Vec<KeyedHash>,
+    },
+    /// The files are in an archive of format 2, which fabkube no longer writes.
+    Tar(TarArchive),
+}
+
+impl Default for VolumeContent {
+    fn default() -> Self {
+        Self::Files {
+            size: 0,
+            list: Vec::new(),
+        }
+    }
+}
+
+/// A tar archive of one volume, in parts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TarArchive {
+    /// The folder with the archive's parts, relative to the backup's folder.
+    pub folder: String,
+    pub parts: Vec<TarPart>,
+}
+
+/// One part of a [`TarArchive`]: a gzip file, encrypted with age. The decrypted parts of a volume
 /// together are a gzip file, too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BackupPart {
+pub struct TarPart {
     /// The size of the part's content in bytes, before compression.
     pub size: u64,
     /// The SHA-256 hash of the stored file, in hex.
@@ -84,10 +125,16 @@ pub struct IndexFile {
     key: String,
     /// The name of the backup. Otherwise, the store could pass off an old one as a new one.
     name: String,
-    /// The HMAC of `format`, `name` and `index`.
+    /// The HMAC of all other fields except `key`.
     checksum: String,
     /// The JSON of the [`BackupIndex`], encrypted, in base64.
     index: String,
+    /// The value of [`BackupIndex::pool`]; `None` in format 2.
+    pub pool: Option<KeyedHash>,
+    /// The value of [`BackupIndex::parts`]. It is not encrypted, because the CronJob needs it to
+    /// free the other parts.
+    #[serde(default)]
+    pub parts: BTreeSet<KeyedHash>,
 }
 
 impl IndexFile {
@@ -96,6 +143,12 @@ impl IndexFile {
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         match serde_json::from_slice::<Self>(bytes) {
             Ok(file) if file.format == FORMAT => Ok(file),
+            // The HMAC of this format does not cover the fields of the pool.
+            Ok(file) if file.format == TAR_FORMAT => Ok(Self {
+                pool: None,
+                parts: BTreeSet::new(),
+                ..file
+            }),
             Ok(_) => Err(BackupIndex::unusable(
                 name,
                 "is from another version of fabkube",
@@ -105,14 +158,24 @@ impl IndexFile {
     }
 
     fn authenticated(&self) -> Vec<u8> {
-        let fields = serde_json::json!([self.format, self.name, self.index]);
-        fields.to_string().into_bytes()
+        let (format, name, index) = (self.format, &self.name, &self.index);
+        let json = match format {
+            TAR_FORMAT => serde_json::to_vec(&(format, name, index)),
+            _ => serde_json::to_vec(&(format, name, index, self.pool, &self.parts)),
+        };
+        // Numbers and strings can always be serialized.
+        json.unwrap_or_default()
+    }
+
+    /// Whether the file claims to be written with `key`, which is not authenticated.
+    pub(crate) fn names_key(&self, key: &BackupKey) -> bool {
+        key.recipient() == self.key
     }
 
     /// Checks that a holder of `key` has written this file for the backup `name`. Fails otherwise,
     /// or if `key` is `None`.
     pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
-        let Some(key) = key.filter(|key| key.recipient() == self.key) else {
+        let Some(key) = key.filter(|key| self.names_key(key)) else {
             let problem =
                 BackupIndex::unusable(name, "is not encrypted for the key of this project");
             return Err(problem.help(
@@ -138,6 +201,8 @@ impl IndexFile {
         let index = json.and_then(|json| serde_json::from_slice(&json).ok());
         Ok(BackupIndex {
             name: name.to_owned(),
+            pool: self.pool.unwrap_or_default(),
+            parts: self.parts.clone(),
             ..index.ok_or_else(|| BackupIndex::unusable(name, "has a damaged index"))?
         })
     }
@@ -150,7 +215,17 @@ impl IndexFile {
     }
 }
 
-impl VolumeArchive {
+impl SavedVolume {
+    /// The size of the volume's content in bytes, before compression.
+    pub fn size(&self) -> u64 {
+        match &self.content {
+            VolumeContent::Files { size, .. } => *size,
+            VolumeContent::Tar(archive) => archive.size(),
+        }
+    }
+}
+
+impl TarArchive {
     /// The size of the whole archive in bytes, before compression.
     pub fn size(&self) -> u64 {
         self.parts
@@ -160,6 +235,12 @@ impl VolumeArchive {
 }
 
 impl BackupIndex {
+    /// The size of all volumes in bytes, before compression.
+    pub fn size(&self) -> u64 {
+        let sizes = self.volumes.iter().map(SavedVolume::size);
+        sizes.fold(0, u64::saturating_add)
+    }
+
     /// The time at which the backup began, as text for messages.
     pub fn time(&self) -> String {
         let time = OffsetDateTime::from_unix_timestamp(self.created);
@@ -220,6 +301,8 @@ impl BackupIndex {
             name: self.name.clone(),
             checksum: String::new(),
             index: BASE64_STANDARD.encode(encrypted),
+            pool: Some(self.pool),
+            parts: self.parts.clone(),
         };
         file.checksum = key.tag(&file.authenticated());
         Ok(serde_json::to_vec(&file)?)

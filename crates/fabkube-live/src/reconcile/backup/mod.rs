@@ -7,11 +7,15 @@
 
 mod fit;
 mod index;
+mod keyed_hash;
+mod list;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use index::BackupPart;
-pub use index::{BackupIndex, IndexFile, VolumeArchive};
+pub use index::{BackupIndex, IndexFile, SavedVolume, TarArchive, TarPart, VolumeContent};
+pub use keyed_hash::KeyedHash;
+pub(crate) use list::PART;
+pub use list::{Entry, EntryKind};
 
 use super::Observed;
 use super::observed::{ObservedLedger, PodState, Runnable};
@@ -90,9 +94,11 @@ pub(crate) fn heights(observed: &Observed) -> Heights {
         .collect()
 }
 
-/// Chooses the orderer to back up: one that has reached the heights in `goal`, and if possible
-/// leads no channel. Returns `Ok(None)` if this run saves no orderer, and fails with the reason if
-/// the backup has to wait.
+/// Chooses the orderer to back up: the first that has reached the heights in `goal`. Returns
+/// `Ok(None)` if this run saves no orderer, and fails with the reason if the backup has to wait.
+///
+/// It is the same one each night, even if it leads a channel. Each Raft orderer signs its own copy
+/// of a block, so the files of another one would share no part with earlier backups.
 pub(crate) fn orderer_to_back_up<'a>(
     scope: RunScope<'a>,
     observed: &Observed,
@@ -101,16 +107,14 @@ pub(crate) fn orderer_to_back_up<'a>(
     if candidates(scope).next().is_none() {
         return Ok(None);
     }
-    let complete = candidates(scope).filter(|node| {
+    let complete = candidates(scope).find(|node| {
         node.channels.iter().all(|name| {
             observed
                 .ledger(node, name)
                 .is_some_and(|ledger| !ledger.is_passive && Some(&ledger.height) >= goal.get(name))
         })
     });
-    let best = complete
-        .min_by_key(|node| node.channels.iter().any(|name| observed.leads(node, name)))
-        .ok_or("no orderer is known to have all blocks")?;
+    let best = complete.ok_or("no orderer is known to have all blocks")?;
     Ok(scope
         .desired
         .workloads

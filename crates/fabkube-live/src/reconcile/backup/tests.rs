@@ -24,9 +24,9 @@ fn saved() -> (Case, BackupIndex) {
         .collect();
     index
         .volumes
-        .extend(owners.into_iter().map(|owner| VolumeArchive {
+        .extend(owners.into_iter().map(|owner| SavedVolume {
             owner,
-            ..VolumeArchive::default()
+            ..SavedVolume::default()
         }));
     (case, index)
 }
@@ -37,13 +37,13 @@ fn orderer(case: &Case) -> Result<&str, String> {
 }
 
 #[test]
-fn backup_prefers_an_up_to_date_orderer_that_is_not_the_leader() {
+fn backup_takes_the_first_orderer_that_is_up_to_date() {
     let (mut case, _) = saved();
+    assert_eq!(orderer(&case), Ok("o0"));
+    case.ledger("o0").height -= 1;
     assert_eq!(orderer(&case), Ok("o1"));
     case.ledger("o1").height -= 1;
     case.ledger("o2").height -= 1;
-    assert_eq!(orderer(&case), Ok("o0"));
-    case.ledger("o0").height -= 1;
     assert!(orderer(&case).is_err());
 }
 

@@ -98,9 +98,15 @@ impl BackupKey {
         self.identity.reader(file)
     }
 
-    /// The HMAC-SHA256 of a message, in hex.
+    /// The HMAC-SHA256 of a message.
+    pub fn mac(&self, message: &[u8]) -> [u8; 32] {
+        let tag = hmac::sign(&self.hmac, message);
+        std::array::from_fn(|index| tag.as_ref()[index])
+    }
+
+    /// The result of [`Self::mac`], in hex.
     pub fn tag(&self, message: &[u8]) -> String {
-        hex::encode(hmac::sign(&self.hmac, message))
+        hex::encode(self.mac(message))
     }
 
     /// Whether `tag` is the result of [`Self::tag`] for this message. Compares in constant time.

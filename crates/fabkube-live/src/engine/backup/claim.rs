@@ -1,0 +1,117 @@
+//! A store for backups in a volume claim, which fabkube reaches through a helper pod.
+
+use super::{Error, script};
+use crate::cluster::{self, Backoff, Cluster};
+use fabkube_generate::desired::Key;
+use std::time::Duration;
+
+/// How long a command is tried again after lost connections.
+const TIME_TO_RETRY: Duration = Duration::from_secs(60);
+
+/// What each script prints last. Busy machines can lose the end of a stream and still report
+/// success, and a list of backups that lacks one would free its parts.
+const END: &[u8] = b"end";
+
+/// The size limit in bytes for a list of files.
+const LARGEST_LIST: usize = 128 << 20;
+
+/// How many paths one command gets. They are part of its URL.
+const PATHS_AT_ONCE: usize = 50;
+
+/// The helper pod that mounts the claim at `/volume`. All paths are relative to that folder.
+pub(super) struct Claim {
+    pub cluster: Cluster,
+    pub pod: Key,
+}
+
+/// Runs `attempt` until it succeeds, fails permanently, or the time is up.
+async fn retry<T>(attempt: impl AsyncFn() -> Result<T, cluster::Error>) -> Result<T, Error> {
+    let backoff = Backoff::new(TIME_TO_RETRY);
+    loop {
+        match attempt().await {
+            Err(error) if error.is_passing() && backoff.pause().await => {}
+            result => return result.map_err(|error| Error::Store(error.to_string())),
+        }
+    }
+}
+
+impl Claim {
+    /// Runs a script that prints at most `limit` bytes and then [`END`], and returns those bytes.
+    async fn output(
+        &self,
+        text: &'static str,
+        arguments: &[&str],
+        limit: usize,
+    ) -> Result<Vec<u8>, Error> {
+        retry(async || {
+            let script = script(&self.pod, text, arguments);
+            let mut stream = self.cluster.output_of(script).await?;
+            let mut bytes = stream.read(limit + END.len()).await?;
+            stream.finish().await?;
+            if !bytes.ends_with(END) {
+                return Err(cluster::Error::Disconnected(self.pod.clone()));
+            }
+            bytes.truncate(bytes.len() - END.len());
+            Ok(bytes)
+        })
+        .await
+    }
+
+    async fn lines(&self, text: &'static str, arguments: &[&str]) -> Result<Vec<String>, Error> {
+        let output = self.output(text, arguments, LARGEST_LIST).await?;
+        let output = String::from_utf8_lossy(&output);
+        Ok(output.lines().map(str::to_owned).collect())
+    }
+
+    /// Writes a file completely or not at all. Like the files that a folder has not finished, the
+    /// temporary one has a `#` in its name. Fails if the file is an index, and exists.
+    pub(super) async fn put(&self, path: &str, bytes: &[u8]) -> Result<(), Error> {
+        let text = r#"f=/volume/$1; new=$f#$$; umask 007; mkdir -p "${f%/*}"; head -c "$2" >"$new"
+            [ "$(wc -c <"$new")" -eq "$2" ] || exit 1
+            [ "${f##*/}" != "$3" ] || [ ! -e "$f" ] || { echo "$1 exists" >&2; exit 1; }
+            sync "$new"; mv "$new" "$f""#;
+        let arguments = &[path, &bytes.len().to_string(), super::INDEX];
+        retry(async || {
+            let script = script(&self.pod, text, arguments);
+            let mut stream = self.cluster.input_of(script).await?;
+            stream.write(bytes).await;
+            stream.finish().await
+        })
+        .await
+    }
+
+    /// Reads the first `limit` bytes of a file. `None` if it does not exist. Fails if its folder
+    /// cannot be read, because the file would seem to be missing.
+    pub(super) async fn get(&self, path: &str, limit: usize) -> Result<Option<Vec<u8>>, Error> {
+        let text = r#"f=/volume/$1; [ ! -e "${f%/*}" ] || cd "${f%/*}"
+            [ ! -e "$f" ] || { head -c "$2" "$f"; printf +; }; printf end"#;
+        let arguments = &[path, &limit.to_string()];
+        let mut bytes = self.output(text, arguments, limit + 1).await?;
+        Ok(bytes.pop().map(|_| bytes))
+    }
+
+    /// The names of the top-level folders.
+    pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
+        let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done; printf end"#;
+        self.lines(text, &[]).await
+    }
+
+    /// The paths of all files below a folder, which need not exist.
+    pub(super) async fn files(&self, folder: &str) -> Result<Vec<String>, Error> {
+        let text = r#"cd /volume; [ ! -e "./$1" ] || find "./$1" ! -type d; printf end"#;
+        let paths = self.lines(text, &[folder]).await?.into_iter();
+        Ok(paths.map(|path| path.replacen("./", "", 1)).collect())
+    }
+
+    /// Deletes files of one folder, or whole folders. A folder that becomes empty is deleted too,
+    /// because it would be listed as a backup.
+    pub(super) async fn delete(&self, paths: &[String]) -> Result<(), Error> {
+        let text =
+            r#"cd /volume; rm -rf -- "$@"; rmdir "./${1%/*}" 2>/dev/null || true; printf end"#;
+        for paths in paths.chunks(PATHS_AT_ONCE) {
+            let paths: Vec<_> = paths.iter().map(String::as_str).collect();
+            self.output(text, &paths, 0).await?;
+        }
+        Ok(())
+    }
+}

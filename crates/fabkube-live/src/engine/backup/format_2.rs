@@ -1,0 +1,78 @@
+//! Reads backups of format 2, in which each volume is a tar archive in a folder of the backup.
+
+use super::parts::{AT_ONCE, LARGEST_PART, buffer, in_worker};
+use super::verify::damaged;
+use super::{BackupStore, Error, Report};
+use crate::reconcile::backup::{BackupIndex, PART, TarArchive, TarPart};
+use fabkube_generate::crypto::BackupKey;
+use flate2::read::GzDecoder;
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
+use sha2::{Digest, Sha256};
+use std::io::Read;
+
+fn path(index: &BackupIndex, folder: &str, number: usize) -> String {
+    format!("{}/{folder}/{number:06}.gz.age", index.name)
+}
+
+/// Checks, decrypts and decompresses the file of a part into `raw`. `None` if it is damaged.
+fn unpack(file: &[u8], part: &TarPart, key: &BackupKey, mut raw: Vec<u8>) -> Option<Vec<u8>> {
+    if hex::encode(Sha256::digest(file)) != part.sha256 {
+        return None;
+    }
+    let compressed = key.decrypt(file).ok()?;
+    let mut decoder = GzDecoder::new(compressed).take(PART as u64 + 1);
+    decoder.read_to_end(&mut raw).ok()?;
+    (raw.len() as u64 == part.size).then_some(raw)
+}
+
+impl BackupStore {
+    /// The checked and uncompressed parts of an archive.
+    pub(super) fn read_archive<'a>(
+        &'a self,
+        index: &'a BackupIndex,
+        archive: &'a TarArchive,
+    ) -> impl Stream<Item = Result<Vec<u8>, Error>> {
+        stream::iter(0..archive.parts.len())
+            .map(|number| self.read_archive_part(index, archive, number))
+            .buffered(AT_ONCE)
+    }
+
+    async fn read_archive_part(
+        &self,
+        index: &BackupIndex,
+        archive: &TarArchive,
+        number: usize,
+    ) -> Result<Vec<u8>, Error> {
+        let path = path(index, &archive.folder, number);
+        let Some(file) = self.get(&path, LARGEST_PART).await? else {
+            return Err(damaged(index, &path, "is missing").into());
+        };
+        let part = archive.parts[number].clone();
+        let key = self.required_key()?.clone();
+        let output = buffer();
+        let (raw, _) = in_worker(file, move |file| unpack(file, &part, &key, output)).await?;
+        Ok(raw.ok_or_else(|| damaged(index, &path, "has a wrong checksum"))?)
+    }
+
+    /// Reads and checks all parts of an archive. Also fails if its folder has another file, which a
+    /// recovery without fabkube would unpack too.
+    pub(super) async fn verify_archive(
+        &self,
+        index: &BackupIndex,
+        archive: &TarArchive,
+        report: Report<'_>,
+    ) -> Result<(), Error> {
+        let folder = format!("{}/{}", index.name, archive.folder);
+        let mut files = self.files(&folder).await?;
+        for number in 0..archive.parts.len() {
+            files.remove(&path(index, &archive.folder, number));
+        }
+        if let Some(added) = files.first() {
+            return Err(damaged(index, added, "does not belong to it").into());
+        }
+        self.read_archive(index, archive)
+            .map_ok(|part| report.advance(part.len() as u64))
+            .try_collect()
+            .await
+    }
+}

@@ -1,0 +1,191 @@
+//! The pool in a store: the parts that all backups of one network and key share.
+
+use super::parts::{self, LARGEST_PART};
+use super::{BackupStore, Error};
+use crate::reconcile::backup::{BackupIndex, KeyedHash};
+use fabkube_generate::crypto::BackupKey;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
+
+/// How the name of a pool's folder begins. The name of a backup cannot contain `=`.
+pub(super) const POOL_PREFIX: &str = "parts=";
+
+/// The extension of a part's file.
+const PART_EXTENSION: &str = "gz.age";
+
+/// The extension of the file that marks a part as damaged.
+const MARKER_EXTENSION: &str = "damaged";
+
+/// The path of a pool's folder in its store.
+pub(crate) fn pool_folder(pool: KeyedHash) -> String {
+    format!("{POOL_PREFIX}{pool}")
+}
+
+/// The path of a part's file in its store.
+pub(super) fn part_path(pool: KeyedHash, id: KeyedHash) -> String {
+    format!("{}/{id}.{PART_EXTENSION}", pool_folder(pool))
+}
+
+fn marker_path(pool: KeyedHash, id: KeyedHash) -> String {
+    format!("{}/{id}.{MARKER_EXTENSION}", pool_folder(pool))
+}
+
+/// The IDs in the names of a pool's files.
+#[derive(Default)]
+struct PoolFiles {
+    parts: BTreeSet<KeyedHash>,
+    markers: BTreeSet<KeyedHash>,
+}
+
+/// A pool to which one backup adds its parts. The backup must hold its Leases, so that nobody frees
+/// them before the index names them.
+pub(super) struct Pool<'a> {
+    store: &'a BackupStore,
+    key: &'a BackupKey,
+    name: KeyedHash,
+    files: RefCell<PoolFiles>,
+    /// The parts that the backup needs.
+    kept: RefCell<BTreeSet<KeyedHash>>,
+    /// How many bytes this backup has written to the store.
+    written: Cell<u64>,
+}
+
+impl<'a> Pool<'a> {
+    /// Lists the pool of a network. It includes the parts that failed backups have left.
+    pub(super) async fn open(store: &'a BackupStore, network: &str) -> Result<Self, Error> {
+        let key = store.required_key()?;
+        let name = KeyedHash::of_pool(key, network);
+        Ok(Self {
+            store,
+            key,
+            name,
+            files: store.pool_files(name).await?.into(),
+            kept: RefCell::default(),
+            written: Cell::default(),
+        })
+    }
+
+    /// The ID of a part with `size` bytes, whose SHA-256 hash is `sha256`, in hex.
+    pub(super) fn id(&self, size: usize, sha256: &str) -> KeyedHash {
+        KeyedHash::of_part(self.key, size, sha256)
+    }
+
+    /// Whether the pool has each of these parts, and none is marked as damaged.
+    pub(super) fn has_all(&self, ids: &[KeyedHash]) -> bool {
+        let files = self.files.borrow();
+        ids.iter()
+            .all(|id| files.parts.contains(id) && !files.markers.contains(id))
+    }
+
+    /// How many bytes [`Self::add`] has written to the store.
+    pub(super) fn written(&self) -> u64 {
+        self.written.get()
+    }
+
+    /// Writes a part, unless the pool has it, and returns its ID. Replacing a damaged part also
+    /// repairs the older backups that need it.
+    pub(super) async fn add(&self, content: Vec<u8>) -> Result<KeyedHash, Error> {
+        let key = self.key.clone();
+        let hash = move |content: &[u8]| parts::id_of(content, &key);
+        let (id, content) = parts::in_worker(content, hash).await?;
+        if self.has_all(&[id]) {
+            return Ok(id);
+        }
+
+        let file = parts::pack(content, id, self.key).await?;
+        let size = file.len() as u64;
+        self.store.put(&part_path(self.name, id), file).await?;
+        self.written.set(self.written() + size);
+        self.files.borrow_mut().parts.insert(id);
+        if self.files.borrow_mut().markers.remove(&id) {
+            // If the marker stays, the next backup only writes the part once more.
+            let _ = self.store.delete_files(&[marker_path(self.name, id)]).await;
+        }
+        Ok(id)
+    }
+
+    /// Notes that the backup needs these parts.
+    pub(super) fn keep<'i>(&self, ids: impl Iterator<Item = &'i KeyedHash>) {
+        self.kept.borrow_mut().extend(ids);
+    }
+
+    /// Completes the backup: adds the parts that it needs to `index`, and writes that. Fails if one
+    /// of them has vanished meanwhile, such as by a store's rule for expiry.
+    pub(super) async fn commit(&self, index: &mut BackupIndex) -> Result<(), Error> {
+        index.pool = self.name;
+        index.parts = self.kept.take();
+        let stored = self.store.pool_files(self.name).await?.parts;
+        if let Some(id) = index.parts.difference(&stored).next() {
+            return Err(Error::Failed(format!(
+                "somebody else has deleted `{}` from the store during the backup",
+                part_path(self.name, *id)
+            )));
+        }
+        self.store.put_index(index).await
+    }
+}
+
+/// A part, as it was read from a pool.
+pub(super) enum StoredPart {
+    /// The part is intact, and has this content.
+    Intact(Vec<u8>),
+    Missing,
+    Damaged,
+}
+
+impl BackupStore {
+    async fn pool_files(&self, pool: KeyedHash) -> Result<PoolFiles, Error> {
+        let mut files = PoolFiles::default();
+        for path in self.files(&pool_folder(pool)).await? {
+            let name = path.split_once('/').map_or("", |(_, name)| name);
+            let (id, extension) = name.split_once('.').unwrap_or_default();
+            match (id.parse(), extension) {
+                (Ok(id), PART_EXTENSION) => files.parts.insert(id),
+                (Ok(id), MARKER_EXTENSION) => files.markers.insert(id),
+                _ => continue,
+            };
+        }
+        Ok(files)
+    }
+
+    /// Reads and checks a part of a pool.
+    pub(super) async fn part(&self, pool: KeyedHash, id: KeyedHash) -> Result<StoredPart, Error> {
+        let Some(file) = self.get(&part_path(pool, id), LARGEST_PART).await? else {
+            return Ok(StoredPart::Missing);
+        };
+        let content = parts::unpack(file, id, self.required_key()?).await?;
+        Ok(content.map_or(StoredPart::Damaged, StoredPart::Intact))
+    }
+
+    /// Marks a part as damaged, so that the next backup writes it again. The part stays, because
+    /// it may only have been damaged on its way here.
+    pub(super) async fn mark_damaged(&self, pool: KeyedHash, id: KeyedHash) -> Result<(), Error> {
+        self.put(&marker_path(pool, id), b"damaged\n".into()).await
+    }
+
+    /// Deletes the parts of a network's pool that no backup needs. The caller must hold all Leases
+    /// of the network. Fails without deleting anything if an index may belong to this pool, but
+    /// cannot be authenticated.
+    pub(crate) async fn free(&self, network: &str) -> Result<(), Error> {
+        let key = self.required_key()?;
+        let pool = KeyedHash::of_pool(key, network);
+        let mut unused = self.pool_files(pool).await?;
+        for name in self.names().await? {
+            let Some(file) = self.find_index(&name).await? else {
+                continue;
+            };
+            if file.pool == Some(pool) || file.names_key(key) {
+                file.authenticate(&name, Some(key))?;
+                unused.parts.retain(|id| !file.parts.contains(id));
+                unused.markers.retain(|id| !file.parts.contains(id));
+            }
+        }
+
+        // A damaged part must not outlive its marker, so the markers are deleted afterwards.
+        let parts = unused.parts.iter().map(|id| part_path(pool, *id));
+        self.delete_files(&parts.collect::<Vec<_>>()).await?;
+        let markers = unused.markers.iter().map(|id| marker_path(pool, *id));
+        self.delete_files(&markers.collect::<Vec<_>>()).await?;
+        self.delete_unfinished(&pool_folder(pool)).await
+    }
+}

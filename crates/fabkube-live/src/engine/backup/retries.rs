@@ -1,0 +1,67 @@
+//! Continues a copy after a lost connection.
+
+use super::{Error, Report};
+use crate::cluster::{self, Backoff};
+use std::time::Duration;
+
+/// How long a copy may fail without getting any further. A node may be stopped meanwhile.
+const TIME_WITHOUT_PROGRESS: Duration = Duration::from_secs(60);
+
+/// The attempts at one copy. There can be any number, as long as they get further.
+#[derive(Default)]
+pub(super) struct Retries {
+    /// The best progress so far, and the clock that has run since. `None` before any failure.
+    best: Option<(u64, Backoff)>,
+}
+
+impl Retries {
+    /// Waits until the next attempt is due. Returns `error` instead if it is permanent, or if
+    /// `progress` has not grown for too long. `progress` can have any unit.
+    pub(super) async fn pause(
+        &mut self,
+        error: Error,
+        progress: u64,
+        report: Report<'_>,
+    ) -> Result<(), Error> {
+        let is_passing = match &error {
+            // A pod that is not found has been evicted, or is being replaced.
+            Error::Cluster(error) => {
+                error.is_passing() || matches!(error, cluster::Error::NotFound(_))
+            }
+            Error::Store(_) => true,
+            _ => false,
+        };
+        if !is_passing {
+            return Err(error);
+        }
+
+        self.best.take_if(|(best, _)| progress > *best);
+        let (_, backoff) = self.best.get_or_insert_with(|| {
+            report.note(&format!("trying again: {error}"));
+            (progress, Backoff::new(TIME_WITHOUT_PROGRESS))
+        });
+        if !backoff.pause().await {
+            return Err(error);
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_copy_gives_up_only_without_progress() {
+        let lost = || Error::Store("connection reset".to_owned());
+        let mut retries = Retries::default();
+        for progress in 0..1000 {
+            retries.pause(lost(), progress, &()).await.unwrap();
+        }
+        let mut attempts = 0;
+        while retries.pause(lost(), 999, &()).await.is_ok() {
+            attempts += 1;
+            assert!(attempts < 1000);
+        }
+    }
+}

@@ -1,0 +1,230 @@
+//! Reads a volume through a shell in a container. The shell answers requests until its input ends,
+//! because Kubernetes can lose the last output of a process that has ended.
+
+use super::Error;
+use crate::cluster::Stream;
+use crate::reconcile::backup::{Entry, EntryKind, PART};
+use tokio::io::{AsyncRead, AsyncWrite};
+
+/// A script that runs each line of its input in the folder `$1`. It needs only programs that both
+/// BusyBox and GNU have. The reader knows the size of each answer:
+///
+/// - `text COMMAND` prints ten digits with the size of the command's output, and that output, with a
+///   dot that keeps its line breaks.
+/// - `files` ends each record with `//`, because a path can contain anything else.
+/// - `send` fills up a file that has shrunk with zeros. `digest` must not do that: then the bytes
+///   of a file that cannot be read would match their hash.
+pub(super) const SHELL: &str = r#"cd "$1"; export LC_ALL=C TZ=UTC0; newline='
+'
+    for program in date dd find head readlink sha256sum stat; do
+        command -v $program >/dev/null || { echo "the image has no $program" >&2; exit 1; }
+    done
+    renice -n 19 -p $$ >/dev/null 2>&1 || true
+    try() { "$@" 2>/dev/null || true; }
+    text() { output=$("$@" && echo .); printf '%010d%s' ${#output} "$output"; }
+    files() {
+        date +%s//
+        find . -mindepth 1 -path ./lost+found -prune -o -exec stat -c '%f|%s|%Y|%Z|%i %z|%n//' {} +
+    }
+    part() { try dd if="$1" bs="$2" skip="$3" count=1; }
+    digest() { part "$@" | head -c "$4" | sha256sum; }
+    send() { { part "$@"; try cat /dev/zero; } | head -c "$4"; }
+    while IFS= read -r request; do eval "$request"; done"#;
+
+/// The size in bytes of what `sha256sum` prints for its input: 64 digits, `  -` and a line break.
+const DIGEST_LINE: usize = 68;
+
+/// The size limit in bytes for the list of a volume, which is enough for about a million files.
+const LARGEST_TEXT: usize = 128 << 20;
+
+/// How many seconds ago a file must have changed, so that its next change certainly alters its
+/// ctime. This covers coarse timestamps, writes that are under way, and a file server's clock.
+const TIME_TO_SETTLE: i64 = 60;
+
+/// The input and output of a running [`SHELL`].
+pub(super) trait Connection {
+    /// Writes to the shell's input.
+    async fn send(&mut self, requests: &[u8]) -> Result<(), Error>;
+    /// Reads exactly `size` bytes of the shell's output.
+    async fn receive(&mut self, size: usize) -> Result<Vec<u8>, Error>;
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> Connection for Stream<'_, T> {
+    async fn send(&mut self, requests: &[u8]) -> Result<(), Error> {
+        if !self.write(requests).await {
+            return Err(self.failure().await.into());
+        }
+        Ok(())
+    }
+
+    async fn receive(&mut self, size: usize) -> Result<Vec<u8>, Error> {
+        let bytes = self.read(size).await?;
+        if bytes.len() < size {
+            return Err(self.failure().await.into());
+        }
+        Ok(bytes)
+    }
+}
+
+/// Whether the node that owns a volume runs, so that its files can change or vanish at any time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NodeState {
+    Running,
+    Stopped,
+}
+
+/// An entry of a volume, with what is needed to notice a later change.
+pub(super) struct ListedEntry {
+    /// The entry. When it is listed, it has neither the parts of a file nor the target of a link.
+    pub entry: Entry,
+    /// The inode and the ctime, as text that is only compared. `None` if the ctime is too recent to
+    /// show a later change.
+    pub stamp: Option<String>,
+}
+
+/// The part of a file with this number, which counts from 0.
+#[derive(Clone, Copy)]
+pub(super) struct FilePart<'a> {
+    pub file: &'a Entry,
+    pub number: usize,
+}
+
+impl FilePart<'_> {
+    /// The size of the part in bytes.
+    pub(super) fn size(self) -> usize {
+        self.file.part_size(self.number)
+    }
+}
+
+/// A running [`SHELL`] in a volume.
+pub(super) struct Shell<C>(pub C);
+
+impl<C: Connection> Shell<C> {
+    /// Lists the volume's files, folders and links, sorted by path. If the node is stopped, this
+    /// fails unless all of them can be listed.
+    pub(super) async fn list(&mut self, node: NodeState) -> Result<Vec<ListedEntry>, Error> {
+        let request = match node {
+            NodeState::Running => "try files",
+            NodeState::Stopped => "files",
+        };
+        let text = self.text(request.as_bytes()).await?;
+        parse_files(&text).ok_or_else(unexpected_answer)
+    }
+
+    /// Reads the target of a symbolic link.
+    pub(super) async fn target(&mut self, link: &[u8]) -> Result<Vec<u8>, Error> {
+        let mut target = self
+            .text(&[b"readlink ", &quoted(link)[..]].concat())
+            .await?;
+        // This is the line break of `readlink`.
+        target.pop();
+        Ok(target)
+    }
+
+    /// The SHA-256 hash of each part, in hex. A part that cannot be read completely gets the hash
+    /// of its first bytes.
+    pub(super) async fn digests(&mut self, parts: &[FilePart<'_>]) -> Result<Vec<String>, Error> {
+        self.request("digest", parts).await?;
+        let lines = self.0.receive(parts.len() * DIGEST_LINE).await?;
+        let digests = lines.chunks(DIGEST_LINE).map(|line| {
+            let digest = str::from_utf8(line).ok()?.strip_suffix("  -\n")?;
+            Some(digest.to_owned())
+        });
+        digests.collect::<Option<_>>().ok_or_else(unexpected_answer)
+    }
+
+    /// Asks for the content of these parts. [`Self::content`] must then be called for each.
+    pub(super) async fn request_contents(&mut self, parts: &[FilePart<'_>]) -> Result<(), Error> {
+        self.request("send", parts).await
+    }
+
+    /// Reads the next requested part. Bytes that cannot be read arrive as zeros.
+    pub(super) async fn content(&mut self, part: FilePart<'_>) -> Result<Vec<u8>, Error> {
+        self.0.receive(part.size()).await
+    }
+
+    async fn request(&mut self, function: &str, parts: &[FilePart<'_>]) -> Result<(), Error> {
+        let mut requests = Vec::new();
+        for part in parts {
+            requests.extend(format!("{function} ").bytes());
+            requests.extend(quoted(&part.file.path));
+            requests.extend(format!(" {PART} {} {}\n", part.number, part.size()).bytes());
+        }
+        self.0.send(&requests).await
+    }
+
+    async fn text(&mut self, command: &[u8]) -> Result<Vec<u8>, Error> {
+        self.0.send(&[b"text ", command, b"\n"].concat()).await?;
+        let size = number(&self.0.receive(10).await?).filter(|size| *size <= LARGEST_TEXT);
+        let mut text = self.0.receive(size.ok_or_else(unexpected_answer)?).await?;
+        match text.pop() {
+            Some(b'.') => Ok(text),
+            _ => Err(unexpected_answer()),
+        }
+    }
+}
+
+fn unexpected_answer() -> Error {
+    Error::Failed("the programs in a node's image have described its volume wrongly".to_owned())
+}
+
+/// A path as one word of a request, without a line break.
+fn quoted(path: &[u8]) -> Vec<u8> {
+    let mut word = vec![b'\''];
+    for &byte in path {
+        match byte {
+            b'\'' => word.extend(br"'\''"),
+            b'\n' => word.extend(br#"'"$newline"'"#),
+            _ => word.push(byte),
+        }
+    }
+    word.push(b'\'');
+    word
+}
+
+fn number<T: std::str::FromStr>(digits: &[u8]) -> Option<T> {
+    str::from_utf8(digits).ok()?.parse().ok()
+}
+
+/// Parses the output of `files` in [`SHELL`]: the time, and then a record for each entry.
+fn parse_files(mut text: &[u8]) -> Option<Vec<ListedEntry>> {
+    let mut records = Vec::new();
+    while !text.is_empty() {
+        let end = text.windows(3).position(|bytes| bytes == b"//\n")?;
+        records.push(&text[..end]);
+        text = &text[end + 3..];
+    }
+    let (now, records) = records.split_first()?;
+    let settled_before = number::<i64>(now)?.saturating_sub(TIME_TO_SETTLE);
+
+    let mut entries = Vec::new();
+    for record in records {
+        let fields: Vec<_> = record.splitn(6, |byte| *byte == b'|').collect();
+        let [mode, size, modified, changed, stamp, path] = fields[..] else {
+            return None;
+        };
+        let mode = u32::from_str_radix(str::from_utf8(mode).ok()?, 16).ok()?;
+        // The values are those of `S_IFMT` in inode(7). Sockets and pipes have no content.
+        let (kind, size) = match mode & 0o170_000 {
+            0o040_000 => (EntryKind::Folder, 0),
+            0o100_000 => (EntryKind::File(Vec::new()), number(size)?),
+            0o120_000 => (EntryKind::Link(Vec::new()), 0),
+            _ => continue,
+        };
+        let entry = Entry {
+            path: path.to_vec(),
+            mode: mode & 0o7777,
+            modified: number::<i64>(modified)?.try_into().unwrap_or(0),
+            size,
+            kind,
+        };
+        if !entry.has_valid_path() {
+            return None;
+        }
+        let is_settled = number::<i64>(changed)? < settled_before;
+        let stamp = is_settled.then(|| String::from_utf8_lossy(stamp).into_owned());
+        entries.push(ListedEntry { entry, stamp });
+    }
+    entries.sort_by(|a, b| a.entry.path.cmp(&b.entry.path));
+    Some(entries)
+}

@@ -1,0 +1,307 @@
+//! Tests of a store with backups. Their volumes are folders, and their scripts run on this machine.
+
+use super::pool::{Pool, part_path};
+use super::*;
+use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, KeyedHash};
+use crate::reconcile::backup::{SavedVolume, VolumeContent};
+use base64::prelude::{BASE64_STANDARD, Engine};
+use fabkube_generate::crypto::BackupKey;
+use fabkube_model::fs::testing::{self, plain_path};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use futures_util::TryStreamExt;
+use serde_json::json;
+use sha2::{Digest, Sha256};
+use std::fs;
+use std::io::Write;
+use std::path::PathBuf;
+use tempfile::TempDir;
+
+#[cfg(target_os = "linux")]
+mod volumes;
+
+impl CopyProgress for () {
+    fn begin(&self, _: &str, _: u64) {}
+    fn advance(&self, _: u64) {}
+    fn note(&self, _: &str) {}
+}
+
+/// A store in a temporary folder.
+struct Fixture {
+    dir: TempDir,
+    store: BackupStore,
+}
+
+fn store_with_new_key(dir: &TempDir) -> BackupStore {
+    let mut store = BackupStore::folder(&plain_path(dir.path())).unwrap();
+    store.key = Some(BackupKey::random());
+    store
+}
+
+/// Completes a backup of one volume, whose parts `pool` has.
+async fn commit(pool: &Pool<'_>, name: &str, content: VolumeContent) -> Result<BackupIndex, Error> {
+    let mut index = BackupIndex {
+        name: name.to_owned(),
+        volumes: vec![SavedVolume {
+            content,
+            ..SavedVolume::default()
+        }],
+        ..BackupIndex::default()
+    };
+    pool.commit(&mut index).await?;
+    Ok(index)
+}
+
+/// Adds a volume to a pool. It has one file for each of the `texts`.
+async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
+    let mut lines = String::new();
+    for text in texts {
+        let id = pool.add(text.as_bytes().into()).await.unwrap();
+        pool.keep([id].iter());
+        let file = Entry {
+            path: format!("./{text}").into(),
+            mode: 0o600,
+            modified: 0,
+            size: text.len() as u64,
+            kind: EntryKind::File(vec![id]),
+        };
+        lines += &file.to_line();
+    }
+    let list = vec![pool.add(lines.into()).await.unwrap()];
+    pool.keep(list.iter());
+    VolumeContent::Files { size: 0, list }
+}
+
+async fn save(store: &BackupStore, name: &str, texts: &[&str]) -> Result<BackupIndex, Error> {
+    let pool = Pool::open(store, "fabric").await?;
+    commit(&pool, name, add_volume(&pool, texts).await).await
+}
+
+impl Fixture {
+    fn new() -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let store = store_with_new_key(&dir);
+        Self { dir, store }
+    }
+
+    fn key(&self) -> &BackupKey {
+        self.store.key.as_ref().unwrap()
+    }
+
+    async fn save(&self, name: &str, texts: &[&str]) {
+        save(&self.store, name, texts).await.unwrap();
+    }
+
+    async fn verify(&self, name: &str) -> Result<(), String> {
+        let verify = async { self.store.verify(&self.store.index(name).await?, &()).await };
+        verify.await.map_err(|error| error.to_string())
+    }
+
+    /// The file of the part with this text.
+    fn part(&self, text: &str) -> PathBuf {
+        let pool = KeyedHash::of_pool(self.key(), "fabric");
+        let id = parts::id_of(text.as_bytes(), self.key());
+        self.dir.path().join(part_path(pool, id))
+    }
+
+    fn index(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name).join(INDEX)
+    }
+}
+
+fn gzip(text: &str) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(text.as_bytes()).unwrap();
+    encoder.finish().unwrap()
+}
+
+#[tokio::test]
+async fn a_wrong_part_is_refused_until_the_next_backup_writes_it_again() {
+    let fixture = Fixture::new();
+    fixture.save("monday", &["old"]).await;
+    fixture.save("friday", &["one", "two"]).await;
+    let read = |text| testing::read(&fixture.part(text)).unwrap();
+    let one = read("one");
+    let mut changed = one.clone();
+    // This byte is in the padding.
+    changed[one.len() - 100] ^= 1;
+    let right_guess = fixture.key().encrypt(&gzip("one"), Vec::new()).unwrap();
+    let attacks = [
+        ("changed", Some(changed)),
+        ("extended", Some([&one[..], b"!"].concat())),
+        ("emptied", Some(Vec::new())),
+        ("swapped", Some(read("two"))),
+        ("replayed", Some(read("old"))),
+        ("guessed", Some(right_guess)),
+        ("missing", None),
+    ];
+    for (attack, file) in attacks {
+        for text in ["one", "two"] {
+            match &file {
+                Some(file) => testing::write(&fixture.part(text), file).unwrap(),
+                None => fs::remove_file(fixture.part(text)).unwrap(),
+            }
+        }
+        let refusal = fixture.verify("friday").await.unwrap_err();
+        assert!(refusal.contains("is damaged"), "{attack}: {refusal}");
+
+        fixture.save(attack, &["one", "two"]).await;
+        assert_eq!(fixture.verify(attack).await, Ok(()));
+        assert_eq!(fixture.verify("friday").await, Ok(()));
+    }
+
+    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    add_volume(&pool, &["one", "two"]).await;
+    assert_eq!(pool.written(), 0);
+}
+
+#[tokio::test]
+async fn a_store_sees_neither_the_content_nor_its_exact_size() {
+    let fixture = Fixture::new();
+    fixture.save("monday", &["a", "a-longer-secret"]).await;
+    for text in ["a", "a-longer-secret"] {
+        let file = testing::read(&fixture.part(text)).unwrap();
+        assert!(file.starts_with(b"age-encryption") && file.len() > 4096);
+    }
+    assert_ne!(
+        fixture.part("a").file_name(),
+        Fixture::new().part("a").file_name()
+    );
+}
+
+#[tokio::test]
+async fn only_unused_parts_of_the_own_network_and_key_are_freed() {
+    let fixture = Fixture::new();
+    let store = &fixture.store;
+    fixture.save("monday", &["old", "shared"]).await;
+    fixture.save("friday", &["shared"]).await;
+    let other_key = store_with_new_key(&fixture.dir);
+    save(&other_key, "theirs", &["old"]).await.unwrap();
+    let other_network = Pool::open(store, "other").await.unwrap();
+    let under_way = add_volume(&other_network, &["old"]).await;
+    let unfinished = fixture.part("old").with_extension("age#1");
+    testing::write(&unfinished, b"half").unwrap();
+
+    store.remove("monday").await.unwrap();
+    store.free("fabric").await.unwrap();
+    assert!(!fixture.part("old").exists() && !unfinished.exists());
+    assert_eq!(fixture.verify("friday").await, Ok(()));
+    let theirs = other_key.index("theirs").await.unwrap();
+    other_key.verify(&theirs, &()).await.unwrap();
+    commit(&other_network, "other", under_way).await.unwrap();
+}
+
+#[tokio::test]
+async fn nothing_is_freed_while_an_index_cannot_be_authenticated() {
+    let fixture = Fixture::new();
+    fixture.save("monday", &["needed"]).await;
+    let path = fixture.index("monday");
+    let index: serde_json::Value = serde_json::from_slice(&testing::read(&path).unwrap()).unwrap();
+    let with = |field: &str, value| {
+        let mut index = index.clone();
+        index[field] = value;
+        index.to_string()
+    };
+    for text in [
+        String::new(),
+        with("parts", json!([])),
+        with("pool", json!(KeyedHash::default())),
+        with("key", json!("age1other")),
+        with("format", json!(2)),
+        with("format", json!(4)),
+    ] {
+        testing::write(&path, text.as_bytes()).unwrap();
+        assert!(fixture.store.free("fabric").await.is_err(), "{text}");
+        assert!(fixture.part("needed").exists());
+    }
+}
+
+#[tokio::test]
+async fn a_backup_fails_if_a_part_vanishes_meanwhile() {
+    let fixture = Fixture::new();
+    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let content = add_volume(&pool, &["expired"]).await;
+    fs::remove_file(fixture.part("expired")).unwrap();
+    commit(&pool, "monday", content).await.unwrap_err();
+    assert!(!fixture.index("monday").exists());
+}
+
+#[tokio::test]
+async fn index_needs_the_hmac_key_and_its_own_name() {
+    let fixture = Fixture::new();
+    let refusal = async |name| fixture.verify(name).await.unwrap_err();
+
+    let mut forger = store_with_new_key(&fixture.dir);
+    save(&forger, "other", &["a"]).await.unwrap();
+    assert!(refusal("other").await.contains("not encrypted for"));
+
+    forger.key = BackupKey::for_writing(fixture.key().recipient().as_bytes(), b"guessed");
+    save(&forger, "forged", &["a"]).await.unwrap();
+    assert!(refusal("forged").await.ends_with("forged index"));
+    // Like the CronJob, the forger can write a backup, but not read it.
+    forger.index("forged").await.unwrap_err();
+
+    fixture.save("monday", &["a"]).await;
+    let root = fixture.dir.path();
+    fs::rename(root.join("monday"), root.join("friday")).unwrap();
+    assert!(refusal("friday").await.ends_with("saved as `monday`"));
+}
+
+#[tokio::test]
+async fn a_backup_is_not_overwritten() {
+    let fixture = Fixture::new();
+    fixture.save("monday", &["a"]).await;
+    assert!(save(&fixture.store, "monday", &["b"]).await.is_err());
+}
+
+#[tokio::test]
+async fn retention_counts_only_complete_backups_with_the_prefix() {
+    let fixture = Fixture::new();
+    for name in ["daily-0", "daily-1", "daily-2", "before-upgrade"] {
+        fixture.save(name, &["a"]).await;
+    }
+    let store = &fixture.store;
+    store.put("daily-3/network", "a".into()).await.unwrap();
+    testing::write(&fixture.index("daily-0"), b"damaged").unwrap();
+
+    let pruned = store.prune("daily-", 2).await.unwrap();
+    assert!(pruned.names == ["daily-3"] && !pruned.has_complete_backup);
+    let pruned = store.prune("daily-", 1).await.unwrap();
+    assert!(pruned.names == ["daily-1"] && pruned.has_complete_backup);
+    assert_eq!(
+        store.names().await.unwrap(),
+        ["before-upgrade", "daily-0", "daily-2"]
+    );
+}
+
+#[tokio::test]
+async fn a_backup_of_format_2_can_be_read() {
+    let fixture = Fixture::new();
+    let (store, key) = (&fixture.store, fixture.key());
+    let file = key.encrypt(&gzip("archive"), Vec::new()).unwrap();
+    let part = json!({"size": 7, "sha256": hex::encode(Sha256::digest(&file))});
+    store.put("old/peer/000000.gz.age", file).await.unwrap();
+    let mut index = serde_json::to_value(BackupIndex::default()).unwrap();
+    index["volumes"] = json!([{"owner": "a", "name": "data", "folder": "peer", "parts": [part]}]);
+    let index = key.encrypt(index.to_string().as_bytes(), Vec::new());
+    let index = BASE64_STANDARD.encode(index.unwrap());
+    let checksum = key.tag(json!([2, "old", index]).to_string().as_bytes());
+    let file = json!({
+        "format": 2, "key": key.recipient(), "name": "old", "checksum": checksum, "index": index,
+    });
+    testing::write(&fixture.index("old"), file.to_string().as_bytes()).unwrap();
+
+    store.free("fabric").await.unwrap();
+    assert_eq!(fixture.verify("old").await, Ok(()));
+    let index = store.index("old").await.unwrap();
+    let archives = store.archives(&index, &index.volumes[0].content).await;
+    let bytes = archives.unwrap()[0].read(store, &index).try_concat().await;
+    assert_eq!(bytes.unwrap(), b"archive");
+
+    for (number, defect) in [(1, "does not belong to it"), (0, "has a wrong checksum")] {
+        let path = format!("old/peer/00000{number}.gz.age");
+        store.put(&path, "other".into()).await.unwrap();
+        assert!(fixture.verify("old").await.unwrap_err().ends_with(defect));
+        store.delete_files(&[path]).await.unwrap();
+    }
+}

@@ -1,0 +1,167 @@
+//! Copies one volume into the pool, in passes. Each pass reads only the files that may have changed
+//! since the one before, so the last pass, for which the node is stopped, is short.
+
+use super::parts::AT_ONCE;
+use super::pool::Pool;
+use super::shell::{Connection, FilePart, ListedEntry, NodeState, Shell};
+use super::{Error, Report};
+use crate::reconcile::backup::{Entry, EntryKind, KeyedHash, PART, VolumeContent};
+use futures_util::{TryStreamExt, stream};
+use std::collections::BTreeSet;
+
+/// How many parts are requested at once, so that the latency of the API server matters little.
+const BATCH: usize = 32;
+
+/// What is known of a volume's content. A pass that has failed keeps what it has read.
+pub(super) struct VolumeCopy {
+    /// The name of the volume's claim, for messages.
+    claim: String,
+    /// The entries at the start of the last pass, sorted by path, with the parts read so far.
+    entries: Vec<ListedEntry>,
+}
+
+impl VolumeCopy {
+    /// The copy of the volume with this claim, before its first pass.
+    pub(super) fn new(claim: String) -> Self {
+        Self {
+            claim,
+            entries: Vec::new(),
+        }
+    }
+
+    /// How many bytes of the volume have been read.
+    pub(super) fn progress(&self) -> u64 {
+        let read = |entry: &Entry| entry.size - entry.size_after(entry.parts().len());
+        self.entries().map(read).fold(0, u64::saturating_add)
+    }
+
+    fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().map(|listed| &listed.entry)
+    }
+
+    /// Lists the volume, hashes the files that may have changed, and adds their new parts to the
+    /// pool. Returns how many bytes it had to hash.
+    pub(super) async fn pass(
+        &mut self,
+        shell: &mut Shell<impl Connection>,
+        node: NodeState,
+        pool: &Pool<'_>,
+        report: Report<'_>,
+    ) -> Result<u64, Error> {
+        let what = if self.entries.is_empty() {
+            format!("saving {}", self.claim)
+        } else {
+            format!("saving the latest files of {}", self.claim)
+        };
+        self.update(shell.list(node).await?, pool);
+        let unread = |entry: &Entry| entry.size_after(entry.parts().len());
+        let size = self.entries().map(unread).fold(0, u64::saturating_add);
+        report.begin(&what, size);
+
+        let mut first = 0;
+        loop {
+            let (positions, parts): (Vec<_>, Vec<_>) = self.unread_parts(first).take(BATCH).unzip();
+            let Some(&last) = positions.last() else {
+                return Ok(size);
+            };
+            let ids = save_parts(shell, &parts, pool).await?;
+            report.advance(parts.iter().map(|part| part.size() as u64).sum());
+            for (position, id) in positions.into_iter().zip(ids) {
+                if let EntryKind::File(parts) = &mut self.entries[position].entry.kind {
+                    parts.push(id);
+                }
+            }
+            first = last;
+        }
+    }
+
+    /// Replaces the entries with a newer list. A file keeps its parts only if it has certainly not
+    /// changed, and if the pool has received them.
+    fn update(&mut self, mut listed: Vec<ListedEntry>, pool: &Pool<'_>) {
+        for old in std::mem::take(&mut self.entries) {
+            let found = listed.binary_search_by(|new| new.entry.path.cmp(&old.entry.path));
+            let Ok(position) = found else { continue };
+            let new = &mut listed[position];
+            let is_unchanged = old.stamp.is_some()
+                && old.stamp == new.stamp
+                && old.entry.size == new.entry.size
+                && old.entry.modified == new.entry.modified;
+            if is_unchanged && pool.has_all(old.entry.parts()) {
+                new.entry.kind = old.entry.kind;
+            }
+        }
+        self.entries = listed;
+    }
+
+    /// The parts that have no ID yet, each with the position of its file, from position `first` on.
+    fn unread_parts(&self, first: usize) -> impl Iterator<Item = (usize, FilePart<'_>)> {
+        let files = (first..).zip(&self.entries[first..]);
+        files.flat_map(|(position, ListedEntry { entry: file, .. })| {
+            let numbers = file.parts().len()..file.part_count();
+            numbers.map(move |number| (position, FilePart { file, number }))
+        })
+    }
+
+    /// Makes the last pass, for which the node must be stopped, and adds the volume's list to the
+    /// pool. Fails if a file cannot be read, or still changes.
+    pub(super) async fn finish(
+        &mut self,
+        shell: &mut Shell<impl Connection>,
+        pool: &Pool<'_>,
+        report: Report<'_>,
+    ) -> Result<VolumeContent, Error> {
+        self.pass(shell, NodeState::Stopped, pool, report).await?;
+        if let Some(file) = self.entries().find(|file| !pool.has_all(file.parts())) {
+            return Err(Error::Failed(format!(
+                "`{}` in `{}` cannot be read, or has changed while its node was stopped",
+                String::from_utf8_lossy(&file.path),
+                self.claim
+            )));
+        }
+        for ListedEntry { entry, .. } in &mut self.entries {
+            if let EntryKind::Link(target) = &mut entry.kind {
+                *target = shell.target(&entry.path).await?;
+            }
+        }
+
+        let text: String = self.entries().map(Entry::to_line).collect();
+        let mut list = Vec::new();
+        for part in text.as_bytes().chunks(PART) {
+            list.push(pool.add(part.to_vec()).await?);
+        }
+        pool.keep(self.entries().flat_map(Entry::parts).chain(&list));
+        let sizes = self.entries().map(|entry| entry.size);
+        let size = sizes.fold(0, u64::saturating_add);
+        Ok(VolumeContent::Files { size, list })
+    }
+}
+
+/// Hashes parts in the volume, copies those that the pool lacks, and returns the IDs of the hashes.
+/// If a part has changed in between, or cannot be read, the pool still lacks its ID afterwards.
+async fn save_parts(
+    shell: &mut Shell<impl Connection>,
+    parts: &[FilePart<'_>],
+    pool: &Pool<'_>,
+) -> Result<Vec<KeyedHash>, Error> {
+    let mut ids = Vec::new();
+    let mut new_ids = BTreeSet::new();
+    let mut new_parts = Vec::new();
+    for (part, digest) in parts.iter().zip(shell.digests(parts).await?) {
+        let id = pool.id(part.size(), &digest);
+        if !pool.has_all(&[id]) && new_ids.insert(id) {
+            new_parts.push(*part);
+        }
+        ids.push(id);
+    }
+
+    shell.request_contents(&new_parts).await?;
+    let state = (shell, new_parts.into_iter());
+    let contents = stream::try_unfold(state, async |(shell, mut parts)| match parts.next() {
+        Some(part) => Ok(Some((shell.content(part).await?, (shell, parts)))),
+        None => Ok(None),
+    });
+    contents
+        .try_for_each_concurrent(AT_ONCE, async |content| pool.add(content).await.map(drop))
+        .await?;
+    Ok(ids)
+}
