@@ -48,12 +48,13 @@ jobs:
         run: |
           kubectl apply --server-side -f https://github.com/kubernetes-sigs/gateway-api/releases/download/v1.6.1/standard-install.yaml
           echo FABKUBE_TRAEFIK_IMAGE=docker.io/library/traefik:v3.7.1 >>"$GITHUB_ENV"
-      - name: Install Argo CD, Helm and rclone
+      - name: Install Argo CD, Helm, rclone and age
         if: contains(inputs.command, 'long')
         run: |
           "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/gitops" --override-channels --channel conda-forge \
             argocd-cli=3.4.3 kubernetes-helm=4 kustomize rclone redis-server
           sudo ln -sf "$RUNNER_TEMP/gitops/bin/"{helm,rclone} /usr/local/bin/
+          sudo apt-get update -q && sudo apt-get install -qy age
           echo "FABKUBE_ARGO_CD_BIN=$RUNNER_TEMP/gitops/bin" >>"$GITHUB_ENV"
       - name: Install External Secrets and Vault
         if: contains(inputs.command, 'long')

@@ -87,7 +87,7 @@ fn repair(project: &mut Project, start: &Step) {
 
 /// Waits until `apply` reports damage that it cannot cure.
 #[track_caller]
-fn await_damage(project: &mut Project) {
+pub fn await_damage(project: &mut Project) {
     within(400, || match project.try_sh("fabkube apply --timeout 2m") {
         Err(output) if output.contains("FK0927") => Ok(()),
         other => Err(format!("{other:?}")),
@@ -101,7 +101,7 @@ fn lose_volume(project: &mut Project, node: &str) {
 }
 
 /// Stops a node, runs a script in its volume, and starts it again.
-fn in_volume(project: &mut Project, node: &str, script: &str) {
+pub fn in_volume(project: &mut Project, node: &str, script: &str) {
     let pod = project.json(&format!("kubectl -n $NS get pod {node}-0 -o json"));
     let mut containers = pod["spec"]["containers"].as_array().unwrap().iter();
     let owner = containers.find(|one| one["name"] != "couchdb").unwrap();

@@ -7,6 +7,7 @@ mod sections;
 
 mod apply;
 mod backup;
+mod backup_format;
 mod chaincode;
 mod damage;
 mod exposure;
