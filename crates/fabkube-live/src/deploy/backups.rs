@@ -181,7 +181,7 @@ impl BackupSession {
         let index = self.readable_index(name).await?;
         user.confirm(Question::Loss(&format!("delete the backup `{name}`")))
             .await?;
-        let remove = self.store.remove(name);
+        let remove = Box::pin(self.store.remove(name));
         if index.is_some() && self.live.is_err() {
             remove.await?;
         } else {
@@ -225,7 +225,7 @@ impl BackupSession {
     async fn free_parts(&self, user: &impl UserInterface) -> Result<(), backup::Error> {
         let namespaces = self.input.scope().managed_namespaces();
         let on_wait = |holder: &str| user.tell(Message::Locked(holder));
-        let free = self.store.free(&self.input.desired.name);
+        let free = Box::pin(self.store.free(&self.input.desired.name));
         self.live()?
             .cluster
             .exclusively(&namespaces, user.timeout(), on_wait, free)
@@ -308,21 +308,22 @@ pub async fn scheduled_backup(
 
     // Networks can share a store, and even a name.
     let prefix = format!("scheduled-{:.6}-", digest(&recipient));
-    // If `keep` was lowered because the store is full, this makes room.
-    prune(live, &store, &prefix, keep, user).await?;
-    create(
-        live,
-        input,
-        &store,
-        &format!("{prefix}{}", timestamp()),
-        user,
-    )
-    .await?;
-    prune(live, &store, &prefix, keep, user).await
+    let name = format!("{prefix}{}", timestamp());
+    match create(live, input, &store, &name, user).await {
+        Ok(()) => prune(live, &store, &prefix, keep, user).await,
+        // The store may be full of what failed runs have left. After any other failure, the next
+        // run is better off reusing that.
+        Err(error @ Error::Backup(backup::Error::Store(_))) => {
+            let _ = prune(live, &store, &prefix, keep, user).await;
+            Err(error)
+        }
+        Err(error) => Err(error),
+    }
 }
 
-/// Deletes the backups whose names begin with `prefix`, except the newest `keep` complete ones,
-/// while it holds the Leases. Backups with an index that it cannot authenticate stay.
+/// Deletes the backups whose names begin with `prefix`, except the newest `keep` complete ones, and
+/// frees their parts, while it holds the Leases. Backups with an index that it cannot authenticate
+/// stay.
 async fn prune(
     live: &Live,
     store: &BackupStore,
@@ -332,13 +333,13 @@ async fn prune(
 ) -> Result<(), Error> {
     let namespaces = live.scope().managed_namespaces();
     let work = async {
-        let pruned = store.prune(prefix, keep).await?;
-        if pruned.has_complete_backup {
+        let deleted = store.prune(prefix, keep).await?;
+        if !deleted.is_empty() {
             Run::new(live, store, user.timeout(), &user.copy_progress())
                 .free_parts()
                 .await;
         }
-        Ok::<_, backup::Error>(pruned.names)
+        Ok::<_, backup::Error>(deleted)
     };
     let deleted = live
         .cluster

@@ -9,16 +9,6 @@ use fabkube_generate::crypto::BackupKey;
 /// The size limit for an index in bytes, which is enough for several terabytes of ledgers.
 const LARGEST_INDEX: usize = 128 << 20;
 
-/// The result of [`BackupStore::prune`].
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Pruned {
-    /// The names of the deleted backups, newest first.
-    pub names: Vec<String>,
-    /// Whether one of them was complete. The parts of an incomplete one are better left for the
-    /// next backup.
-    pub has_complete_backup: bool,
-}
-
 impl BackupStore {
     /// The names of all backups, including incomplete ones, sorted.
     pub async fn names(&self) -> Result<Vec<String>, Error> {
@@ -64,13 +54,14 @@ impl BackupStore {
     }
 
     /// Deletes the backups whose names begin with `prefix`, except the last `keep` complete ones in
-    /// the order of their names, and any whose index exists but cannot be authenticated. The caller
-    /// must hold the Lease, because a running backup is incomplete too.
-    pub(crate) async fn prune(&self, prefix: &str, keep: usize) -> Result<Pruned, Error> {
+    /// the order of their names, and any whose index exists but cannot be authenticated. Returns
+    /// the deleted names. The caller must hold the Lease, because a running backup is incomplete
+    /// too.
+    pub(crate) async fn prune(&self, prefix: &str, keep: usize) -> Result<Vec<String>, Error> {
         let mut names = self.names().await?;
         names.retain(|name| name.starts_with(prefix));
         let mut complete = 0;
-        let mut pruned = Pruned::default();
+        let mut deleted = Vec::new();
         for name in names.into_iter().rev() {
             match self.find_index(&name).await {
                 Ok(Some(file)) if file.authenticate(&name, self.key.as_ref()).is_ok() => {
@@ -78,7 +69,6 @@ impl BackupStore {
                     if complete <= keep {
                         continue;
                     }
-                    pruned.has_complete_backup = true;
                 }
                 // Another version of fabkube may be able to read it.
                 Ok(Some(_)) | Err(Error::Refused(_)) => continue,
@@ -86,8 +76,8 @@ impl BackupStore {
                 Err(error) => return Err(error),
             }
             self.remove(&name).await?;
-            pruned.names.push(name);
+            deleted.push(name);
         }
-        Ok(pruned)
+        Ok(deleted)
     }
 }

@@ -1,9 +1,18 @@
 //! A store for backups in a volume claim, which fabkube reaches through a helper pod.
 
+use super::retries::is_passing;
+use super::store::failed;
 use super::{Error, script};
-use crate::cluster::{self, Backoff, Cluster};
+use crate::cluster::{self, Backoff, Cluster, StatefulSet};
 use fabkube_generate::desired::Key;
 use std::time::Duration;
+use tokio::sync::Mutex;
+
+/// How long a helper pod can take to start, and how long it lives without a command.
+const HELPER_LIMIT: Duration = Duration::from_secs(600);
+
+/// How long to wait until a deleted helper pod is gone.
+const TIME_TO_DELETE: Duration = Duration::from_secs(10);
 
 /// How long a command is tried again after lost connections.
 const TIME_TO_RETRY: Duration = Duration::from_secs(60);
@@ -18,24 +27,74 @@ const LARGEST_LIST: usize = 128 << 20;
 /// How many paths one command gets. They are part of its URL.
 const PATHS_AT_ONCE: usize = 50;
 
-/// The helper pod that mounts the claim at `/volume`. All paths are relative to that folder.
+/// An open claim. All paths are relative to its root, which the helper pod has at `/volume`.
 pub(super) struct Claim {
-    pub cluster: Cluster,
-    pub pod: Key,
-}
-
-/// Runs `attempt` until it succeeds, fails permanently, or the time is up.
-async fn retry<T>(attempt: impl AsyncFn() -> Result<T, cluster::Error>) -> Result<T, Error> {
-    let backoff = Backoff::new(TIME_TO_RETRY);
-    loop {
-        match attempt().await {
-            Err(error) if error.is_passing() && backoff.pause().await => {}
-            result => return result.map_err(|error| Error::Store(error.to_string())),
-        }
-    }
+    cluster: Cluster,
+    /// The StatefulSet whose image and user the helper has.
+    set: StatefulSet,
+    name: String,
+    /// The current helper pod. It is locked while it is being replaced.
+    helper: Mutex<Key>,
 }
 
 impl Claim {
+    /// Starts a helper for the claim `name`, which runs like the pods of `set`.
+    pub(super) async fn open(
+        cluster: Cluster,
+        set: StatefulSet,
+        name: &str,
+    ) -> Result<Self, Error> {
+        let helper = cluster.mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT);
+        let helper = helper.await.map_err(failed)?.into();
+        Ok(Self {
+            cluster,
+            set,
+            name: name.to_owned(),
+            helper,
+        })
+    }
+
+    /// Deletes the helper. If that fails, it ends later.
+    pub(super) async fn close(self) {
+        let helper = self.helper.into_inner();
+        let _ = self.cluster.unmount(&helper, TIME_TO_DELETE).await;
+    }
+
+    /// Runs `attempt` with the helper, until it succeeds, fails permanently, or the time is up.
+    async fn retry<T>(
+        &self,
+        attempt: impl AsyncFn(&Key) -> Result<T, cluster::Error>,
+    ) -> Result<T, Error> {
+        let mut backoff = None;
+        loop {
+            let helper = self.helper.lock().await.clone();
+            let error = match attempt(&helper).await {
+                Ok(result) => return Ok(result),
+                Err(error) => error,
+            };
+            let backoff = backoff.get_or_insert_with(|| Backoff::new(TIME_TO_RETRY));
+            if !is_passing(&error) || !backoff.pause().await {
+                return Err(failed(error));
+            }
+            // If this fails, so does the next attempt.
+            let _ = self.revive().await;
+        }
+    }
+
+    /// Replaces the helper if it no longer runs commands. It ends while a backup hashes unchanged
+    /// files for long, and it can be evicted.
+    async fn revive(&self) -> Result<(), cluster::Error> {
+        let cluster = &self.cluster;
+        let mut helper = self.helper.lock().await;
+        if cluster.exec(script(&helper, "true", &[])).await.is_err() {
+            cluster.unmount(&helper, TIME_TO_DELETE).await?;
+            *helper = cluster
+                .mount(&self.set, "data", &self.name, HELPER_LIMIT, HELPER_LIMIT)
+                .await?;
+        }
+        Ok(())
+    }
+
     /// Runs a script that prints at most `limit` bytes and then [`END`], and returns those bytes.
     async fn output(
         &self,
@@ -43,13 +102,13 @@ impl Claim {
         arguments: &[&str],
         limit: usize,
     ) -> Result<Vec<u8>, Error> {
-        retry(async || {
-            let script = script(&self.pod, text, arguments);
+        self.retry(async |helper| {
+            let script = script(helper, text, arguments);
             let mut stream = self.cluster.output_of(script).await?;
             let mut bytes = stream.read(limit + END.len()).await?;
             stream.finish().await?;
             if !bytes.ends_with(END) {
-                return Err(cluster::Error::Disconnected(self.pod.clone()));
+                return Err(cluster::Error::Disconnected(helper.clone()));
             }
             bytes.truncate(bytes.len() - END.len());
             Ok(bytes)
@@ -71,8 +130,8 @@ impl Claim {
             [ "${f##*/}" != "$3" ] || [ ! -e "$f" ] || { echo "$1 exists" >&2; exit 1; }
             sync "$new"; mv "$new" "$f""#;
         let arguments = &[path, &bytes.len().to_string(), super::INDEX];
-        retry(async || {
-            let script = script(&self.pod, text, arguments);
+        self.retry(async |helper| {
+            let script = script(helper, text, arguments);
             let mut stream = self.cluster.input_of(script).await?;
             stream.write(bytes).await;
             stream.finish().await

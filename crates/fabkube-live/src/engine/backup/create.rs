@@ -11,6 +11,7 @@ use crate::reconcile::backup::{self, BackupIndex, SavedVolume};
 use crate::reconcile::{Observed, PlanInput};
 use fabkube_generate::desired::{DesiredWorkload, Key};
 use fabkube_model::diag::{Code, Problem};
+use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 use time::OffsetDateTime;
 
@@ -51,10 +52,20 @@ impl<'a> Run<'a> {
             .await;
         if result.is_err() {
             self.recover().await;
-            // The index may have been written, even if the answer was lost. The parts stay in any
-            // case, for the next backup.
+            // The index may have been written, even if the answer was lost.
             match self.store.find_index(name).await {
-                Ok(None) => drop(self.store.delete_files(&[trial_path(name)]).await),
+                Ok(None)
+                    if self
+                        .store
+                        .files(name)
+                        .await
+                        .is_ok_and(|files| !files.is_empty()) =>
+                {
+                    self.report.advise(&advice!(
+                        "note: the next backup reuses what this one has copied; {} frees it",
+                        command::on_cluster(format!("backup delete {}", command::quoted(name)))
+                    ));
+                }
                 Ok(Some(_)) if matches!(result, Err(Error::Interrupted)) => {
                     self.report
                         .note(&format!("the backup `{name}` is complete"));
@@ -84,14 +95,15 @@ impl<'a> Run<'a> {
             );
             return Err(problem.help("use another name").into());
         }
-        // Find out whether the store accepts files before any node stops.
-        let network = desired.name.clone();
-        self.store.put(&trial_path(name), network.into()).await?;
-        let pool = &Pool::open(self.store, &desired.name).await?;
-
         let mut index = BackupIndex::new(name, input, OffsetDateTime::now_utc().unix_timestamp());
         index.records = self.live.inventory().await?.records.into_values().collect();
         let mut observed = self.wait_to_stop(&Observed::default()).await?;
+
+        // This file shows whether the store accepts any. It also lists the backup as incomplete, so
+        // that the user can delete it with its parts.
+        let path = format!("{name}/network");
+        self.store.put(&path, desired.name.clone().into()).await?;
+        let pool = &Pool::open(self.store, &desired.name).await?;
         for set in backup::workloads_backed_up_first(scope) {
             observed = self.copy(&[set], pool, &observed, &mut index).await?;
             observed = self.wait_to_stop(&observed).await?;
@@ -261,9 +273,4 @@ impl<'a> Run<'a> {
             retries.pause(error, progress, self.report).await?;
         }
     }
-}
-
-/// The path of the first file of a backup, which shows whether the store accepts files.
-fn trial_path(name: &str) -> String {
-    format!("{name}/network")
 }

@@ -1,7 +1,7 @@
 //! Reads backups of format 2, in which each volume is a tar archive in a folder of the backup.
 
 use super::parts::{AT_ONCE, LARGEST_PART, buffer, in_worker};
-use super::verify::damaged;
+use super::verify::{MISSING, WRONG, damaged};
 use super::{BackupStore, Error, Report};
 use crate::reconcile::backup::{BackupIndex, PART, TarArchive, TarPart};
 use fabkube_generate::crypto::BackupKey;
@@ -45,13 +45,13 @@ impl BackupStore {
     ) -> Result<Vec<u8>, Error> {
         let path = path(index, &archive.folder, number);
         let Some(file) = self.get(&path, LARGEST_PART).await? else {
-            return Err(damaged(index, &path, "is missing").into());
+            return Err(damaged(index, &path, MISSING).into());
         };
         let part = archive.parts[number].clone();
         let key = self.required_key()?.clone();
         let output = buffer();
         let (raw, _) = in_worker(file, move |file| unpack(file, &part, &key, output)).await?;
-        Ok(raw.ok_or_else(|| damaged(index, &path, "has a wrong checksum"))?)
+        Ok(raw.ok_or_else(|| damaged(index, &path, WRONG))?)
     }
 
     /// Reads and checks all parts of an archive. Also fails if its folder has another file, which a

@@ -34,7 +34,7 @@ pub(super) const SHELL: &str = r#"cd "$1"; export LC_ALL=C TZ=UTC0; newline='
 /// The size in bytes of what `sha256sum` prints for its input: 64 digits, `  -` and a line break.
 const DIGEST_LINE: usize = 68;
 
-/// The size limit in bytes for the list of a volume, which is enough for about a million files.
+/// The size limit in bytes for the list of a volume. A ledger of 100 GiB needs about 3 MiB.
 const LARGEST_TEXT: usize = 128 << 20;
 
 /// How many seconds ago a file must have changed, so that its next change certainly alters its

@@ -23,9 +23,6 @@ use std::env;
 use std::io::Read;
 use std::time::Duration;
 
-/// How long the helper of a claim waits between two parts. Nodes restart meanwhile.
-const HELPER_LIMIT: Duration = Duration::from_secs(3600);
-
 /// An open store for backups: a folder, a volume claim, an S3 bucket or an Azure container.
 pub struct BackupStore {
     kind: StoreBackend,
@@ -43,7 +40,7 @@ enum StoreBackend {
 }
 
 /// An [`Error::Store`] with the text of `error`, shortened and without the queries of URLs.
-fn failed(error: impl std::fmt::Display) -> Error {
+pub(super) fn failed(error: impl std::fmt::Display) -> Error {
     // The query of a URL can contain a token.
     let text = error.to_string();
     let words = text.split(' ').map(|word| {
@@ -189,13 +186,8 @@ impl BackupStore {
             command::pipe("render").set("jobs.enabled=false,operator.enabled=false")
         );
         let set = super::stateful_set(&cluster, &node.key, help).await?;
-        let pod = cluster
-            .mount(&set, "data", name, HELPER_LIMIT, HELPER_LIMIT)
-            .await
-            .map_err(failed)?;
-        Ok(Self::new(StoreBackend::Claim(
-            Claim { cluster, pod }.into(),
-        )))
+        let claim = Claim::open(cluster, set, name).await?;
+        Ok(Self::new(StoreBackend::Claim(claim.into())))
     }
 
     fn s3(
@@ -256,8 +248,7 @@ impl BackupStore {
     /// Closes the store. For a volume claim, this deletes the helper pod that mounts it.
     pub async fn close(self) {
         if let StoreBackend::Claim(claim) = self.kind {
-            let Claim { cluster, pod } = *claim;
-            let _ = cluster.unmount(&pod, Duration::from_secs(10)).await;
+            claim.close().await;
         }
     }
 

@@ -155,6 +155,20 @@ async fn a_wrong_part_is_refused_until_the_next_backup_writes_it_again() {
     assert_eq!(pool.written(), 0);
 }
 
+#[cfg(unix)]
+#[tokio::test]
+async fn an_unreadable_part_is_marked_as_damaged() {
+    let fixture = Fixture::new();
+    fixture.save("monday", &["one"]).await;
+    // Nobody can open a link to itself, not even root.
+    let part = fixture.part("one");
+    fs::remove_file(&part).unwrap();
+    std::os::unix::fs::symlink(&part, &part).unwrap();
+    let refusal = fixture.verify("monday").await.unwrap_err();
+    assert!(refusal.contains("cannot be read"), "{refusal}");
+    assert!(part.with_extension("").with_extension("damaged").exists());
+}
+
 #[tokio::test]
 async fn a_store_sees_neither_the_content_nor_its_exact_size() {
     let fixture = Fixture::new();
@@ -264,10 +278,8 @@ async fn retention_counts_only_complete_backups_with_the_prefix() {
     store.put("daily-3/network", "a".into()).await.unwrap();
     testing::write(&fixture.index("daily-0"), b"damaged").unwrap();
 
-    let pruned = store.prune("daily-", 2).await.unwrap();
-    assert!(pruned.names == ["daily-3"] && !pruned.has_complete_backup);
-    let pruned = store.prune("daily-", 1).await.unwrap();
-    assert!(pruned.names == ["daily-1"] && pruned.has_complete_backup);
+    let deleted = store.prune("daily-", 1).await.unwrap();
+    assert_eq!(deleted, ["daily-3", "daily-1"]);
     assert_eq!(
         store.names().await.unwrap(),
         ["before-upgrade", "daily-0", "daily-2"]

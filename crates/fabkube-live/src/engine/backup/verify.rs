@@ -10,6 +10,12 @@ use fabkube_model::{advice, command};
 use futures_util::{StreamExt, stream};
 use std::collections::BTreeMap;
 
+/// The defect of a part that the store does not have, for [`damaged`].
+pub(super) const MISSING: &str = "is missing";
+
+/// The defect of a part that was changed or replaced, for [`damaged`].
+pub(super) const WRONG: &str = "has a wrong checksum";
+
 /// The refusal of a backup in which the file at `path` is missing or damaged, as `defect` says.
 pub(super) fn damaged(index: &BackupIndex, path: &str, defect: &str) -> Problem {
     BackupIndex::unusable(&index.name, &format!("is damaged: `{path}` {defect}"))
@@ -19,17 +25,6 @@ fn invalid_list(index: &BackupIndex) -> Error {
     BackupIndex::unusable(&index.name, "has an invalid list of files").into()
 }
 
-impl StoredPart {
-    /// The content of an intact part, or else words that describe its defect.
-    fn content(self) -> Result<Vec<u8>, &'static str> {
-        match self {
-            Self::Intact(content) => Ok(content),
-            Self::Missing => Err("is missing"),
-            Self::Damaged => Err("has a wrong checksum"),
-        }
-    }
-}
-
 impl BackupStore {
     /// The checked content of one of a backup's parts. Fails if it is missing or damaged.
     pub(super) async fn content(
@@ -37,8 +32,12 @@ impl BackupStore {
         index: &BackupIndex,
         id: KeyedHash,
     ) -> Result<Vec<u8>, Error> {
-        let content = self.part(index.pool, id).await?.content();
-        Ok(content.map_err(|defect| damaged(index, &part_path(index.pool, id), defect))?)
+        let defect = match self.part(index.pool, id).await? {
+            StoredPart::Intact(content) => return Ok(content),
+            StoredPart::Missing => MISSING,
+            StoredPart::Damaged => WRONG,
+        };
+        Err(damaged(index, &part_path(index.pool, id), defect).into())
     }
 
     /// The entries of a saved volume, whose list has these parts.
@@ -88,22 +87,29 @@ impl BackupStore {
             .map(|id| async { (*id, self.part(index.pool, *id).await) })
             .buffered(AT_ONCE);
         while let Some((id, part)) = parts.next().await {
-            let part = part?;
-            if matches!(part, StoredPart::Damaged)
-                && let Err(error) = self.mark_damaged(index.pool, id).await
-            {
-                let path = part_path(index.pool, id);
-                report.note(&format!(
-                    "warning: delete the damaged `{path}` yourself, or new backups reuse it: {error}"
-                ));
-            }
-            match part.content() {
-                Ok(content) => {
+            let defect = match part {
+                Ok(StoredPart::Intact(content)) => {
                     report.advance(content.len() as u64);
                     sizes.insert(id, content.len());
+                    continue;
                 }
-                Err(defect) => defects.push((id, defect)),
-            }
+                Ok(StoredPart::Missing) => MISSING.to_owned(),
+                Ok(StoredPart::Damaged) => {
+                    if let Err(error) = self.mark_damaged(index.pool, id).await {
+                        let path = part_path(index.pool, id);
+                        report.note(&format!(
+                            "warning: delete the damaged `{path}`, or new backups reuse it: {error}"
+                        ));
+                    }
+                    WRONG.to_owned()
+                }
+                // If the store accepts the marker, it works, and the fault is in this one file.
+                Err(Error::Store(reason)) if self.mark_damaged(index.pool, id).await.is_ok() => {
+                    format!("cannot be read ({reason})")
+                }
+                Err(error) => return Err(error),
+            };
+            defects.push((id, defect));
         }
 
         let Some(((id, defect), others)) = defects.split_first() else {
@@ -114,8 +120,8 @@ impl BackupStore {
             problem.message += &format!(", like {}", count(others.len(), "other part"));
         }
         let help = advice!(
-            "other backups ({}) may need the same parts; if your nodes are healthy, run {}, which \
-             writes these parts again",
+            "other backups ({}) may need the same parts; if your nodes are healthy, {} saves a \
+             complete one, and repairs the parts that the nodes still have",
             command::on_cluster("backup list"),
             command::on_cluster("backup create")
         );
