@@ -32,7 +32,7 @@ fn main() {
     for size in sizes.split(',').map(|size| size.parse::<u64>().unwrap()) {
         calls += network.fill(size.saturating_sub(calls));
         // The first backup of each size starts with an empty store.
-        fs::remove_dir_all(network.folder.join("backups")).unwrap();
+        network.sh("rm -r backups/*");
         network.back_up(&format!("first-{size}"));
         calls += network.fill(size / 100);
         network.back_up(&format!("second-{size}"));
