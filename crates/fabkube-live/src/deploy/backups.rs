@@ -179,10 +179,15 @@ impl BackupSession {
             return Err(BackupIndex::unusable(name, "was not found").into());
         }
         let index = self.readable_index(name).await?;
+        if index.is_none() && self.live.is_err() {
+            let reason = "has no valid index, and only the cluster shows whether it is under way";
+            let help = format!("if it is not, delete the folder `{name}` in the store yourself");
+            return Err(BackupIndex::unusable(name, reason).help(help).into());
+        }
         user.confirm(Question::Loss(&format!("delete the backup `{name}`")))
             .await?;
         let remove = Box::pin(self.store.remove(name));
-        if index.is_some() && self.live.is_err() {
+        if self.live.is_err() {
             remove.await?;
         } else {
             let cluster = &self.announce(user)?.cluster;
@@ -217,6 +222,9 @@ impl BackupSession {
             user.note(&format!(
                 "note: its parts stay in `{folder}` until the next backup: {error}"
             ));
+            if self.store.names().await?.is_empty() {
+                user.note("note: the store has no other backup, so you can delete that folder");
+            }
         }
         Ok(())
     }

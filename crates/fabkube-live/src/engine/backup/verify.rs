@@ -1,7 +1,7 @@
 //! Reads and checks the content of a backup.
 
 use super::parts::AT_ONCE;
-use super::pool::{StoredPart, part_path};
+use super::pool::{StoredPart, part_path, pool_folder};
 use super::{BackupStore, Error, Report};
 use crate::reconcile::backup::{BackupIndex, Entry, KeyedHash, VolumeContent};
 use fabkube_model::diag::Problem;
@@ -120,9 +120,10 @@ impl BackupStore {
             problem.message += &format!(", like {}", count(others.len(), "other part"));
         }
         let help = advice!(
-            "other backups ({}) may need the same parts; if your nodes are healthy, {} saves a \
-             complete one, and repairs the parts that the nodes still have",
-            command::on_cluster("backup list"),
+            "if you have another copy of the store, copy its folder `{}` back; otherwise, if your \
+             nodes are healthy, {} saves a complete backup, and repairs the parts that they still \
+             have",
+            pool_folder(index.pool),
             command::on_cluster("backup create")
         );
         Err(problem.help(help).into())
