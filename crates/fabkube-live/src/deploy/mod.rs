@@ -84,7 +84,7 @@ pub enum Message<'a> {
     Plan(&'a DeployTarget, &'a Plan),
     /// What a proposal would do to its channel.
     Review(&'a Signable, &'a Review),
-    /// The backup with this index has been saved completely.
+    /// This backup has been saved completely.
     Saved(&'a backup::SavedBackup),
     /// The backup with this index has been verified.
     Intact(&'a BackupIndex),

@@ -114,7 +114,7 @@ impl<'a> Pool<'a> {
     pub(super) async fn commit(&self, index: &mut BackupIndex) -> Result<(), Error> {
         index.pool = self.name;
         index.parts = self.kept.take();
-        let stored = self.store.pool_files(self.name).await?.parts;
+        let stored = self.store.stored_parts(self.name).await?;
         if let Some(id) = index.parts.difference(&stored).next() {
             return Err(Error::Failed(format!(
                 "somebody else has deleted `{}` from the store during the backup",
@@ -146,6 +146,11 @@ impl BackupStore {
             };
         }
         Ok(files)
+    }
+
+    /// The IDs of all parts that a pool lists, whether they are intact or not.
+    pub(super) async fn stored_parts(&self, pool: KeyedHash) -> Result<BTreeSet<KeyedHash>, Error> {
+        Ok(self.pool_files(pool).await?.parts)
     }
 
     /// Reads and checks a part of a pool.

@@ -155,6 +155,19 @@ async fn a_wrong_part_is_refused_until_the_next_backup_writes_it_again() {
     assert_eq!(pool.written(), 0);
 }
 
+#[tokio::test]
+async fn after_any_damage_the_next_backup_reuses_no_damaged_part() {
+    let fixture = Fixture::new();
+    fixture.save("monday", &["old"]).await;
+    fixture.save("friday", &["new"]).await;
+    for text in ["old", "new"] {
+        testing::write(&fixture.part(text), b"damaged").unwrap();
+    }
+    fixture.verify("monday").await.unwrap_err();
+    fixture.save("sunday", &["new"]).await;
+    assert_eq!(fixture.verify("sunday").await, Ok(()));
+}
+
 #[cfg(unix)]
 #[tokio::test]
 async fn an_unreadable_part_is_marked_as_damaged() {

@@ -8,7 +8,7 @@ use fabkube_model::diag::Problem;
 use fabkube_model::words::count;
 use fabkube_model::{advice, command};
 use futures_util::{StreamExt, stream};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The defect of a part that the store does not have, for [`damaged`].
 pub(super) const MISSING: &str = "is missing";
@@ -23,6 +23,15 @@ pub(super) fn damaged(index: &BackupIndex, path: &str, defect: &str) -> Problem 
 
 fn invalid_list(index: &BackupIndex) -> Error {
     BackupIndex::unusable(&index.name, "has an invalid list of files").into()
+}
+
+/// The result of reading some parts of a pool.
+#[derive(Default)]
+struct CheckedParts {
+    /// The size of each intact part in bytes, by ID.
+    sizes: BTreeMap<KeyedHash, usize>,
+    /// The ID of each other part, with words that describe its defect.
+    defects: Vec<(KeyedHash, String)>,
 }
 
 impl BackupStore {
@@ -81,40 +90,17 @@ impl BackupStore {
         index: &BackupIndex,
         report: Report<'_>,
     ) -> Result<BTreeMap<KeyedHash, usize>, Error> {
-        let mut sizes = BTreeMap::new();
-        let mut defects = Vec::new();
-        let mut parts = stream::iter(&index.parts)
-            .map(|id| async { (*id, self.part(index.pool, *id).await) })
-            .buffered(AT_ONCE);
-        while let Some((id, part)) = parts.next().await {
-            let defect = match part {
-                Ok(StoredPart::Intact(content)) => {
-                    report.advance(content.len() as u64);
-                    sizes.insert(id, content.len());
-                    continue;
-                }
-                Ok(StoredPart::Missing) => MISSING.to_owned(),
-                Ok(StoredPart::Damaged) => {
-                    if let Err(error) = self.mark_damaged(index.pool, id).await {
-                        let path = part_path(index.pool, id);
-                        report.note(&format!(
-                            "warning: delete the damaged `{path}`, or new backups reuse it: {error}"
-                        ));
-                    }
-                    WRONG.to_owned()
-                }
-                // If the store accepts the marker, it works, and the fault is in this one file.
-                Err(Error::Store(reason)) if self.mark_damaged(index.pool, id).await.is_ok() => {
-                    format!("cannot be read ({reason})")
-                }
-                Err(error) => return Err(error),
-            };
-            defects.push((id, defect));
-        }
-
+        let CheckedParts { sizes, defects } =
+            self.check_parts(index.pool, &index.parts, report).await?;
         let Some(((id, defect), others)) = defects.split_first() else {
             return Ok(sizes);
         };
+
+        // The cause may have damaged parts of other backups too, which the next one would reuse.
+        report.note("the backup is damaged, so all other parts in the store are checked too");
+        let rest = &self.stored_parts(index.pool).await? - &index.parts;
+        self.check_parts(index.pool, &rest, report).await?;
+
         let mut problem = damaged(index, &part_path(index.pool, *id), defect);
         if !others.is_empty() {
             problem.message += &format!(", like {}", count(others.len(), "other part"));
@@ -127,5 +113,44 @@ impl BackupStore {
             command::on_cluster("backup create")
         );
         Err(problem.help(help).into())
+    }
+
+    /// Reads these parts of a pool, and marks those that are damaged or unreadable.
+    async fn check_parts(
+        &self,
+        pool: KeyedHash,
+        ids: &BTreeSet<KeyedHash>,
+        report: Report<'_>,
+    ) -> Result<CheckedParts, Error> {
+        let mut checked = CheckedParts::default();
+        let mut parts = stream::iter(ids)
+            .map(|id| async move { (*id, self.part(pool, *id).await) })
+            .buffered(AT_ONCE);
+        while let Some((id, part)) = parts.next().await {
+            let defect = match part {
+                Ok(StoredPart::Intact(content)) => {
+                    report.advance(content.len() as u64);
+                    checked.sizes.insert(id, content.len());
+                    continue;
+                }
+                Ok(StoredPart::Missing) => MISSING.to_owned(),
+                Ok(StoredPart::Damaged) => {
+                    if let Err(error) = self.mark_damaged(pool, id).await {
+                        let path = part_path(pool, id);
+                        report.note(&format!(
+                            "warning: delete the damaged `{path}`, or new backups reuse it: {error}"
+                        ));
+                    }
+                    WRONG.to_owned()
+                }
+                // If the store accepts the marker, it works, and the fault is in this one file.
+                Err(Error::Store(reason)) if self.mark_damaged(pool, id).await.is_ok() => {
+                    format!("cannot be read ({reason})")
+                }
+                Err(error) => return Err(error),
+            };
+            checked.defects.push((id, defect));
+        }
+        Ok(checked)
     }
 }
