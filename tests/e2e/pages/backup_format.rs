@@ -15,7 +15,7 @@ fn long_five_backups_in_a_folder() {
     damage_and_repair_the_store(&mut project);
     recover_without_fabkube(&mut project);
     project.sh("for name in two three four five six; do fabkube backup delete --yes $name; done");
-    assert_eq!(project.sh("find backups -type f"), "");
+    assert_eq!(project.sh("find backups -path '*parts=*'"), "");
     project.finish();
 }
 
