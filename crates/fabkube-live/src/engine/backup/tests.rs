@@ -173,10 +173,11 @@ async fn after_any_damage_the_next_backup_reuses_no_damaged_part() {
 async fn an_unreadable_part_is_marked_as_damaged() {
     let fixture = Fixture::new();
     fixture.save("monday", &["one"]).await;
-    // Nobody can open a link to itself, not even root.
+    // Nobody can open a socket, not even root. The part's path is too long to bind it there.
+    let socket = fixture.dir.path().join("socket");
+    std::os::unix::net::UnixListener::bind(&socket).unwrap();
     let part = fixture.part("one");
-    fs::remove_file(&part).unwrap();
-    std::os::unix::fs::symlink(&part, &part).unwrap();
+    fs::rename(socket, &part).unwrap();
     let refusal = fixture.verify("monday").await.unwrap_err();
     assert!(refusal.contains("cannot be read"), "{refusal}");
     assert!(part.with_extension("").with_extension("damaged").exists());
