@@ -128,8 +128,8 @@ impl Network {
     }
 }
 
-/// For each StatefulSet, the time from scaling it down until its new pod is ready. Each line of
-/// `changes` has a name, and the wanted and the ready pods: `NAME 1/1`.
+/// Returns how long each StatefulSet was stopped, from its scaling down until its new pod is ready.
+/// Each line of `changes` has the form `NAME WANTED/READY`, with the numbers of its pods.
 fn stops(changes: impl BufRead) -> BTreeMap<String, Duration> {
     let mut since = BTreeMap::new();
     let mut stops = BTreeMap::new();

@@ -218,7 +218,7 @@ impl BackupSession {
                 "note: its parts stay in `{folder}`, because they belong to another key or \
                  network; delete that folder after the last backup whose index.json names `{pool}`"
             ));
-        } else if let Err(error) = self.free_parts(user).await {
+        } else if let Err(error) = self.lock_and_free_parts(user).await {
             user.note(&format!(
                 "note: its parts stay in `{folder}` until the next backup: {error}"
             ));
@@ -230,7 +230,7 @@ impl BackupSession {
     }
 
     /// Takes the Leases, and frees the parts that no backup needs.
-    async fn free_parts(&self, user: &impl UserInterface) -> Result<(), backup::Error> {
+    async fn lock_and_free_parts(&self, user: &impl UserInterface) -> Result<(), backup::Error> {
         let namespaces = self.input.scope().managed_namespaces();
         let on_wait = |holder: &str| user.tell(Message::Locked(holder));
         let free = Box::pin(self.store.free(&self.input.desired.name));

@@ -61,6 +61,8 @@ impl Claim {
     }
 
     /// Runs `attempt` with the helper, until it succeeds, fails permanently, or the time is up.
+    /// Unlike [`super::retries::Retries`], this grants no minimum of attempts, because each one
+    /// can wait for minutes for a new helper while a node is stopped.
     async fn retry<T>(
         &self,
         attempt: impl AsyncFn(&Key) -> Result<T, cluster::Error>,

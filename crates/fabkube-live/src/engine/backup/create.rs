@@ -7,7 +7,7 @@ use super::shell::{NodeState, SHELL, Shell};
 use super::volume::VolumeCopy;
 use super::{Error, Run, script};
 use crate::cluster::{Script, StatefulSet};
-use crate::reconcile::backup::{self, BackupIndex, SavedVolume};
+use crate::reconcile::backup::{self, BackupIndex, SavedVolume, VolumeContent};
 use crate::reconcile::{Observed, PlanInput};
 use fabkube_generate::desired::{DesiredWorkload, Key};
 use fabkube_model::diag::{Code, Problem};
@@ -179,24 +179,7 @@ impl<'a> Run<'a> {
             for ordinal in 0..wanted.stateful_pods {
                 for name in set.volumes() {
                     let copy = copies.of(set.claim(name, ordinal));
-                    let mut retries = Retries::default();
-                    let content = loop {
-                        let finish = async |pod: &Key| {
-                            let script = script(pod, SHELL, &["/volume"]);
-                            let mut shell = Shell(self.live.cluster.dialogue_with(script).await?);
-                            copy.finish(&mut shell, pool, self.report).await
-                        };
-                        let error = match self.with_volume(&set, name, ordinal, finish).await {
-                            Ok(content) => break content,
-                            Err(error) => error,
-                        };
-                        // A node that somebody has started explains any other error.
-                        if let started @ Err(Error::Failed(_)) = self.check_untouched(&set).await {
-                            started?;
-                        }
-                        let progress = copy.progress().saturating_add(pool.written());
-                        retries.pause(error, progress, self.report).await?;
-                    };
+                    let content = self.last_pass(&set, name, ordinal, copy, pool).await?;
                     index.volumes.push(SavedVolume {
                         owner: wanted.owner(ordinal),
                         name: name.to_owned(),
@@ -269,6 +252,36 @@ impl<'a> Run<'a> {
                 Ok(size) => return Ok(size),
                 Err(error) => error,
             };
+            let progress = copy.progress().saturating_add(pool.written());
+            retries.pause(error, progress, self.report).await?;
+        }
+    }
+
+    /// Makes the last pass over a volume of a stopped pod, in a helper pod, and returns what the
+    /// index needs to find its files. Fails if somebody starts the pod meanwhile.
+    async fn last_pass(
+        &self,
+        set: &StatefulSet,
+        volume: &str,
+        ordinal: usize,
+        copy: &mut VolumeCopy,
+        pool: &Pool<'_>,
+    ) -> Result<VolumeContent, Error> {
+        let mut retries = Retries::default();
+        loop {
+            let attempt = async |pod: &Key| {
+                let script = script(pod, SHELL, &["/volume"]);
+                let mut shell = Shell(self.live.cluster.dialogue_with(script).await?);
+                copy.finish(&mut shell, pool, self.report).await
+            };
+            let error = match self.with_volume(set, volume, ordinal, attempt).await {
+                Ok(content) => return Ok(content),
+                Err(error) => error,
+            };
+            // If somebody has started the pod, that is the cause of the error, so report it instead.
+            if let started @ Err(Error::Failed(_)) = self.check_untouched(set).await {
+                started?;
+            }
             let progress = copy.progress().saturating_add(pool.written());
             retries.pause(error, progress, self.report).await?;
         }

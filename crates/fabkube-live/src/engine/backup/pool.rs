@@ -37,8 +37,8 @@ struct PoolFiles {
     markers: BTreeSet<KeyedHash>,
 }
 
-/// A pool to which one backup adds its parts. The backup must hold its Leases, so that nobody frees
-/// them before the index names them.
+/// A pool that is open for writing one backup. The caller must hold the network's Leases, because
+/// another run could otherwise free the new parts before the backup's index names them.
 pub(super) struct Pool<'a> {
     store: &'a BackupStore,
     key: &'a BackupKey,
