@@ -19,6 +19,9 @@ fn settings(project: &mut Project) {
     let limit = "kubectl -n $NS get pod org1-peer0-0 -o jsonpath={..limits.memory} | grep 4Gi";
     project.sh(limit);
 
+    project.follow(&page.section("Let your editor check the file"));
+    assert!(project.json("cat values.schema.json")["properties"]["peer"].is_object());
+
     project.follow(&page.section("Set values on the command line"));
     project.sh("fabkube plan --check");
 
