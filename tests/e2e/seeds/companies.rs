@@ -32,7 +32,8 @@ fn long_share_a_channel_and_replace_keys() {
     let refusal = send_export(&host, &guest).unwrap_err();
     let quoted = refusal.split('`');
     let trust: Vec<&str> = quoted.filter(|text| text.starts_with("--trust ")).collect();
-    assert_eq!(trust.len(), 4, "{refusal}");
+    // Both of the host's organizations have a new CA, a new TLS CA, and NodeOUs that name the new CA.
+    assert_eq!(trust.len(), 6, "{refusal}");
     guest.sh(&format!("fabkube import export.yaml {}", trust.join(" ")));
     guest.apply("").unwrap();
     both_transact(&host, &guest, "van");
