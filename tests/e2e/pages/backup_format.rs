@@ -49,7 +49,7 @@ fn five_backups(project: &mut Project) {
     back_up("two", kill_a_backup);
     back_up("three", repair_the_peer);
     back_up("four", compact_couchdb);
-    back_up("five", |_| {});
+    back_up("five", tear_the_raft_log);
     project.write();
     project.sh("fabkube backup delete --yes one");
 
@@ -99,6 +99,20 @@ fn compact_couchdb(project: &mut Project) {
         "timeout 60 kubectl -n $NS exec org1-peer0-0 -c couchdb -- bash -ec \"$(cat <<'END'{request}\nEND\n)\""
     ));
     assert!(answer.contains(" 202 "), "{answer}");
+}
+
+/// Leaves the orderer's Raft log as an exit in the middle of a write does, which the stop for a
+/// backup can cause. The orderer must start again without a repair.
+fn tear_the_raft_log(project: &mut Project) {
+    // Each record is padded to 8 bytes. The new one announces 1,024 bytes, and has only its start.
+    let append = r"log=$(ls etcdraft/wal/mychannel/*.wal) end=0
+        while length=$(od -An -tu4 -j $end -N 4 $log); [ $length -gt 0 ]; do
+          end=$((end + 8 + (length + 7) / 8 * 8))
+        done
+        printf '\0\4\0\0\0\0\0\0\10\2\20\1\32\371\7half' | dd of=$log bs=1 seek=$end conv=notrunc";
+    in_volume(project, "orderer-orderer0", append);
+    project.check();
+    project.sh("timeout 60 kubectl -n $NS logs orderer-orderer0-0 | grep half-written");
 }
 
 /// A restore refuses damaged parts before it stops a node, and the next backup does not reuse them.

@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-09642a80cab4f2aa2dc1
+    checksum/manifest: sha256-4ef2fb88cefe93b8511e
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-cac11e6fb3cd6746e67e
+    checksum/manifest: sha256-cbaa5a99ee03de3923ef
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-e5bb6909062cfe5be303
+    checksum/manifest: sha256-4ff8cbb7157066fe91d5
 spec:
   replicas: 1
   strategy:

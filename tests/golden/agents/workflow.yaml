@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-93daa0424ca03efedaf1
+    checksum/manifest: sha256-7f4c9557a1bb31fc13ab
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

@@ -159,11 +159,60 @@ fn an_orderer_removes_only_the_logs_of_channels_that_it_has_left() {
     for log in ["trade", "trade.tmp", "old", "old.tmp"] {
         volume.write(&format!("etcdraft/wal/{log}/log"), "");
     }
-    let stubs = "orderer() { :; }; sleep() { [ -z \"$slept\" ] && slept=once; }";
+    let stubs = "export TMPDIR=.; orderer() { :; }; sleep() { [ -z \"$slept\" ] && slept=once; }";
     let arguments = [volume.path().to_str().unwrap(), "remove-old-logs"];
     run(&volume, stubs, "orderer/_start.sh", &arguments);
 
     let logs = volume.path().join("etcdraft/wal");
     assert!(logs.join("trade").exists() && logs.join("trade.tmp").exists());
     assert!(!logs.join("old").exists() && !logs.join("old.tmp").exists());
+}
+
+/// Fabric's panic about a half-written record at byte 16 of a Raft log.
+const TORN: &str = "panic: Failed to create chain support for channel 'trade', error: error \
+    creating consenter for channel: trade: failed to restore persisted raft data: failed to create \
+    or read WAL: failed to read WAL and cannot repair: unexpected EOF: in file '0a-1b.wal' at \
+    position: 16\n";
+
+/// Starts an orderer whose first run logs `lines` and exits with `status`. Returns the script's
+/// output, which ends with its exit status, and what has become of the Raft log `log`.
+fn start_after_crash(lines: &str, status: u8, log: &str) -> (String, String) {
+    let volume = Project::empty();
+    let file = "etcdraft/wal/trade/0a-1b.wal";
+    volume.write(file, log);
+    volume.write("lines", lines);
+    let stubs = format!(
+        r#"exec 2>&1; export TMPDIR=.; trap 'echo "exit $?"; exit 0' EXIT
+        orderer() {{
+            [ -e lines ] || {{ echo running; return; }}
+            cat lines >&2; rm lines; return {status}
+        }}"#
+    );
+    let output = run(&volume, &stubs, "orderer/_start.sh", &["."]);
+    assert!(output.starts_with(lines), "{output}");
+    (output, volume.read(file))
+}
+
+#[test]
+fn an_orderer_discards_only_a_half_written_last_record_of_its_raft_log() {
+    let zeros = "\0".repeat(8);
+    let whole = "\x08\0\0\0\0\0\0\0complete";
+    let torn = format!("{whole}\x10\0\0\0\0\0\0\0half of {zeros}");
+    let (output, log) = start_after_crash(TORN, 2, &torn);
+    assert!(output.ends_with("running\nexit 0\n"), "{output}");
+    assert_eq!(log, format!("{whole}{zeros}half of {zeros}"));
+
+    let continued = format!("{torn}{whole}");
+    let changed = TORN.replace("unexpected EOF", "walpb: crc mismatch");
+    let forged = format!("{TORN}fatal error: out of memory\n");
+    for (lines, status, before) in [
+        (TORN, 2, &continued),
+        (&changed, 2, &torn),
+        (&forged, 2, &torn),
+        (TORN, 137, &torn),
+    ] {
+        let (output, log) = start_after_crash(lines, status, before);
+        assert!(output.ends_with(&format!("exit {status}\n")), "{output}");
+        assert_eq!(&log, before);
+    }
 }

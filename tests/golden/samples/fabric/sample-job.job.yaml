@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-739c4ef72d
+  name: sample-job-8652b668e2
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "dbbbe91a67e489aaa94f01067113bc650940f93788ff7c9d828acca21b785e4b"
+              value: "53b653ff2b4cb7eed407bf19d03da0a10556158735dc340eefb229048c4448a7"
           resources:
             requests:
               cpu: 50m
