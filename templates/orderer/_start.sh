@@ -66,5 +66,5 @@ fi
 trap 'kill $!; wait $!; sleep 8; exit 0' TERM
 until run_orderer; do
   discard_torn_record || exit $status
-  echo "discarded the half-written last record of $file; starting the orderer again"
+  echo "discarded the half-written last record of $file; starting the orderer again" >&2
 done

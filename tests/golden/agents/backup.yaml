@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4ef2fb88cefe93b8511e
+    checksum/manifest: sha256-4b58985f567cbc8f26c0
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid

@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-cbaa5a99ee03de3923ef
+    checksum/manifest: sha256-9b0bfd5b8c9b8ab1b3c0
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4ff8cbb7157066fe91d5
+    checksum/manifest: sha256-daa2a8001bb050d745cd
 spec:
   replicas: 1
   strategy:

@@ -199,7 +199,7 @@ metadata:
     app.kubernetes.io/name: fabric-flow
     app.kubernetes.io/part-of: contracts
   annotations:
-    checksum/manifest: sha256-7f4c9557a1bb31fc13ab
+    checksum/manifest: sha256-a22574fae9b219334436
 spec:
   entrypoint: fabkube
   serviceAccountName: contracts-flow

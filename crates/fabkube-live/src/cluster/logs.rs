@@ -219,6 +219,23 @@ const BEFORE_TRACES: [&str; 3] = ["panic: ", "Error: ", "Exception in thread "];
 /// which has the traces of all goroutines.
 const TRACE_LINES: i64 = 1000;
 
+/// How `templates/orderer/_start.sh` ends the line that it prints when it has removed the cause of
+/// a crash, and starts the orderer again in the same container.
+const RESTART_NOTICE: &str = "starting the orderer again";
+
+/// Selects the lines that explain a crash from the end of a container's log: the first line of a Go
+/// panic or of a Node or Java exception, or else the last three lines.
+fn cause_of_crash(log: &[String]) -> Vec<String> {
+    // A panic before a restart would make a mended Raft log look damaged, and hide the real cause.
+    let restart = log.iter().rposition(|line| line.ends_with(RESTART_NOTICE));
+    let last_run = &log[restart.unwrap_or(0)..];
+    let is_cause = |line: &&String| BEFORE_TRACES.iter().any(|start| line.starts_with(start));
+    match last_run.iter().find(is_cause) {
+        Some(cause) => vec![cause.clone()],
+        None => last_run[last_run.len().saturating_sub(3)..].to_vec(),
+    }
+}
+
 impl Cluster {
     /// The last warning or error that names a cause, among the last 100 log lines of a peer or an
     /// orderer. `None` if there is none, or the log cannot be read.
@@ -227,15 +244,9 @@ impl Cluster {
         lines.into_iter().rfind(|line| names_cause(line))
     }
 
-    /// The log lines that explain a container's crash: the first line of a Go panic or of a Node or
-    /// Java exception, or else the last three lines.
+    /// The log lines that explain a container's crash; empty if its log cannot be read.
     pub(super) async fn crash_lines(&self, pod: &Key, container: &str) -> Vec<String> {
-        let mut lines = self.log(pod, container, LAST_LINES).await;
-        let is_cause = |line: &&String| BEFORE_TRACES.iter().any(|start| line.starts_with(start));
-        match lines.iter().find(is_cause) {
-            Some(cause) => vec![cause.clone()],
-            None => lines.split_off(lines.len().saturating_sub(3)),
-        }
+        cause_of_crash(&self.log(pod, container, LAST_LINES).await)
     }
 
     /// The stack trace of the Go program that has crashed last in these pods; empty if there is
@@ -324,5 +335,20 @@ mod tests {
         let retry = warning("Disconnected from ordering service. Attempt to re-connect in 1.2s");
         assert!(names_cause(&failure));
         assert!(!names_cause(&retry));
+    }
+
+    #[test]
+    fn panic_that_the_start_script_has_mended_is_not_the_cause_of_a_later_crash() {
+        // Only lines of the same stream keep their order in a container's log.
+        let script = include_str!("../../../../templates/orderer/_start.sh");
+        assert!(script.contains(&format!("{RESTART_NOTICE}\" >&2\n")));
+
+        let mended = "panic: failed to restore persisted raft data";
+        let later = "panic: no space left on device";
+        let cause = |log: &str| cause_of_crash(&log.lines().map(String::from).collect::<Vec<_>>());
+        assert_eq!(cause(&format!("{mended}\ngoroutine 1")), [mended]);
+        let restarted = format!("{mended}\ndiscarded a record; {RESTART_NOTICE}");
+        assert_eq!(cause(&format!("{restarted}\n{later}\ntrace")), [later]);
+        assert!(!cause(&restarted).contains(&mended.to_owned()));
     }
 }

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8fc209e10c33c01616f1
+    checksum/manifest: sha256-22ef1f41b7aecdefeb4f
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -149,7 +149,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "fbb76ae67a093e213b85f46ec6f3579468daf14f82a92b8e82df75565dabdbc5"
+            - "29e1fe08cc69c62c34ed5c257f6de2aa41babffa0256eda96dcd29ead5f3249c"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -266,7 +266,7 @@ spec:
                   fieldPath: metadata.annotations['config/orderer.yaml']
         - name: fabkube-scripts
           configMap:
-            name: orderer-orderer-scripts-43afeb41c3
+            name: orderer-orderer-scripts-3fd80f5c86
         - name: msp
           secret:
             secretName: orderer-orderer0-msp

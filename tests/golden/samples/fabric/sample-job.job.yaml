@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-8652b668e2
+  name: sample-job-c06ca1de84
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "53b653ff2b4cb7eed407bf19d03da0a10556158735dc340eefb229048c4448a7"
+              value: "5843e0f50f88428ab8aed018d06183caf4c69d5436d0fa280df6736b01194ad0"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: orderer-orderer-scripts-43afeb41c3
+  name: orderer-orderer-scripts-3fd80f5c86
   namespace: fabric
   labels:
     app.kubernetes.io/component: orderer
@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-07cf7b5105a611b9bcef
+    checksum/manifest: sha256-c6d1d8ec2e4be91f9453
 data:
   start.sh: |
     data=$1
@@ -67,5 +67,5 @@ data:
     trap 'kill $!; wait $!; sleep 8; exit 0' TERM
     until run_orderer; do
       discard_torn_record || exit $status
-      echo "discarded the half-written last record of $file; starting the orderer again"
+      echo "discarded the half-written last record of $file; starting the orderer again" >&2
     done
