@@ -5,6 +5,7 @@ use fabkube_generate::desired::Key;
 use futures_util::FutureExt;
 use futures_util::future::{BoxFuture, Shared};
 use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Status;
 use kube::Api;
 use kube::api::{AttachParams, AttachedProcess};
 use std::time::Duration;
@@ -27,13 +28,47 @@ pub struct Script<'a> {
 /// How long a stream may stall. Disks can be slow, and a restore first deletes all files.
 const STALL_LIMIT: Duration = Duration::from_secs(600);
 
+/// How a script has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Ending {
+    Succeeded,
+    /// The script has exited with an error. Holds Kubernetes' message, which has the exit code.
+    Failed(String),
+    /// The container runtime could not run the script, usually because the container is stopping.
+    /// Holds Kubernetes' message.
+    RuntimeError(String),
+    /// The script was killed, or the connection broke first.
+    Lost,
+}
+
+impl Ending {
+    /// Reads the status with which Kubernetes ends the connection, if one has arrived (kubelet
+    /// `pkg/cri/streaming/remotecommand/exec.go`).
+    fn of(status: Option<Status>) -> Self {
+        let Some(status) = status else {
+            return Self::Lost;
+        };
+        let message = status.message.unwrap_or_default();
+        if status.status.as_deref() == Some("Success") {
+            Self::Succeeded
+        } else if message.ends_with(" 137") {
+            // This is the exit code after SIGKILL, which all processes get when their pod stops.
+            Self::Lost
+        } else if status.reason.as_deref() == Some("NonZeroExitCode") {
+            Self::Failed(message)
+        } else {
+            Self::RuntimeError(message)
+        }
+    }
+}
+
 /// The input or the output of a running script.
 pub struct Stream<'a, T> {
     script: Script<'a>,
     process: AttachedProcess,
-    /// Resolves to whether the script has succeeded, or to `None` if it is killed or the connection
-    /// breaks first. kube does not close the pipes of a broken connection.
-    ended: Shared<BoxFuture<'static, Option<bool>>>,
+    /// Resolves when the script ends or the connection breaks. kube does not close the pipes of a
+    /// broken connection.
+    ended: Shared<BoxFuture<'static, Ending>>,
     pipe: T,
 }
 
@@ -45,7 +80,7 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
         let mut limited = (&mut self.pipe).take(size as u64);
         let broken = async {
             // After a regular end, the pipe still has its last bytes.
-            if self.ended.clone().await.is_some() {
+            if self.ended.clone().await != Ending::Lost {
                 std::future::pending::<()>().await;
             }
         };
@@ -78,16 +113,10 @@ impl<'a, T> Stream<'a, T> {
             .take_status()
             .zip(pipe)
             .ok_or_else(|| super::unexpected("a stream is missing"))?;
-        let ended = status.map(|status| {
-            let status = status?;
-            // This is the exit code after SIGKILL, which all processes get when their pod stops.
-            let is_killed = status.message.is_some_and(|text| text.ends_with(" 137"));
-            (!is_killed).then(|| status.status.as_deref() == Some("Success"))
-        });
         Ok(Self {
             script,
             process,
-            ended: ended.boxed().shared(),
+            ended: status.map(Ending::of).boxed().shared(),
             pipe,
         })
     }
@@ -111,20 +140,26 @@ impl<'a, T> Stream<'a, T> {
     async fn outcome(&mut self) -> Result<(), Error> {
         let pod = self.script.pod;
         match timeout(STALL_LIMIT, self.ended.clone()).await {
-            Ok(Some(true)) => return Ok(()),
-            Ok(Some(false)) => {}
-            Ok(None) | Err(_) => return Err(Error::Disconnected(pod.clone())),
+            Ok(Ending::Succeeded) => Ok(()),
+            Ok(Ending::Failed(message)) => {
+                let reason = self.stderr().await.unwrap_or(message);
+                Err(Error::Rejected(format!(
+                    "a command in `{pod}` failed: {reason}"
+                )))
+            }
+            Ok(Ending::RuntimeError(message)) => Err(Error::Conflict(format!(
+                "cannot run a command in `{pod}`: {message:.500}"
+            ))),
+            Ok(Ending::Lost) | Err(_) => Err(Error::Disconnected(pod.clone())),
         }
+    }
 
-        let mut reason = String::new();
-        if let Some(stderr) = self.process.stderr() {
-            let mut stderr = stderr.take(500);
-            let _ = timeout(REQUEST_DEADLINE, stderr.read_to_string(&mut reason)).await;
-        }
-        Err(Error::Rejected(format!(
-            "a command in `{pod}` failed: {}",
-            reason.trim()
-        )))
+    /// The first 500 bytes of the stderr of a script that has ended; `None` if it is empty.
+    async fn stderr(&mut self) -> Option<String> {
+        let mut text = String::new();
+        let mut stderr = self.process.stderr()?.take(500);
+        let _ = timeout(REQUEST_DEADLINE, stderr.read_to_string(&mut text)).await;
+        Some(text.trim().to_owned()).filter(|text| !text.is_empty())
     }
 }
 
@@ -251,5 +286,32 @@ impl Cluster {
         let what = format!("starting a command in {}", script.pod);
         self.in_time(&what, pods.exec(&script.pod.name, command, &options))
             .await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_script_that_exits_by_itself_has_failed() {
+        let ending = |reason: &str, message: &str| {
+            Ending::of(Some(Status {
+                status: Some("Failure".to_owned()),
+                reason: Some(reason.to_owned()),
+                message: Some(message.to_owned()),
+                ..Status::default()
+            }))
+        };
+        let exited = "container is in CONTAINER_EXITED state";
+        assert_eq!(
+            ending("InternalError", exited),
+            Ending::RuntimeError(exited.to_owned())
+        );
+        assert_eq!(ending("NonZeroExitCode", "exit code 137"), Ending::Lost);
+        assert_eq!(
+            ending("NonZeroExitCode", "exit code 1"),
+            Ending::Failed("exit code 1".to_owned())
+        );
     }
 }

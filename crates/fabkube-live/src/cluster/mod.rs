@@ -98,7 +98,8 @@ pub enum Error {
     /// The object or its kind does not exist (404). Holds the message.
     #[error("{0}")]
     NotFound(String),
-    /// The object was changed concurrently (409), or did not reach the expected state in time.
+    /// The object was changed concurrently (409), did not reach the expected state in time, or is a
+    /// pod that cannot run a script now.
     #[error("{0}")]
     Conflict(String),
     /// The request is invalid (400 or 422), or a script in a pod has failed. Holds the message.
