@@ -9,44 +9,29 @@ use crate::reconcile::action::Wait;
 use crate::reconcile::progress::Ending;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::sweep;
+use fastrand::Rng;
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-/// A fixed sequence of numbers (SplitMix64), so that a seed reproduces its history.
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        usize::try_from((mixed ^ (mixed >> 31)) % limit as u64).unwrap()
-    }
-
-    fn percent(&mut self, chance: usize) -> bool {
-        self.below(100) < chance
-    }
-}
-
 /// The trouble of a run that is killed after some rounds.
 struct Storm {
-    random: Random,
+    rng: Rng,
     rounds: usize,
 }
 
 impl Trouble for Storm {
     fn pass_time(&mut self, world: &mut World) -> bool {
-        world.tick(|| self.random.percent(80));
-        if self.random.percent(4) {
-            fault(world, &mut self.random);
+        world.tick(|| self.rng.u8(..100) < 80);
+        if self.rng.u8(..100) < 4 {
+            fault(world, &mut self.rng);
         }
         self.rounds = self.rounds.saturating_sub(1);
         self.rounds > 0
     }
 
     fn loses_message(&mut self) -> bool {
-        self.random.percent(6)
+        self.rng.u8(..100) < 6
     }
 }
 
@@ -69,30 +54,30 @@ enum Verdict {
 }
 
 /// Makes a random edit of the files, or reverts them. `checkouts` has the files before each edit.
-fn edit(files: &mut Files, checkouts: &mut Vec<Files>, random: &mut Random) {
+fn edit(files: &mut Files, checkouts: &mut Vec<Files>, rng: &mut Rng) {
     checkouts.push(files.clone());
-    match random.below(13) {
-        0 if files.consensus == "BFT" => files.orderers = 4 + random.below(2),
-        0 => files.orderers = 1 + random.below(5),
+    match rng.usize(..13) {
+        0 if files.consensus == "BFT" => files.orderers = 4 + rng.usize(..2),
+        0 => files.orderers = 1 + rng.usize(..5),
         1 => {
             _ = files
                 .peers
-                .insert(["a", "b"][random.below(2)], 1 + random.below(2));
+                .insert(rng.choice(["a", "b"]).unwrap(), 1 + rng.usize(..2));
         }
         2 if files.peers.remove("c").is_none() => _ = files.peers.insert("c", 1),
         3 if !files.channels.remove("two") => _ = files.channels.insert("two"),
-        4 => files.batch_size = random.below(3),
-        5 => files.setting = random.below(3),
-        6 => files.version = 1 + random.below(3),
+        4 => files.batch_size = rng.usize(..3),
+        5 => files.setting = rng.usize(..3),
+        6 => files.version = 1 + rng.usize(..3),
         7 => files.shares_data ^= true,
         // Keys are not in git.
         8 | 9 => {
             *files = Files {
                 keys: files.keys.clone(),
-                ..checkouts[random.below(checkouts.len())].clone()
+                ..checkouts[rng.usize(..checkouts.len())].clone()
             }
         }
-        10 if files.orderers >= 3 => files.renew(&format!("o{}", random.below(files.orderers))),
+        10 if files.orderers >= 3 => files.renew(&format!("o{}", rng.usize(..files.orderers))),
         11 if files.orderers >= 3 => {
             for number in 0..files.orderers {
                 files.renew(&format!("o{number}"));
@@ -103,10 +88,10 @@ fn edit(files: &mut Files, checkouts: &mut Vec<Files>, random: &mut Random) {
     }
 }
 
-fn fault(world: &mut World, random: &mut Random) {
+fn fault(world: &mut World, rng: &mut Rng) {
     let nodes = world.files.nodes();
-    let node = nodes[random.below(nodes.len())].clone();
-    let what = match random.below(8) {
+    let node = nodes[rng.usize(..nodes.len())].clone();
+    let what = match rng.usize(..8) {
         0 | 1 => {
             world.unreachable.insert(node.clone());
             "does not answer"
@@ -263,22 +248,24 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
 fn play(world: &mut World, events: &[u64]) -> Verdict {
     let mut checkouts = Vec::new();
     for &seed in events {
-        let mut random = Random(seed);
-        match random.below(5) {
+        let mut rng = Rng::with_seed(seed);
+        match rng.usize(..5) {
             0 | 1 => {
-                edit(&mut world.files, &mut checkouts, &mut random);
+                edit(&mut world.files, &mut checkouts, &mut rng);
                 world.log.push(format!("{:?}", world.files));
             }
-            2 => fault(world, &mut random),
+            2 => fault(world, &mut rng),
             _ => {
-                let runner = [Runner::Person, Runner::Person, Runner::Operator][random.below(3)];
-                let consent = [Consent::Given, Consent::Withheld][random.below(2)];
+                let runner = rng
+                    .choice([Runner::Person, Runner::Person, Runner::Operator])
+                    .unwrap();
+                let consent = rng.choice([Consent::Given, Consent::Withheld]).unwrap();
                 world
                     .log
                     .push(format!("run by {runner:?}, consent {consent:?}"));
                 let storm = &mut Storm {
-                    rounds: random.below(20),
-                    random,
+                    rounds: rng.usize(..20),
+                    rng,
                 };
                 if let Some(ending) = world.run(runner, consent, storm) {
                     follow_help(world, &ending, consent);
@@ -288,16 +275,16 @@ fn play(world: &mut World, events: &[u64]) -> Verdict {
     }
     let verdict = finish(world);
     if verdict == Verdict::Converged && !world.files.keys.is_empty() {
-        let mut random = Random(events[0]);
+        let mut rng = Rng::with_seed(events[0]);
         world.run_old_pipeline();
         for node in world.files.nodes() {
-            match random.below(3) {
+            match rng.usize(..3) {
                 0 => world.replace_pod(&node),
                 1 => world.restart_container(&node),
                 _ => {}
             }
         }
-        world.files.setting += random.below(2);
+        world.files.setting += rng.usize(..2);
         assert_eq!(finish(world), Verdict::Converged);
     }
     verdict
@@ -346,21 +333,17 @@ fn starts() -> Vec<World> {
     ]
 }
 
-/// `FABKUBE_HISTORIES=n` sets the number of histories, and `--nocapture` shows their verdicts.
+/// `--nocapture` shows the verdicts of the histories.
 #[test]
 #[expect(clippy::print_stderr, reason = "the verdicts are a result")]
 fn random_histories_converge_without_harm() {
-    let count = std::env::var("FABKUBE_HISTORIES")
-        .map_or(sweep::size(200, 10_000), |text| text.parse().unwrap());
     let starts = starts();
-    let history = |seed: usize| {
-        let mut random = Random(seed as u64);
-        let events: Vec<_> = (0..random.below(12))
-            .map(|_| random.below(usize::MAX) as u64)
-            .collect();
-        (&starts[seed % starts.len()], events)
+    let history = |seed: u64| {
+        let mut rng = Rng::with_seed(seed);
+        let events: Vec<_> = (0..rng.usize(..12)).map(|_| rng.u64(..)).collect();
+        (rng.choice(&starts).unwrap(), events)
     };
-    let results: Vec<_> = (0..count)
+    let results: Vec<_> = sweep::seeds(sweep::size(200, 10_000))
         .into_par_iter()
         .map(|seed| {
             let (start, events) = history(seed);
@@ -372,7 +355,7 @@ fn random_histories_converge_without_harm() {
     for verdict in results.iter().flatten() {
         *verdicts.entry(verdict).or_default() += 1;
     }
-    eprintln!("{count} histories: {verdicts:?}");
+    eprintln!("{} histories: {verdicts:?}", results.len());
 
     let failures = results
         .iter()
