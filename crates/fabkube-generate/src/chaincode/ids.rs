@@ -137,7 +137,7 @@ pub(crate) fn check_indexes(network: &Network, problems: &mut Problems) -> Resul
             let Some(dir) = install.content.indexes() else {
                 continue;
             };
-            if !source::has_indexes(dir)? {
+            if !dir.has_indexes()? {
                 let message = format!(
                     "`{}` has no `META-INF` folder with the chaincode's indexes",
                     dir.display_path().display()

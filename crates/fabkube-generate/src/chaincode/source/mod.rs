@@ -25,11 +25,6 @@ pub(super) struct Source {
     pub files: Vec<File>,
 }
 
-/// Whether a folder contains `META-INF`.
-pub(super) fn has_indexes(folder: &SourceFolder) -> Result<bool, Stop> {
-    Ok(folder.open()?.is_dir(Path::new(METADATA_DIR))?)
-}
-
 /// Reads the files in a folder's `META-INF`, such as CouchDB indexes, and warns of invalid indexes.
 /// Empty if the folder has no `META-INF`.
 pub(super) fn read_indexes(

@@ -35,8 +35,8 @@ pub(crate) struct OrgPackage {
 }
 
 impl BundleContent {
-    /// Encodes the channels and packs the chaincodes of a network. A chaincode that cannot be
-    /// packed is no failure here: its problem is kept in `packing_problems`.
+    /// Encodes the channels and packs the chaincodes of a network. If a chaincode cannot be packed,
+    /// this still succeeds, and keeps the problem in `packing_problems`.
     pub(crate) fn new(generated: &Generated, problems: &mut Problems) -> Result<Self, Stop> {
         let mut packing_problems = Problems::new();
         let packages = pack_chaincodes(generated, &mut packing_problems)?;

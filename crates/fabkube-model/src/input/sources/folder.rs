@@ -57,12 +57,9 @@ impl SourceFolder {
             .is_ok_and(|dir| dir.is_dir(Dir::itself()).unwrap_or(false))
     }
 
-    /// Whether the folder can be read, and has no `META-INF`.
-    pub(crate) fn lacks_indexes(&self) -> bool {
-        self.exists()
-            && self
-                .open()
-                .is_ok_and(|dir| matches!(dir.is_dir("META-INF".as_ref()), Ok(false)))
+    /// Whether the folder has `META-INF`, with CouchDB indexes.
+    pub fn has_indexes(&self) -> Result<bool, Stop> {
+        Ok(self.open()?.is_dir(Path::new("META-INF"))?)
     }
 
     /// Whether a real path is in the folder of keys of any environment, or is a key or a Secret.

@@ -255,7 +255,7 @@ impl BuildSources {
         Ok(Self {
             dockerfile: context.recipe.dockerfile(&context)?,
             digest,
-            has_indexes: context.dir.is_dir(Path::new("META-INF"))?,
+            has_indexes: folder.has_indexes()?,
             warnings,
             context,
         })

@@ -144,7 +144,7 @@ impl ChaincodeReader<'_> {
         let folder = self.configured_folder()?;
         let image_replaces_sources =
             image.is_some_and(|image| image.place.name() != path.place.name());
-        if image_replaces_sources && folder.lacks_indexes() {
+        if image_replaces_sources && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
             return None;
         }
         Some(folder)

@@ -75,7 +75,7 @@ pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
 }
 
 /// Warns if a null leaves one of Fabric's images with its own user, root, which fabkube's
-/// `runAsNonRoot` forbids. It is no error, because the cluster may assign another user.
+/// `runAsNonRoot` forbids. This is only a warning, because the cluster may assign another user.
 fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
     let pod = &settings.pod_security_context;
     let is_unset = |key: &str| effective_field(&settings.security_context, pod, key).is_none();
