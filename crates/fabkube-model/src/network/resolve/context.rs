@@ -253,7 +253,7 @@ fn certificate_lifetime(values: &Values, problems: &mut Problems) -> Duration {
         _ => {
             let message = format!("invalid lifetime `{setting}`");
             let help = "write a number with `h`, `d`, `w` or `y`, such as `90d`";
-            problems.report_at(Code::InvalidAddress, &setting.place, message, help);
+            problems.report_at(Code::InvalidSetting, &setting.place, message, help);
             Duration::ZERO
         }
     }
