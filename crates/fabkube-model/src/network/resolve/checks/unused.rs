@@ -97,16 +97,17 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
             continue;
         }
 
-        // The note `PeersDoNotJoin` would describe the same mistake.
-        cx.problems
-            .borrow_mut()
-            .retain(|problem| problem.code != Code::PeersDoNotJoin);
+        // A note `PeersDoNotJoin` about this org would describe the same mistake.
+        let quoted_name = format!("`{}`", org.short_name);
+        cx.problems.borrow_mut().retain(|problem| {
+            problem.code != Code::PeersDoNotJoin || !problem.message.contains(&quoted_name)
+        });
         let message = "organizations whose peers join no channel";
         let help = "add them to `Application.Organizations` of a channel's profile in \
                     configtx.yaml, and to its `orgs` if network.yaml lists them (`fabkube explain \
                     changes`); or remove them from crypto-config.yaml";
         let problem = Problem::new(Code::IdleNodes, message).at(&org.place);
-        cx.report_grouped(problem.help(help), &format!("`{}`", org.short_name));
+        cx.report_grouped(problem.help(help), &quoted_name);
     }
 }
 
