@@ -78,3 +78,17 @@ fn null_removes_a_default_request_of_one_chaincode() {
     assert_contains!(server, "memory:");
     assert_lacks!(server, "cpu:");
 }
+
+#[test]
+fn a_path_only_replaces_collections_from_values() {
+    let project = project_with_chaincodes()
+        .with_values("network: {chaincodes: {other: {collections: new.yaml}}}");
+    project.write("new.yaml", "- {name: bids, policy: OR('Org1MSP.member')}");
+    project.ok("check -f own.yaml -f own.yaml");
+
+    project.replace("own.yaml", "other", "assets");
+    assert_contains!(
+        project.refusal("render -f own.yaml"),
+        "cannot replace the list"
+    );
+}

@@ -22,7 +22,8 @@ pub(super) fn inline_file(
     {
         let project = Dir::from_user_path(dir)?;
         match read_collections_file(&project, Path::new(path), &collections.place, problems)? {
-            Some(list) => *collections = list,
+            // The list keeps the place of its path, which decides who may replace it.
+            Some(list) => collections.content = list.content,
             None => collections.content = YamlContent::Sequence(Vec::new()),
         }
     }

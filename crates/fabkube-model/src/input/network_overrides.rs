@@ -110,9 +110,7 @@ impl Merger<'_> {
 
             let name = key.text().unwrap_or_default();
             let path = child_path(path, name);
-            let is_collections_file =
-                name == "collections" && value.text().is_some() && !value.is_null();
-            if !is_named_list(name) || is_collections_file {
+            if !is_named_list(name) {
                 self.merge(old_value, value, &path);
             } else if matches!(value.content, YamlContent::Mapping(_)) {
                 self.merge_by_name(old_value, value, &path);
