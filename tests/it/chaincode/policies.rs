@@ -50,3 +50,10 @@ fn mistakes_that_would_drop_a_policy_are_refused() {
     let with_duplicate = project_with_chaincode(&format!("{channels}, channels: [mychannel]"));
     assert_contains!(with_duplicate.refusal("render"), "FK0106");
 }
+
+#[test]
+fn a_misspelt_msp_id_gets_one_warning() {
+    let said = project_with_chaincode("policy: OR('Typo.peer')").stderr("render");
+    assert_count!(said, "[FK0809]", 1);
+    assert_lacks!(said, "FK0823");
+}

@@ -113,6 +113,8 @@ impl WantedConfig {
             Some(message) => Some(unworkable_block_problem(channel, message)),
             None => objections.refusal(self.channel(), &Places::for_channel(channel)),
         };
+        // An unknown MSP ID counts as a doubt above, but was reported when its policy was read.
+        chaincode_problems.retain(|problem| problem.code != Code::EndorserOutsideChannel);
         problems.extend(chaincode_problems);
         Faults {
             problems,

@@ -201,11 +201,7 @@ impl ChaincodeTrial<'_> {
     /// Fails if a collection names an MSP that is not in the channel, because peers would not
     /// approve it (fabric `core/chaincode/lifecycle/scc.go`).
     fn check_collection_members(&self, collection: &Collection) -> Result<(), Obstacle> {
-        let mut non_members = collection.policy.msp_ids();
-        for member in self.channel.config.application_orgs() {
-            non_members.remove(&*member.msp_id);
-        }
-        let Some(non_member) = non_members.first() else {
+        let Some(non_member) = self.first_non_member(&collection.policy) else {
             return Ok(());
         };
         Err(Obstacle {
@@ -323,13 +319,34 @@ impl ChaincodeTrial<'_> {
         let Some(policy) = self.unsatisfied_policy(&peers, endorsement) else {
             return Ok(());
         };
+
+        let help = if self.names_non_member(endorsement) {
+            "correct the MSP IDs in this policy: only members of the channel can endorse"
+        } else {
+            "add orgs to `orgs` of the chaincode, add peers, or set a policy that these peers \
+             satisfy; each peer counts once, and `.peer` needs `EnableNodeOUs` (`fabkube explain \
+             FK0416`)"
+        };
         Err(Obstacle {
             reason: unsatisfied_policy_reason(action, &policy, &peers),
-            help: "add orgs to `orgs` of the chaincode, add peers, or set a policy that these \
-                   peers satisfy; each peer counts once, and `.peer` needs `EnableNodeOUs` \
-                   (`fabkube explain FK0416`)"
-                .to_owned(),
+            help: help.to_owned(),
         })
+    }
+
+    fn names_non_member(&self, endorsement: Option<&Endorsement>) -> bool {
+        match endorsement {
+            Some(Endorsement::Signature(policy)) => self.first_non_member(policy).is_some(),
+            _ => false,
+        }
+    }
+
+    /// The first MSP ID in a policy that is not in the channel.
+    fn first_non_member<'p>(&self, policy: &'p Policy) -> Option<&'p str> {
+        let members = self.channel.config.application_orgs();
+        policy
+            .msp_ids()
+            .into_iter()
+            .find(|id| members.iter().all(|member| member.msp_id != *id))
     }
 
     /// The rule or the path of an endorsement policy; `None` if these peers satisfy it.
@@ -365,7 +382,12 @@ impl ChaincodeTrial<'_> {
         if let Err(obstacle) =
             self.check_endorsement("a transaction", channel_settings.endorsement.as_ref())
         {
-            problems.push(self.obstacle_problem(Code::CannotEndorse, "be endorsed", obstacle));
+            let code = if self.names_non_member(channel_settings.endorsement.as_ref()) {
+                Code::EndorserOutsideChannel
+            } else {
+                Code::CannotEndorse
+            };
+            problems.push(self.obstacle_problem(code, "be endorsed", obstacle));
         }
 
         for collection in &chaincode.collections {
