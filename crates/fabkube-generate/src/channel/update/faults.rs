@@ -83,7 +83,7 @@ impl WantedConfig {
             if objections.fatal_reason.is_none()
                 && let Some(bytes) = genesis_block
             {
-                genesis_fault = self.genesis_fault(bytes, &inputs_without_chaincodes, certificates);
+                genesis_fault = self.genesis_fault(bytes, inputs_without_chaincodes, certificates);
             }
         }
 
@@ -128,18 +128,24 @@ impl WantedConfig {
     fn genesis_fault(
         &self,
         bytes: &[u8],
-        inputs: &TrialInputs,
+        mut inputs: TrialInputs,
         certificates: &OwnCertificates<'_>,
     ) -> Option<String> {
         let genesis = block::read_genesis(bytes).ok()?.group;
-        // Today's identities say nothing about a block with earlier CAs, roles or administrators.
-        if genesis == *self.group() || has_changed_msp(&genesis, self.group()) {
+        if genesis == *self.group() {
             return None;
         }
 
+        // Today's identities say nothing about an MSP with earlier CAs, roles or administrators.
+        // Without them, the trial assumes every identity that this MSP could accept.
+        let changed_ids = changed_msp_ids(&genesis, self.group());
+        inputs
+            .identities
+            .retain(|identity| !changed_ids.contains(&identity.msp_id));
+
         let previous_config = None;
         let reason =
-            trial::find_objections(previous_config, &genesis, inputs, certificates).fatal_reason?;
+            trial::find_objections(previous_config, &genesis, &inputs, certificates).fatal_reason?;
         Some(format!(
             "the genesis block of `{}` still has a fault that your files have corrected: {reason}",
             self.channel()
@@ -147,14 +153,18 @@ impl WantedConfig {
     }
 }
 
-/// Whether an MSP that is in both configurations differs between them.
-fn has_changed_msp(before: &ConfigGroup, after: &ConfigGroup) -> bool {
+/// The IDs of the MSPs that are in both configurations, and differ between them.
+fn changed_msp_ids(before: &ConfigGroup, after: &ConfigGroup) -> Vec<String> {
     let old_msps: Vec<_> = all_orgs(before).filter_map(msp_of).collect();
-    all_orgs(after).filter_map(msp_of).any(|new_msp| {
-        old_msps
-            .iter()
-            .any(|old_msp| old_msp.name == new_msp.name && *old_msp != new_msp)
-    })
+    all_orgs(after)
+        .filter_map(msp_of)
+        .filter(|new_msp| {
+            old_msps
+                .iter()
+                .any(|old_msp| old_msp.name == new_msp.name && old_msp != new_msp)
+        })
+        .map(|msp| msp.name)
+        .collect()
 }
 
 fn unworkable_block_problem(channel: &Channel, message: &str) -> Problem {
