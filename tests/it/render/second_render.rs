@@ -174,3 +174,34 @@ fn only_the_first_render_names_an_inferred_version() {
     project.replace("crypto-config.yaml", "Count: 1", "Count: 2");
     assert_lacks!(project.stderr("render"), "using Fabric");
 }
+
+#[test]
+fn parts_without_blocks_or_servers_are_reported_when_they_leave() {
+    for (sample, name) in [("solo", "mychannel"), ("k8s", "assets")] {
+        let project = Project::other_sample_with_stores(sample);
+        assert_lacks!(project.stderr("render"), "FK1099");
+
+        let replacement = match sample {
+            "solo" => "name: other\n      profile: mychannel",
+            _ => "name: other",
+        };
+        project.replace("network.yaml", &format!("name: {name}"), replacement);
+        let said = project.stderr("render --quiet");
+        assert_contains!(said, "FK1099");
+        assert_contains!(said, name);
+        assert_lacks!(project.stderr("render"), "FK1099");
+    }
+}
+
+#[test]
+fn a_changed_msp_does_not_hide_the_fault_of_a_block() {
+    let project = Project::empty();
+    project.ok("init --org Org1 --peers 1 --orderers 1");
+    let correct = project.read("configtx.yaml");
+    project.write("configtx.yaml", &correct.replace("OrdererMSP.", "Typo."));
+    project.ok("render");
+
+    project.write("configtx.yaml", &correct);
+    project.ok("crypto revoke User1@org1.example.com");
+    assert_contains!(project.stderr("render"), "still has a fault");
+}

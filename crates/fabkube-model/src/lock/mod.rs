@@ -56,6 +56,19 @@ pub struct Lock {
     /// it first records it here.
     #[serde(rename = "removedChannels", skip_serializing_if = "BTreeSet::is_empty")]
     pub removed_channels: BTreeSet<String>,
+    /// The project's own channels that are not in `channels`, so that `render` notices a removal.
+    #[serde(
+        rename = "channelsWithoutBlocks",
+        skip_serializing_if = "BTreeSet::is_empty"
+    )]
+    pub channels_without_blocks: BTreeSet<String>,
+    /// The names of the chaincodes that are not in `chaincodes`, by the org's folder in
+    /// `crypto-config`, so that `render` notices a removal.
+    #[serde(
+        rename = "chaincodesWithoutServers",
+        skip_serializing_if = "BTreeMap::is_empty"
+    )]
+    pub chaincodes_without_servers: BTreeMap<String, BTreeSet<String>>,
     /// The channels whose genesis blocks other companies have sent, by name.
     #[serde(
         rename = "importedChannels",

@@ -27,6 +27,8 @@ pub const NO_LOCK: &Lock = &Lock {
     ca_rotations: BTreeMap::new(),
     channels: BTreeMap::new(),
     removed_channels: BTreeSet::new(),
+    channels_without_blocks: BTreeSet::new(),
+    chaincodes_without_servers: BTreeMap::new(),
     deployed: BTreeMap::new(),
     immutable: BTreeMap::new(),
     guessed_channels: BTreeMap::new(),

@@ -159,7 +159,7 @@ pub fn build_despite_faults(
 
     let edits = genesis_edits::find(&channels, &generated.stores.old_lock);
     generated.stores.new_lock.edits_since_genesis = edits;
-    removals::record_channels(&generated.network, &mut generated.stores.new_lock);
+    removals::record_parts(&generated.network, &mut generated.stores.new_lock);
     Ok(Build {
         generated,
         faults,

@@ -2,7 +2,7 @@
 //! kubectl deletes nothing, so they keep running.
 
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::lock::Lock;
+use fabkube_model::lock::{Lock, folder_key};
 use fabkube_model::network::Network;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
@@ -10,15 +10,38 @@ use std::collections::BTreeSet;
 
 const MAX_LISTED_PARTS: usize = 4;
 
-/// Records the channels that only the lock file still has. Their blocks stay in it, so that they
-/// can return.
-pub(super) fn record_channels(network: &Network, lock: &mut Lock) {
+/// Records what the blocks and servers in the lock file do not say about channels and chaincodes.
+pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
+    // The blocks of removed channels stay in the lock file, so that they can return.
     lock.removed_channels = lock
         .channels
         .keys()
         .filter(|name| network.channel(name).is_none())
         .cloned()
         .collect();
+    lock.channels_without_blocks = network
+        .channels
+        .iter()
+        .filter(|channel| channel.followed.is_none() && !lock.channels.contains_key(&channel.name))
+        .map(|channel| channel.name.clone())
+        .collect();
+
+    lock.chaincodes_without_servers.clear();
+    for chaincode in &network.chaincodes {
+        for install in &chaincode.installs {
+            let org = network.org(install.org);
+            let has_server = org
+                .chaincodes
+                .iter()
+                .any(|server| server.chaincode == chaincode.name);
+            if !has_server {
+                lock.chaincodes_without_servers
+                    .entry(folder_key(&org.dir()))
+                    .or_default()
+                    .insert(chaincode.name.clone());
+            }
+        }
+    }
 }
 
 /// The note about the parts of the network that only the old lock file has, if there are any.
@@ -40,7 +63,7 @@ pub(super) fn note(old_lock: &Lock, new_lock: &Lock) -> Option<Problem> {
     Some(Problem::new(Code::RemovalNeedsApply, message).help(help))
 }
 
-/// The nodes, channels and chaincode servers of a render, as a message names them.
+/// The nodes, channels and chaincodes of a render, as a message names them.
 fn rendered_parts(lock: &Lock) -> BTreeSet<String> {
     let nodes = lock
         .deployed
@@ -51,10 +74,20 @@ fn rendered_parts(lock: &Lock) -> BTreeSet<String> {
         .channels
         .keys()
         .filter(|name| !lock.removed_channels.contains(*name))
+        .chain(&lock.channels_without_blocks)
         .map(|name| format!("the channel `{name}`"));
-    let servers = lock.chaincodes.values().map(|server| {
-        let domain = server.org_dir.rsplit('/').next().unwrap_or_default();
-        format!("the chaincode `{}` of `{domain}`", server.chaincode)
-    });
-    nodes.chain(channels).chain(servers).collect()
+    let servers = lock
+        .chaincodes
+        .values()
+        .map(|server| (&server.org_dir, &server.chaincode));
+    let chaincodes = lock
+        .chaincodes_without_servers
+        .iter()
+        .flat_map(|(org_dir, names)| names.iter().map(move |name| (org_dir, name)))
+        .chain(servers)
+        .map(|(org_dir, name)| {
+            let domain = org_dir.rsplit('/').next().unwrap_or_default();
+            format!("the chaincode `{name}` of `{domain}`")
+        });
+    nodes.chain(channels).chain(chaincodes).collect()
 }
