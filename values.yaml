@@ -1,5 +1,6 @@
 # All settings of fabkube with their defaults. In your own values.yaml, write only the settings that you change. `-f FILE` and
-# `--set path=value` override them. `key: null` resets a setting to its default, and `key:` without a value changes nothing.
+# `--set path=value` override them. `key: null` removes resources, a security context or an entry of a map, and resets any
+# other setting to its default. `key:` without a value changes nothing.
 #
 # The most specific value wins: `defaults`, then `peer` or `orderer`, then `orgs.<Domain>`, then `orgs.<Domain>.nodes.<Hostname>`.
 # Maps are merged key by key; a list replaces the more general list (`fabkube explain settings`).

@@ -14,6 +14,15 @@ use rayon::prelude::*;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// The settings that a null removes instead of resetting them.
+const REMOVABLE: [&str; 5] = [
+    "resources",
+    "requests",
+    "limits",
+    "podSecurityContext",
+    "securityContext",
+];
+
 /// The resolved network, before rendering, and its diagnostics.
 #[derive(Debug, PartialEq)]
 struct Resolved {
@@ -140,6 +149,7 @@ fn empty_value_is_ignored_and_null_unsets() {
         let (said, unsaid): (Vec<&[String]>, Vec<&[String]>) = paths
             .iter()
             .map(Vec::as_slice)
+            .filter(|path| !REMOVABLE.contains(&path.last().unwrap().as_str()))
             .partition(|path| without(&values, path) != values);
         // Set all paths of one depth at once, so a section is never set together with its keys.
         let deepest = paths.iter().map(Vec::len).max().unwrap();
@@ -149,7 +159,7 @@ fn empty_value_is_ignored_and_null_unsets() {
                 paths.retain(|path| path.len() == depth);
                 file(&paths, value)
             };
-            let all = [said.as_slice(), &unsaid].concat();
+            let all: Vec<_> = paths.iter().map(Vec::as_slice).collect();
             for nothing in [at_depth(&all, ""), at_depth(&unsaid, "null")] {
                 assert!(
                     resolved(sample, &values, &nothing) == as_it_is,

@@ -122,6 +122,19 @@ fn security_defaults_give_way_and_the_level_follows() {
 }
 
 #[test]
+fn null_removes_a_whole_default() {
+    let values = "orderer: {resources: {requests: ~}, podSecurityContext: ~, securityContext: ~}";
+    let objects = rendered(
+        &Project::sample_with_stores(),
+        values,
+        "StatefulSet/orderer-orderer0 -s Namespace/*",
+    );
+    assert_contains!(objects, "resources: {}");
+    assert_count!(objects, "securityContext: {}", 2);
+    assert_contains!(objects, "enforce: baseline");
+}
+
+#[test]
 fn null_keeps_our_labels_and_annotations() {
     let values =
         "jobs: {podLabels: {app.kubernetes.io/name: ~}, podAnnotations: {linkerd.io/inject: ~}}";

@@ -1,12 +1,29 @@
-//! A null in the user's values resets a setting, or removes an entry from a map.
+//! A null in the user's values removes resources, a security context or an entry of a map. It
+//! resets any other setting.
 
 use super::Settings;
 use crate::yaml::{self, Shape, YamlContent, YamlNode};
 
+/// The fields that `_pod.yaml.j2` sets in the security context of a pod.
+const POD_FIELDS: &[&str] = &[
+    "fsGroup",
+    "fsGroupChangePolicy",
+    "runAsGroup",
+    "runAsNonRoot",
+    "runAsUser",
+    "seccompProfile",
+];
+
+/// The fields that `_pod.yaml.j2` sets in the security context of a container.
+const CONTAINER_FIELDS: &[&str] = &[
+    "allowPrivilegeEscalation",
+    "capabilities",
+    "readOnlyRootFilesystem",
+];
+
 /// Removes every null of a setting from the user's merged values, so that the setting has its
-/// default or more general value again. Keeps nulls of map entries, which remove the more general
-/// entry, and nulls of unknown keys, which are reported later. An error means a mistake in the
-/// `Settings` struct.
+/// default or more general value again. Keeps the nulls that remove something, and those of unknown
+/// keys, which are reported later. An error means a mistake in the `Settings` struct.
 pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
     if values.has_null() {
         remove_nulls(values, &yaml::shape_of::<Settings>()?);
@@ -43,6 +60,15 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
                 return true;
             };
 
+            if value.is_null() && !value.is_blank() {
+                match key.text() {
+                    Some("resources" | "requests" | "limits") => return true,
+                    Some("podSecurityContext") => spread_null(value, POD_FIELDS),
+                    Some("securityContext") => spread_null(value, CONTAINER_FIELDS),
+                    _ => {}
+                }
+            }
+
             let was_empty = is_empty_mapping(value);
             remove_nulls(value, field_shape);
             let had_only_nulls = !was_empty && is_empty_mapping(value);
@@ -63,6 +89,15 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
         | Shape::Number
         | Shape::List(_) => {}
     }
+}
+
+/// Replaces a null with a map in which each of the fields is null.
+fn spread_null(null: &mut YamlNode, fields: &[&str]) {
+    let entries = fields
+        .iter()
+        .map(|&field| (YamlNode::string(field, null.place.clone()), null.clone()))
+        .collect();
+    null.content = YamlContent::Mapping(entries);
 }
 
 fn is_empty_mapping(node: &YamlNode) -> bool {
