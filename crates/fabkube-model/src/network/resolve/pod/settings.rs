@@ -18,7 +18,6 @@ use crate::network::resolve::pod;
 use crate::network::{FabricVersion, Image, Resources, Storage, names, parse_quantity};
 use crate::yaml::{OrderedMap, Spanned, VariantName, Variants};
 use crate::{advice, command};
-use std::collections::BTreeMap;
 
 /// The default tag of an image whose settings must have a tag or a digest.
 pub(crate) const NO_DEFAULT_TAG: &str = "";
@@ -264,26 +263,17 @@ pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resour
         }
     }
 
-    // Requests and limits can come from different levels. The last entry for a resource wins.
-    let requests: BTreeMap<_, _> = settings
-        .requests
-        .iter()
-        .map(|(name, request)| (name.as_str(), request))
-        .collect();
-    for (name, request) in requests {
-        let last_limit = settings
-            .limits
-            .iter()
-            .rfind(|(resource, _)| resource.value == name);
+    for (name, request) in settings.requests.iter() {
+        let limit = settings.limits.get(name);
         let equals_limit =
-            last_limit.is_some_and(|(_, limit)| parse_quantity(limit) == parse_quantity(request));
+            limit.is_some_and(|limit| parse_quantity(limit) == parse_quantity(request));
 
         if structures::is_extended_resource(name) && !equals_limit {
             let message =
                 format!("Kubernetes refuses a request for `{name}` without an equal limit");
             let help = format!("write `limits: {{{name}: {request}}}` next to `requests`");
             cx.report_at(Code::UnusableSetting, &request.place, message, help);
-        } else if let Some((_, limit)) = last_limit
+        } else if let Some(limit) = limit
             && let Some(request_amount) = parse_quantity(request)
             && let Some(limit_amount) = parse_quantity(limit)
             && request_amount > limit_amount
