@@ -190,3 +190,12 @@ fn claims_get_only_their_own_labels() {
     assert_contains!(peer, "metadata: name: data labels: team: ledger spec:");
     assert_contains!(peer, "metadata: name: couchdb spec:");
 }
+
+#[test]
+fn cluster_domain_may_end_with_a_dot() {
+    let project = Project::sample_with_stores();
+    assert_eq!(
+        rendered(&project, "clusterDomain: cluster.local.", "Job/*"),
+        rendered(&project, "{}", "Job/*")
+    );
+}

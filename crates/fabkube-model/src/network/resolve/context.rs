@@ -193,15 +193,16 @@ impl<'a> Context<'a> {
 /// invalid.
 pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
     let domain = &values.settings.cluster_domain;
-    let has_invalid_label = domain
+    let name = domain.strip_suffix('.').unwrap_or(domain.as_str());
+    let has_invalid_label = name
         .split('.')
         .any(|label| names::check_label(label, names::MAX_LABEL_LENGTH).is_err());
-    if domain.is_empty() || has_invalid_label {
+    if name.is_empty() || has_invalid_label {
         let message = format!("invalid cluster domain `{domain}`");
         let help = "write the DNS domain of the cluster: `cluster.local` in most clusters";
         problems.report_at(Code::InvalidKubernetesName, &domain.place, message, help);
     }
-    domain.trim_end_matches('.').to_owned()
+    name.to_owned()
 }
 
 /// `tlsEnabled` of network.yaml, if it is set.
