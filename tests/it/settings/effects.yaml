@@ -79,11 +79,11 @@ exceptions:
   chaincode.runtime in dind: The other runtimes need an image.
   chaincode.runtime in shared dind: The other runtimes need an image.
   chaincode.runtime in docker-socket: The other runtimes need an image.
-  peer.hsm: &hsm It needs a certificate for a key in the token, which a test in `render::pods` has.
-  orderer.hsm: *hsm
-  orgs.Org1.peer.hsm: *hsm
-  orgs.Org1.nodes.peer0.hsm: *hsm
-  orgs.Orderer.orderer.hsm: *hsm
+  peer.hsm in default: &hsm Each of its keys needs the others, which the mode `hsm` sets.
+  orderer.hsm in default: *hsm
+  orgs.Org1.peer.hsm in default: *hsm
+  orgs.Org1.nodes.peer0.hsm in default: *hsm
+  orgs.Orderer.orderer.hsm in default: *hsm
   couchdb.config in other choices: &ini It is reported, but still changes a file that peers keep for their old pods.
   couchdb.logLevel in other choices: *ini
   gateway.expose.domain in nodePort: &san It applies to new certificates, and FK0313 reports saved ones.

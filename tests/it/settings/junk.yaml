@@ -75,7 +75,6 @@ exceptions:
 # The user's own machine, image, token or store decides which names exist.
 - kubeContext
 - backup.folder
-- hsm.library
 - hsm.label
 - externalSecrets.prefix
 # Patches are the user's business.

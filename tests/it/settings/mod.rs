@@ -121,7 +121,8 @@ impl Mode {
     /// The mode's project with saved keys and blocks, so that two renders can be compared.
     fn project_with_stores(&self) -> Project {
         let folder = self.project();
-        folder.ok("render --secrets omit");
+        // fabkube issues no certificate for a key in an HSM.
+        folder.ok("render --secrets omit --set peer.hsm=null,orderer.hsm=null");
         folder
     }
 }

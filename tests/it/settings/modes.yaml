@@ -159,3 +159,11 @@
     fabkube: {image: {repository: fabkube, tag: dev}}
     backup: {schedule: 0 3 * * *, azure: {url: "https://example.net/backups"}}
   files: *one-peer
+
+- name: hsm
+  sample: k8s
+  sections: [peer.hsm, orderer.hsm, orgs.Org1.peer.hsm, orgs.Org1.nodes.peer0.hsm, orgs.Orderer.orderer.hsm]
+  values:
+    peer: &hsm {hsm: {library: /hsm.so, label: fabric, pinSecret: pin}}
+    orderer: *hsm
+  files: *one-peer

@@ -31,6 +31,11 @@ pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar
         let message = format!("`hsm` needs `{key}`, which is empty");
         cx.report_at(Code::UnusableSetting, &first_set_value.place, message, help);
     }
+    if library.contains("${") {
+        let message = format!("invalid path `{library}`: fabkube does not replace variables");
+        let help = "write the path of the library in the container";
+        cx.report_at(Code::UnusableSetting, &library.place, message, help);
+    }
     let help = "write the name of a Secret with the key `pin`";
     settings::check_name(cx, pin_secret, "a Secret", help);
 
