@@ -130,8 +130,10 @@
 
 - name: overruled
   sample: k8s
-  sections: [defaults.podSecurityContext, peer.securityContext, peer.image.tag]
+  sections: [defaults.podSecurityContext, peer.securityContext, peer.image.tag, defaults.podAntiAffinity, chaincode.podAntiAffinity,
+    orgs.Org1.defaults.podAntiAffinity]
   values:
+    defaults: {affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}}]}}}
     openshift: {enabled: true}
     peer: {image: {digest: "sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"}}
   files: *one-peer

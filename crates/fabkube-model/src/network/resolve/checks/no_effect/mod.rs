@@ -80,6 +80,26 @@ fn find_rule(
                 .filter(|(_, node)| ["nodes", node.role.as_str()].contains(&setting.section))
                 .map(|(org, node)| rules::for_node(cx, org, node)),
         ),
+        "defaults" if setting.is_in("podAntiAffinity") => {
+            let values = &cx.inputs.values;
+            let servers = orgs
+                .filter(|org| !org.chaincodes.is_empty())
+                .map(|org| values.org_pod_settings(&org.domain, "chaincode"));
+            let ensembles = ["kafka", "zookeeper"]
+                .into_iter()
+                .filter(|_| network.kafka.is_some() && setting.domain.is_none())
+                .map(|component| values.pod_settings(component));
+            ignored_by_all(
+                setting,
+                nodes
+                    .map(|(org, node)| {
+                        values.node_settings(node.role.as_str(), &org.domain, &node.hostname)
+                    })
+                    .chain(servers)
+                    .chain(ensembles)
+                    .map(|pod| vec![rules::for_anti_affinity(&pod)]),
+            )
+        }
         "couchdb" => ignored_by_all(
             setting,
             nodes

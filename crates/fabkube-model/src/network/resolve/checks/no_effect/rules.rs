@@ -4,7 +4,9 @@
 use crate::input::choices::{
     ExposeType, MetricsProvider, NamespaceMode, RuntimeKind, SessionAffinityKind,
 };
-use crate::input::values::{ChangedSetting, ExposureSettings, ImageSettings, is_default};
+use crate::input::values::{
+    ChangedSetting, ExposureSettings, ImageSettings, NodeSettings, is_default,
+};
 use crate::input::{is_non_empty, non_empty_text};
 use crate::network::resolve::context::Context;
 use crate::network::{Listener, Network, Node, Org, Role, StateDatabase};
@@ -79,8 +81,10 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
             for_tag(&["image.tag"], &settings.jobs.image),
             for_ids(cx),
         ],
-        "kafka" if network.kafka.is_some() => for_pod(cx, &settings.kafka.image),
-        "zookeeper" if network.kafka.is_some() => for_pod(cx, &settings.zookeeper.image),
+        "kafka" | "zookeeper" if network.kafka.is_some() => {
+            let pod = cx.inputs.values.pod_settings(section);
+            [for_pod(cx, &pod.image), vec![for_anti_affinity(&pod)]].concat()
+        }
         "operator" if agents.operator.is_some() => vec![for_ids(cx)],
         "operator" => vec![Rule {
             paths: &["allow"],
@@ -242,8 +246,19 @@ fn for_chaincode(
         },
         for_tag(&["k8s.image.tag"], &settings.k8s.image),
         for_tag(&["dind.image.tag"], &settings.dind.image),
+        for_anti_affinity(&cx.inputs.values.org_pod_settings(&org.domain, "chaincode")),
         for_ids(cx),
     ]
+}
+
+/// The rule for a pod that is kept apart from its siblings.
+pub(super) fn for_anti_affinity(settings: &NodeSettings) -> Rule {
+    Rule {
+        paths: &["podAntiAffinity"],
+        applies: settings.affinity.get("podAntiAffinity").is_some(),
+        reason: "because `affinity` has its own `podAntiAffinity`",
+        help: "remove one of them",
+    }
 }
 
 /// The rules for a peer or an orderer.
@@ -253,12 +268,7 @@ pub(super) fn for_node(cx: &Context<'_>, org: &Org, node: &Node) -> Vec<Rule> {
         .values
         .node_settings(node.role.as_str(), &org.domain, &node.hostname);
     let node_rules = vec![
-        Rule {
-            paths: &["podAntiAffinity"],
-            applies: settings.affinity.get("podAntiAffinity").is_some(),
-            reason: "because `affinity` has its own `podAntiAffinity`",
-            help: "remove one of them",
-        },
+        for_anti_affinity(&settings),
         Rule {
             paths: &["metrics.statsd"],
             applies: settings.metrics.provider.is(MetricsProvider::Prometheus),
