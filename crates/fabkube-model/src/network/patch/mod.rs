@@ -237,7 +237,8 @@ impl Patch {
         }
 
         let message = format!(
-            "with this patch, {object_description} needs the Pod Security level `{}`: it has {}",
+            "with this patch, {object_description} lowers its namespace's Pod Security level to \
+             `{}`: it has {}",
             level.as_str(),
             violations.reasons()
         );

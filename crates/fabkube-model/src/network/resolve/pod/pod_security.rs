@@ -101,7 +101,7 @@ fn report_required_level(
     let level = violations.level();
     if level != PodSecurity::Restricted {
         let message = format!(
-            "{subject} needs the Pod Security level `{}`: it has {}",
+            "{subject} lowers its namespace's Pod Security level to `{}`: it has {}",
             level.as_str(),
             violations.reasons()
         );
