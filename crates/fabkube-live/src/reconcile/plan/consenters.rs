@@ -325,6 +325,10 @@ impl<'a> Planner<'a> {
         draft: &Draft<'a>,
     ) -> Option<Wait> {
         if let Some(node) = node {
+            if self.rotation.awaits_turn(node) {
+                return Some(Wait::EarlierSteps);
+            }
+
             let goal_height = draft.record.goals.get(&node.key.name);
             let ledger = self.observed.ledger(node, view.name());
             let has_caught_up = ledger

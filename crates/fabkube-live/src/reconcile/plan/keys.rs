@@ -13,6 +13,7 @@ use crate::reconcile::observed::ObjectState;
 use crate::reconcile::record::{Record, Retirement, key_digest};
 use fabkube_generate::desired::{DesiredNode, ObjectKey};
 use fabkube_model::network::Role;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// The running channels in which the files make an orderer a consenter.
@@ -111,12 +112,16 @@ impl<'a> Planner<'a> {
             .partition(|node| channels_ordered_by(node, views).any(|view| view.has_old_key(node)));
 
         // A rotation that has begun goes on. Otherwise, a consenter with a new Secret comes first,
-        // then one that is down anyway, and a leader last.
+        // then one that is down anyway, then one that channels are waiting for, and a leader last.
         let next_consenter = held_nodes.iter().copied().min_by_key(|node| {
+            let waiting_channels = channels_ordered_by(node, views)
+                .filter(|view| !view.has_old_key(node))
+                .count();
             (
                 !self.has_begun_rotation(node, views),
                 !self.has_new_secret(node),
                 self.is_ready(node),
+                Reverse(waiting_channels),
                 self.leads_any_channel(node),
             )
         });

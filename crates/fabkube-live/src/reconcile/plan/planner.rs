@@ -52,6 +52,12 @@ impl KeyRotation<'_> {
             .any(|held_node| held_node.key == node.key)
     }
 
+    /// Whether neither a Secret nor a channel may get the new key of an orderer yet. Two consenters
+    /// that each have their new key in only some channels would wait for each other.
+    pub(super) fn awaits_turn(&self, orderer: &DesiredNode) -> bool {
+        self.holds_back(orderer) && self.rotating_consenter != Some(&orderer.key)
+    }
+
     /// Whether an object is the StatefulSet or a Secret of a held node, and so must not change yet.
     pub(super) fn holds_back_object(&self, object: &ObjectKey, facts: &PlanFacts) -> bool {
         self.held_back_nodes

@@ -62,7 +62,7 @@ impl Planner<'_> {
     fn must_keep_old_key(&self, secret: &Key) -> bool {
         self.rotation.held_back_nodes.iter().any(|node| {
             node.role == Role::Orderer
-                && self.rotation.rotating_consenter != Some(&node.key)
+                && self.rotation.awaits_turn(node)
                 && node.key.namespace == secret.namespace
                 && self.facts.secrets_of(node).contains_key(&secret.name)
         })

@@ -78,6 +78,46 @@ fn a_consenter_that_is_down_gets_its_key_first() {
     assert_eq!(case.ready(), ["replace the key of consenter o2: one"]);
 }
 
+/// Two channels and new keys for `o1` and `o2`, of which `o2` has to be added to `one` again.
+fn with_returning_consenter() -> World {
+    let mut world = World::default();
+    world.files.channels.insert("two");
+    world.converge();
+    world.files.renew("o1");
+    world.files.renew("o2");
+
+    let config = &mut world.channels.get_mut("one").unwrap().config;
+    config.consenters.remove("o2");
+    config.keys.remove("o2");
+    world
+}
+
+#[test]
+fn a_consenter_is_added_with_a_new_key_only_in_its_turn() {
+    let mut world = with_returning_consenter();
+    let config = &mut world.channels.get_mut("two").unwrap().config;
+    config.keys.insert("o1".into(), "o1#1".into());
+
+    assert_eq!(
+        Case::of(world.clone()).ready(),
+        ["replace the key of consenter o1: one"]
+    );
+    world.converge();
+}
+
+#[test]
+fn a_consenter_that_a_channel_waits_for_gets_its_key_first() {
+    let mut world = with_returning_consenter();
+    assert_eq!(
+        Case::of(world.clone()).ready(),
+        [
+            "add consenter o2: one",
+            "replace the key of consenter o2: two"
+        ]
+    );
+    world.converge();
+}
+
 #[test]
 fn a_new_secret_is_no_reason_to_give_up_the_quorum() {
     let mut case = Case::new(|world| {
