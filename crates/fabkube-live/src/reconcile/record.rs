@@ -214,6 +214,13 @@ impl Record {
             .is_some_and(|digests| digests.contains(&digest(fingerprint.as_bytes())))
     }
 
+    /// Whether the node `name` was last seen to run without the key that has this fingerprint.
+    pub fn has_other_key(&self, name: &str, fingerprint: &str) -> bool {
+        self.keys
+            .get(name)
+            .is_some_and(|digests| !digests.contains(&digest(fingerprint.as_bytes())))
+    }
+
     /// Whether any entry of [`Self::values`] has this digest.
     pub fn has_digest(&self, digest: &str) -> bool {
         self.values

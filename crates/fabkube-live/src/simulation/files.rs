@@ -458,10 +458,12 @@ impl Config {
         add(&["Orderer", "o"], SettingPart::Group, ("", ""));
         add(&["Orderer", "o"], value("Endpoints"), ("", &addresses));
         for consenter in &self.consenters {
+            // The address is also the digest, which has to change with the key.
+            let address = format!("{consenter}.fabric.{}", self.keys[consenter]);
             add(
                 &["Orderer"],
                 SettingPart::Consenter(listed_key(consenter)),
-                ("address", &self.keys[consenter]),
+                ("address", &address),
             );
         }
         add(&["Application"], SettingPart::Group, ("", ""));

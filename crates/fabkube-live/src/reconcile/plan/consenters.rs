@@ -9,14 +9,15 @@
 //! `set_goal_heights`, and `consenter_updates`. The later ones read what the earlier ones have put
 //! into the record.
 
-use super::difference::{Difference, is_consenter_entry_for};
+use super::difference::{Difference, is_consenter_entry_for, workload_at};
 use super::draft::Draft;
 use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
 use crate::reconcile::action::{Effect, Step, Wait};
+use crate::reconcile::observed::PodState;
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::channel::Operation;
-use fabkube_generate::desired::{DesiredNode, Key};
+use fabkube_generate::channel::{Operation, SettingPart};
+use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::first_few;
 
@@ -265,7 +266,7 @@ impl<'a> Planner<'a> {
                         || draft.has_stale_gateways);
                 step = step
                     .deferred_if(must_stay)
-                    .with_wait(self.wait_to_remove(node, view));
+                    .with_wait(self.wait_to_remove(difference, node, view));
                 "remove"
             } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
                 step.interrupts = change.is_leader;
@@ -303,16 +304,29 @@ impl<'a> Planner<'a> {
     }
 
     /// The name of the StatefulSet at an address, if there is one; otherwise the address.
-    fn workload_name_or_address<'s>(&self, address: &'s str) -> &'s str {
-        let mut labels = address.split('.');
-        let name = labels.next().unwrap_or_default();
-        let namespace = labels.next().unwrap_or_default();
-        let key = Key::new(namespace, name);
-        if self.observed.workloads.contains_key(&key) {
-            name
-        } else {
-            address
-        }
+    fn workload_name_or_address(&self, address: &'a str) -> &'a str {
+        self.observed
+            .workloads
+            .get_key_value(&workload_at(address))
+            .map_or(address, |(key, _)| key.name.as_str())
+    }
+
+    /// Whether a consenter that the files no longer have, and that is therefore not asked, seems to
+    /// have no vote: its pod is not ready, or last ran with another key than the channel has.
+    fn has_lost_vote(&self, difference: &Difference<'a>, view: &ChannelView<'a>) -> bool {
+        let key = workload_at(difference.consenter_address());
+        let Some(workload) = self.observed.workloads.get(&key) else {
+            return false;
+        };
+        let SettingPart::Consenter(tls_key) = &difference.key.part else {
+            return false;
+        };
+
+        let is_down = workload.pods.iter().all(|pod| pod.state != PodState::Ready);
+        let has_other_key = view
+            .stored_record
+            .is_some_and(|record| record.has_other_key(&key.name, tls_key));
+        is_down || has_other_key
     }
 
     /// Why a consenter may not be added yet; `None` if it may. A new consenter raises the quorum at
@@ -352,14 +366,24 @@ impl<'a> Planner<'a> {
     }
 
     /// Why a consenter may not be removed yet; `None` if it may. The remaining consenters must be a
-    /// quorum of the smaller channel. If `node` is `None`, the consenter is assumed to work.
-    fn wait_to_remove(&self, node: Option<&DesiredNode>, view: &ChannelView<'a>) -> Option<Wait> {
+    /// quorum of the smaller channel.
+    fn wait_to_remove(
+        &self,
+        difference: &Difference<'a>,
+        node: Option<&DesiredNode>,
+        view: &ChannelView<'a>,
+    ) -> Option<Wait> {
         let quorum = &view.quorum;
         let reliable_votes = quorum
             .consenters_with(Vote::Reliable)
             .filter(|consenter| node.is_none_or(|node| node.key != consenter.key))
             .count();
-        let is_working = node.is_none_or(|node| self.ordering_ledger(node, view).is_some());
+        let is_working = match node {
+            Some(node) => self.ordering_ledger(node, view).is_some(),
+            // The signs can be out of date. Only Raft refuses a removal that costs the quorum
+            // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
+            None => !view.is_raft() || !self.has_lost_vote(difference, view),
+        };
         // The leader's count includes the consenters of others, but can be some seconds old.
         let reported_votes = if is_working {
             quorum.available_votes.saturating_sub(1)

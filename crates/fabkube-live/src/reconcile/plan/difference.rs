@@ -3,7 +3,7 @@
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::DifferenceOrigin;
 use fabkube_generate::channel::{Operation, Setting, SettingHazard, SettingKey, SettingPart};
-use fabkube_generate::desired::{DesiredNode, DesiredOrg};
+use fabkube_generate::desired::{DesiredNode, DesiredOrg, Key};
 use fabkube_model::network::Rule;
 use fabkube_model::words::first_few;
 use std::collections::BTreeSet;
@@ -156,6 +156,14 @@ impl<'a> Difference<'a> {
 /// Whether a setting is the entry of this node in the list of consenters.
 pub(super) fn is_consenter_entry_for(key: &SettingKey, node: &DesiredNode) -> bool {
     matches!(&key.part, SettingPart::Consenter(key) if node.tls_key_fingerprint.as_ref() == Some(key))
+}
+
+/// The StatefulSet that an address names, if it is an address in the cluster.
+pub(super) fn workload_at(address: &str) -> Key {
+    let mut labels = address.split('.');
+    let name = labels.next().unwrap_or_default();
+    let namespace = labels.next().unwrap_or_default();
+    Key::new(namespace, name)
 }
 
 /// The harm of overwriting the value `what`, if somebody else may have changed it too.

@@ -4,6 +4,7 @@
 //! time. The others keep their old Secrets: if their pods were lost, too many would come back with
 //! new keys, and nobody could update the channel.
 
+use super::difference::workload_at;
 use super::draft::Draft;
 use super::planner::{KeyRotation, Planner};
 use super::view::ChannelView;
@@ -40,6 +41,15 @@ impl ChannelView<'_> {
             }
             (None, _) => false,
         }
+    }
+
+    /// Whether the running configuration has a consenter with this name, or is unknown.
+    fn may_have_consenter_named(&self, name: &str) -> bool {
+        self.comparison.is_none_or(|comparison| {
+            comparison.running.iter().any(|(key, setting)| {
+                key.is_consenter() && workload_at(setting.fact("address")).name == name
+            })
+        })
     }
 
     /// The step that asks for consent if `next_record` has another key for backups. It counts
@@ -285,7 +295,12 @@ impl<'a> Planner<'a> {
 
     /// Notes the keys in use, and the revocations and former CAs in the files.
     pub(super) fn record_keys(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
-        let old_digests = std::mem::take(&mut draft.record.keys);
+        // The key of a consenter that the files no longer have shows whether it still votes.
+        let old_digests = draft.record.keys.clone();
+        draft
+            .record
+            .keys
+            .retain(|name, _| view.may_have_consenter_named(name));
         for &node in view.orderers.iter().chain(&view.peers) {
             let uses_desired_keys =
                 self.scope.manages(&node.org) && (self.is_new(node) || self.is_current(node));

@@ -288,6 +288,31 @@ fn a_consenter_is_removed_if_the_others_are_the_new_quorum() {
 }
 
 #[test]
+fn of_two_dropped_consenters_the_one_without_a_vote_is_removed() {
+    let faults: [fn(&mut World); 2] = [
+        |world| world.down.extend(["o2".to_owned()]),
+        |world| {
+            // The run ends when the record and the channel have the new key, but the pod does not.
+            world.files.renew("o2");
+            for _ in 0..2 {
+                for step in world.plan().ready_steps() {
+                    world.execute(&step.action, Consent::Withheld);
+                }
+            }
+        },
+    ];
+    for fault in faults {
+        let mut world = World::default();
+        world.converge();
+        fault(&mut world);
+        world.files.orderers = 1;
+
+        assert!(Case::of(world.clone()).waits_for_quorum("remove consenter o1"));
+        world.converge();
+    }
+}
+
+#[test]
 fn a_working_consenter_stays_until_its_successor_votes() {
     let wait = |down: &[&str]| {
         let mut case = with_followers(3, 4, down);
