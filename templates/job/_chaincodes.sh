@@ -134,6 +134,9 @@ define() {
     approvals=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
   fi
   lacking=$(for_each_org 'chaincode.orgs[]' print_unless_approved | jq -Rn '[inputs]')
+  if [[ $lacking != '[]' ]] || ((current > 0 && sequence > current)) || holds chaincode.needs_new_version; then
+    for_each_org 'chaincode.orgs[]' check_approvals
+  fi
   if [[ $lacking != '[]' ]]; then
     exclusively change_chaincode for_each_org "$lacking | .[]" approve
     fail "the approvals are not confirmed yet"
@@ -160,14 +163,51 @@ print_unless_approved() {
     echo "$org"
   # Fabric 2.0 and 2.1 cannot say which package an org has approved.
   elif ! holds chaincode.needs_new_version; then
-    if ! approved=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
-      --name "$chaincode" --sequence "$sequence" --output json 2>&1); then
-      ((waited < 60)) || [[ $approved != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
-      fail "$approved"
-    fi
-    get 'select($found.source.Type.LocalPackage.package_id != chaincode.packages[$org]) | $org' \
-      --argjson found "$approved"
+    approved=$(approved_package "$sequence")
+    [[ $approved == "$(get 'chaincode.packages[$org] // ""')" ]] || echo "$org"
   fi
+}
+
+# Prints the ID of the package that `org` has approved, if any. Usage: approved_package SEQUENCE
+approved_package() {
+  local answer
+  if answer=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
+    --name "$chaincode" --sequence "$1" --output json 2>&1); then
+    jq -r '.source.Type.LocalPackage.package_id // empty' <<<"$answer"
+  elif [[ $answer != *"could not fetch approved"* ]]; then
+    ((waited < 60)) || [[ $answer != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
+    fail "$answer"
+  fi
+}
+
+# Stops if `org` has approved a package that neither the files nor the record know. Peers outside the
+# files may run it, and would stop endorsing after another approval or definition.
+check_approvals() {
+  local recorded approved
+  recorded=$(with_record 'recorded($record; package_subject($chaincode; org.msp_id))[]')
+  if holds chaincode.needs_new_version; then
+    if [[ $recorded == none ]] && holds '$found.approvals[org.msp_id]' --argjson found "$committed"; then
+      refuse "no record says which package $org has approved"
+    fi
+  elif [[ $recorded == none ]]; then
+    approved=$( ((current == 0)) || approved_package "$current")
+    check_package "$approved"
+    approved=$(approved_package $((current + 1)))
+    check_package "$approved"
+  elif ((current == 0)); then
+    return 0
+  elif approved=$(waited=0 approved_package "$current" 2>&1); then
+    check_package "$approved"
+  else
+    # A new definition is the remedy for a recorded approval that the peers have lost.
+    [[ $approved == *"public hash"* ]] || fail "$approved"
+  fi
+}
+
+# Stops unless a package ID is empty, that of the files, or among its caller's `recorded` digests.
+check_package() {
+  [[ -z $1 || $1 == "$(get 'chaincode.packages[$org]')" || $recorded == *"$(digest "$1")"* ]] ||
+    refuse "$org has approved the package $1, which fabkube has no record of, and other peers may still run it"
 }
 
 # Approves the definition for `org`. All peers of the org endorse, so that each has the approval's

@@ -74,8 +74,7 @@ set_up_channel() {
   if is_recorded; then is_new=false; else join_orderers; fi
   await "the channel was not created" create_channel
   if $is_new; then
-    # The record must not claim a definition that the other companies have written differently.
-    if holds channel.is_followed; then await "could not read the configuration" compare_configuration; fi
+    await "could not read the configuration" compare_unrecorded
     await "the record could not be written" exclusively announce_configuration
     await "the configuration was not updated" update_configuration
   fi
@@ -117,8 +116,7 @@ compare_configuration() {
   if holds channel.is_bft; then return; fi
 
   fetch_block config "$work/config.block"
-  configtxlator proto_decode --type common.Block --input "$work/config.block" |
-    jq '.data.data[0].payload.data.config' >"$work/config.json"
+  decode_configuration "$work/config.block" >"$work/config.json"
   check_own_definitions
   with_record 'differing_parts(edited_subjects($record); $config[0])' \
     --slurpfile config "$work/config.json" >"$work/parts.json"
@@ -130,6 +128,45 @@ compare_configuration() {
   holds 'channel.is_shared or ([$config[0].channel_group.groups[].groups[]?.values.MSP.value.config.name
     | values] - [.msp_ids[]] == [])' --slurpfile config "$work/config.json" ||
     refuse "the channel has a member that your files lack"
+}
+
+# Prints the configuration in a block as JSON. Usage: decode_configuration FILE
+decode_configuration() {
+  configtxlator proto_decode --type common.Block --input "$1" | jq '.data.data[0].payload.data.config'
+}
+
+# Stops if a channel without a record has a past that the files lack. This comes before the first
+# record, with which the next Job would take the channel for its own.
+compare_unrecorded() {
+  local newest conflict
+  if holds channel.is_followed; then
+    compare_configuration
+  elif holds channel.is_bft; then
+    # This Job cannot read an update, which may only have the first anchor peers of others.
+    holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)' || return 0
+    fetch_block config "$work/config.block"
+    cmp --silent --bytes 36 "$work/config.block" "$work/$channel.first" ||
+      refuse_unrecorded "this Job cannot read the updates of a BFT channel"
+  else
+    # The configuration must be at least as new as this block.
+    newest=$(newest_block)
+    compare_configuration
+    decode_configuration "$work/$channel.first" >"$work/genesis.json"
+    conflict=$(get 'channel | first(conflicts($genesis[0]; $config[0]; $parts; $newest))' --argjson newest "$newest" \
+      --slurpfile genesis "$work/genesis.json" --slurpfile config "$work/config.json" --slurpfile parts "$work/parts.json")
+    [[ -n $conflict ]] || return 0
+    # The Job of another namespace may have a record, and be about to make the edit.
+    if ((waited < 120)) && holds '$parts != [] and all($parts[]; .is_set_here | not)' --slurpfile parts "$work/parts.json"; then
+      fail "the channel differs from your files in $conflict"
+    fi
+    refuse_unrecorded "it may be newer than your files in $conflict"
+  fi
+}
+
+# Stops, unless `fabkube apply` has carried out the same files meanwhile. Usage: refuse_unrecorded REASON
+refuse_unrecorded() {
+  exclusively check_no_other_writer
+  is_recorded || refuse "the running channel has no record, and $1"
 }
 
 # Stops if $work/config.json defines one of our members of a followed channel differently from the files.

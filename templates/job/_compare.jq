@@ -20,6 +20,34 @@ def differing_parts($edited; $config):
     else select(($found | content) != (.element | content)) end
   | .found = ($found | content);
 
+# The paths of the groups, values and policies that differ between two configurations. A group that
+# only one of them has stands for its content.
+def changed_paths($old; $new):
+  [$old, $new | paths(type == "object" and has("mod_policy"))] | unique
+  | map(. as $path
+    | select(all($old, $new; getpath($path[:-2])))
+    | select([$old | getpath($path) | values | content] != [$new | getpath($path) | values | content]));
+
+# The settings in which a channel without a record may be newer than the files, in words. $differing has
+# its `differing_parts`, and $newest is the number of its newest block.
+def conflicts($genesis; $config; $differing; $newest):
+  def is_absent: . as $path | $config | getpath($path) == null;
+  ($config.sequence != $genesis.sequence) as $is_updated
+  | (if $is_updated then changed_paths($genesis; $config) else [] end) as $changed
+  # The Jobs of other namespaces update a new channel too. Each of their blocks sets at least one part.
+  | [.parts[] | select(.is_set_here | not).path | select(IN($changed[]))] as $set_by_others
+  | ($is_updated and $newest > ($set_by_others | length)) as $has_past
+  | .is_shared as $is_shared
+  | (
+    # Edits of a channel with a past, except first anchor peers, which replace nothing.
+    ($differing[] | select($has_past and (.found != null or .path[-1] != "AnchorPeers")).path),
+    # Members that the channel lacks, although a transaction of these files would create it with them.
+    (([.parts[] | select(.is_org).path] - [$differing[].path])[] | select(is_absent)),
+    # Updates that no Job makes. Other companies do make them, so there only an expulsion counts.
+    (($changed - [.parts[].path])[] | select(($is_shared | not) or (.[-2] == "groups" and is_absent)))
+  )
+  | ["/Channel", .[range(2; length; 2)]] | join("/");
+
 # An MSP without the differences that tools cause: the order of lists, and white space in PEM.
 def msp_content:
   def pem: @base64d | split("\n") | add // "" | split("\r") | add;

@@ -30,6 +30,10 @@ def is_added($record; $subject):
 # The name of the chaincode that a subject belongs to, or null.
 def chaincode_of: capture("^(value of )?chaincode (?<name>[^ ]+)").name // null;
 
+# The subject with the package ID that fabkube has approved for an org.
+def package_subject($name; $msp_id):
+  "value of chaincode \($name) package of \($msp_id)" | gsub("[^A-Za-z0-9 /.:_()-]"; "?");
+
 def is_history: startswith("version ");
 
 # The record that a new channel starts with.
