@@ -5,6 +5,7 @@
 #   identity of SUBJECT   if this is unchanged, a change of SUBJECT needs no update
 #   version V of NAME     this version of a chaincode has run
 #   retired keys of MSP   a number that grows with each revocation and each new CA
+#   format                digests of different formats cannot be compared
 #   unfinished            `fabkube apply` has begun a change
 #
 # Functions with the parameter $record take a channel of network.json as their input.

@@ -33,6 +33,8 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
   obstacle=$(with_record '$network.obstacle // (select($record.unfinished)
     | "an earlier change is unfinished: run `fabkube apply` with the newest files")')
   [[ -z $obstacle ]] || stop "$obstacle"
+  [[ $(with_record 'is_changed($record; "format")') == false ]] ||
+    refuse "another version of fabkube has written the record"
   if ! is_recorded; then
     of_apply=$(fetch_note "$(get channel.record_of_apply)")
     [[ $of_apply == null ]] || refuse "no record says that your files were carried out"

@@ -206,6 +206,20 @@ fn an_interrupted_apply_is_left_to_apply_with_jq() {
     job.stops(later, "is unfinished");
 }
 
+#[test]
+#[ignore = "needs jq"]
+fn a_record_in_another_format_is_left_to_apply_unless_it_has_newer_keys_with_jq() {
+    let job = Job::deployed();
+    let with_subject = |subject: &str| {
+        format!(
+            r#"fetch_record >$work/$channel.record
+            write_record '$record + {{"{subject}": [1]}}'; check_record"#
+        )
+    };
+    job.stops(&with_subject("format"), "the record: run `fabkube apply`");
+    job.stops(&with_subject("retired keys of Org1MSP"), "older than");
+}
+
 /// An edit passes only if jq computes the digest that Rust has computed for the earlier files.
 #[test]
 #[ignore = "needs jq"]
