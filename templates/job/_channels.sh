@@ -240,8 +240,9 @@ join_peer() {
     say "$channel: the peer at $1 has joined the channel"
   elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
     # The first bytes of a block contain its hash.
-    cmp --silent --bytes 36 "$block" "$work/$channel.first" ||
-      stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
+    cmp --silent --bytes 36 "$block" "$work/$channel.first" && return
+    [[ ! -e $files/$channel.block ]] || stop_for_other_block "the peer at $1"
+    stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
   else
     # A peer that joined from a snapshot has no genesis block.
     [[ $error == *"can't read the block"* ]] || fail "$error"

@@ -21,6 +21,7 @@ main() {
   await "the ConfigMaps did not get the right files" copy_files
   check_domain /etc/resolv.conf
   await "the volumes could not be listed" check_owner
+  correct_notes
   await "the records could not be read" exclusively for_each_channel check_record
   await "the manifests were not applied" has_manifests
   await "the StatefulSets could not be listed" check_sizes
@@ -38,7 +39,7 @@ main() {
 # before the steps that need each node.
 set_up() {
   for_each_channel if_recorded check_channel
-  for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_unmarked_volumes
+  for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_volumes unmarked
   await "the volumes were not marked" mark_volumes
   await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
   touch "$work/may-restart"

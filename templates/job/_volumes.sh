@@ -27,6 +27,16 @@ stop_for_other_network() {
   stop "$1 of another network (FK0920): to keep that network, deploy its files again; $start_again"
 }
 
+# Stops for a node whose ledger of `channel` has another genesis block. Usage: stop_for_other_block NODE
+stop_for_other_block() {
+  local file=$channel.block
+  # Only a system channel has a genesis block that the Job does not get.
+  [[ -e $files/$file ]] || file=genesis.block
+  stop "$1 has joined another channel with the same name, of another network (FK0920): to fetch the real \
+genesis block, delete $file and its entry under \`channels\` in fabkube.lock, run \`fabkube channel fetch 0 \
+--channel $channel -o channel-artifacts/$file\`, and deploy again; $start_again"
+}
+
 stop_for_other_volumes() {
   stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database"
 }
@@ -46,13 +56,55 @@ fetch_note() {
     with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
 }
 
-# Stops if a node of `org` has an unmarked volume with ledgers, unless one of them has the genesis block
-# of the files. A volume without a mark is new, or was restored from a snapshot.
-compare_unmarked_volumes() {
+# If marks or records have other genesis blocks than the files, asks the ledgers who is right. Then it
+# stops, or corrects the records and the marks.
+correct_notes() {
+  local doubtful patches
+  doubtful=$(with_claims 'first(doubtful_claims($claims)).metadata.name')
+  patches=$(await "the records could not be read" for_each_channel correction_of record true)
+  [[ -n $doubtful$patches ]] || return 0
+
+  # No node answers during a restore, for which `exclusively` stops.
+  await "the Lease was not free" exclusively true
+  TIMEOUT=$((TIMEOUT / 3)) for_each_org '.orgs | keys[]' \
+    await "the volumes may have another network (FK0920), and were not compared" compare_volumes all
+  if ! compgen -G "$work/*.confirmed" >/dev/null; then
+    [[ -z $doubtful ]] || stop_for_other_network "the volume $doubtful has the ledgers"
+    return 0
+  fi
+
+  # The records come first: they count only while a mark or the files have their blocks.
+  await "the records could not be written" exclusively for_each_channel correct_records
+  await "the volumes were not marked" mark_volumes
+  await "the volumes could not be listed" check_owner
+  say "the ledgers have the genesis blocks of your files: corrected the marks and records"
+}
+
+# Prints the patch for a record of `channel` that has other genesis blocks, or nothing.
+# Usage: correction_of record|record_of_apply IS_CONFIRMED
+correction_of() {
+  fetch_note "$(get "channel.$1")" | get "corrected_note(\$map[0]; channel; $2)" --slurpfile map /dev/stdin
+}
+
+# Corrects the genesis blocks in both records of `channel`. With a field manager of its own, a patch
+# leaves all other fields as they are.
+correct_records() {
+  local record patch is_confirmed=false
+  [[ ! -e $work/$channel.confirmed ]] || is_confirmed=true
+  for record in record record_of_apply; do
+    patch=$(correction_of "$record" "$is_confirmed")
+    [[ -z $patch ]] || api PATCH "$config_maps/$(get "channel.$record")?fieldManager=fabkube-blocks&force=true" \
+      --data @- <<<"$patch" >/dev/null
+  done
+}
+
+# Compares the ledgers of the nodes of `org` with the files. A volume without a mark is new, or was
+# copied or restored from a snapshot. Usage: compare_volumes all|unmarked
+compare_volumes() {
   local name address admin channels
-  with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
-    | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($claim | IN($marked[]) | not))
-    | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' |
+  with_claims 'matches($claims) as $marked
+    | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($which == "all" or ($marked[$claim] | not)))
+    | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' --arg which "$1" |
     while read -r name address admin; do
       case $admin in
         peer) channels=$(peer_at "$address" channel list | sed 1d) ;;
@@ -64,10 +116,11 @@ compare_unmarked_volumes() {
     done
 }
 
-# Stops unless the first of a node's ledgers that can be compared has the genesis block of the files.
+# Stops if one of a node's ledgers has another genesis block than the files, or if none can be compared.
+# Creates $work/CHANNEL.confirmed for those that match.
 # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
 compare_ledgers() {
-  local channel='' wanted index error block=$work/block.$BASHPID
+  local channel='' wanted index error is_compared=false block=$work/block.$BASHPID
   for channel in $4; do
     [[ -e $work/$channel.entry ]] || continue
     wanted=$(get 'channel.first_bytes // empty')
@@ -79,12 +132,13 @@ compare_ledgers() {
       [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
       continue
     fi
-    [[ $(head --bytes 36 "$block" | base64) != "$wanted" ]] || return 0
-    channel=''
-    stop_for_other_network "the volume data-$1-0 has the ledgers"
+    [[ $(head --bytes 36 "$block" | base64) == "$wanted" ]] || stop_for_other_block "$1"
+    touch "$work/$channel.confirmed"
+    is_compared=true
   done
   channel=''
-  refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
+  $is_compared ||
+    refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files, maybe of another network (FK0920)"
 }
 
 # Writes a node's genesis block of `channel` to a file.

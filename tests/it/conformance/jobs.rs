@@ -70,7 +70,8 @@ next_node() { :; }
 check_owner() { :; }
 check_sizes() { :; }
 restart_foreign_nodes() { :; }
-compare_unmarked_volumes() { :; }
+compare_volumes() { :; }
+correct_notes() { :; }
 mark_volumes() { :; }
 echo '{"items": []}' >"$work/claims"
 

@@ -197,6 +197,38 @@ impl Cluster {
         self.write_note_data(&desired.name, key, data).await
     }
 
+    /// Gives the genesis blocks of the files to the records and digests of their channels in a
+    /// namespace, if these have one of the `wrong_blocks`. All other content stays.
+    pub async fn correct_notes(
+        &self,
+        desired: &Desired,
+        namespace: &str,
+        wrong_blocks: &BTreeSet<String>,
+    ) -> Result<(), Error> {
+        if wrong_blocks.is_empty() {
+            return Ok(());
+        }
+
+        let noted_hashes = self.read_notes(namespace).await?.genesis_hashes;
+        let config_maps = resource_api("v1", "ConfigMap", namespace);
+        let patch =
+            Patch::Merge(json!({"data": {GENESIS_HASHES_FILE: joined_genesis_hashes(desired)}}));
+        for channel in &desired.channels {
+            for name in [
+                names::channel_record(&desired.name, &channel.name),
+                names::digests_config_map(&desired.name, &channel.name),
+            ] {
+                if let Some(hashes) = noted_hashes.get(&name)
+                    && hashes.split(' ').any(|hash| wrong_blocks.contains(hash))
+                {
+                    let request = config_maps.patch(&name, &PatchParams::default(), &patch);
+                    self.send::<IgnoredAny>(request).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Creates or replaces the ConfigMap `key`, with `content` as JSON under the data key `file`.
     pub(super) async fn write_note(
         &self,

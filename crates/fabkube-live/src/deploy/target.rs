@@ -152,9 +152,7 @@ impl DeployTarget {
     /// the files.
     pub(super) async fn observe_own_network(&self) -> Result<Observed, Error> {
         let observed = self.live.observe_for_plan(&self.deployment).await?;
-        let refusal = reconcile::other_network_problem(&self.input.desired, &observed)
-            .or_else(|| reconcile::other_genesis_problem(&self.input, &observed));
-        match refusal {
+        match reconcile::other_ledgers_problem(&self.input, &observed) {
             Some(refusal) => Err(refusal.into()),
             None => Ok(observed),
         }

@@ -6,6 +6,7 @@ use fabkube_generate::channel::Edit;
 use fabkube_generate::desired::{Digests, Key, Mark, ObjectKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// One change of the cluster or of the network.
@@ -64,7 +65,13 @@ pub enum Action {
     /// Writes the digests of a channel to the ConfigMap `key`.
     WriteDigests { key: Key, digests: Digests },
     /// Annotates a volume claim with the network that its ledgers belong to.
-    MarkVolume { claim: Key, mark: Mark },
+    MarkVolume {
+        claim: Key,
+        mark: Mark,
+        /// The genesis blocks of the old mark, if the ledgers have disproved them. Records with
+        /// these blocks are corrected too.
+        wrong_blocks: BTreeSet<String>,
+    },
     /// A step that is shown in a plan, but that the loop does not run: new keys, genesis blocks and
     /// images before the run, or a cure of `repair`.
     OutsideLoop,

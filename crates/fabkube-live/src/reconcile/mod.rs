@@ -23,5 +23,5 @@ pub(crate) use input::{AgentRun, CliRun};
 pub use input::{AgentTask, PlanInput};
 pub use observed::Observed;
 pub use plan::{Plan, plan};
-pub(crate) use plan::{other_genesis_problem, other_network_problem};
+pub(crate) use plan::{other_ledgers_problem, other_network_problem};
 pub use scope::{RunLimits, RunMode, RunScope};

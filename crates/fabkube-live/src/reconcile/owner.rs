@@ -1,9 +1,12 @@
 //! Finds out which network the ledgers in the volumes belong to. The marks of the volumes show
-//! that; the Secrets do not, because kubectl overwrites them with those of any project.
+//! that; the Secrets do not, because kubectl overwrites them with those of any project. Where a
+//! mark has our CAs but other genesis blocks, the ledger decides.
 
-use super::Observed;
-use fabkube_generate::desired::{Desired, DesiredNode, Key};
+use super::observed::ObservedLedger;
+use super::{Observed, PlanInput};
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
 use fabkube_model::advice::Advice;
+use fabkube_model::network::{CreatedBy, SYSTEM_BLOCK_FILE};
 use fabkube_model::{advice, command};
 use fabric_client::Error;
 
@@ -14,11 +17,24 @@ pub(super) enum VolumeOwner {
     ThisNetwork,
     /// At least one volume has the ledgers of another network.
     OtherNetwork(ForeignVolume),
+    /// All marks have the CAs of the files, but at least one has only other genesis blocks. Either
+    /// the files or the mark can be wrong.
+    OtherBlocks(ForeignVolume),
     /// The volumes are new, or from an earlier fabkube, or cannot be listed.
     Unknown,
 }
 
-/// The first volume with the ledgers of another network.
+/// What the ledgers say about marks that have our CAs, but other genesis blocks.
+pub(super) enum LedgerVerdict<'a> {
+    /// There is no such mark, or a ledger has a genesis block of the files.
+    ThisNetwork,
+    /// A volume has only other channels, or none has a ledger that could outweigh its mark.
+    OtherNetwork,
+    /// These nodes have not shown their genesis blocks yet.
+    Pending(Vec<&'a DesiredNode>),
+}
+
+/// The first volume with the mark of another network.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct ForeignVolume {
     pub claim: Key,
@@ -43,6 +59,35 @@ impl ForeignVolume {
              organization; to give up its ledgers instead, see `fabkube explain teardown`"
         )
     }
+
+    /// The help for [`VolumeOwner::OtherBlocks`], from a command that reads no genesis block.
+    pub(super) fn other_blocks_help(&self, desired: &Desired) -> Advice {
+        let Some(channel) = desired.channels.first() else {
+            return self.help();
+        };
+        advice!(
+            "{}; if you have that block, or the nodes are stopped, only run {}, which compares the \
+             ledgers with your files; otherwise, {}",
+            fetch_genesis_help(channel),
+            command::apply(),
+            self.help()
+        )
+    }
+}
+
+/// How to replace a wrong genesis block in the project by that of the running channel.
+pub(super) fn fetch_genesis_help(channel: &DesiredChannel) -> Advice {
+    let name = &channel.name;
+    let file = match channel.created_by {
+        CreatedBy::SystemBlock => SYSTEM_BLOCK_FILE.to_owned(),
+        CreatedBy::Block | CreatedBy::Transaction => format!("{name}.block"),
+    };
+    let fetch = format!("channel fetch 0 --channel {name} -o channel-artifacts/{file}");
+    advice!(
+        "to fetch the real genesis block, delete `{file}` and its entry under `channels` in \
+         `fabkube.lock`, and in the folder of the lock file, run {}",
+        command::on_cluster(fetch).without_option("-C")
+    )
 }
 
 /// The help for a cluster that has another network: keep that network, or delete its ledgers.
@@ -105,21 +150,28 @@ impl Observed {
                 if desired_mark.matches(mark) {
                     matching_nodes.push(&node.key);
                 } else {
-                    foreign_marks.push((&node.key, mark));
+                    foreign_marks.push((node, mark));
                 }
             }
         }
 
+        // Other CAs come first, because no ledger outweighs them.
+        foreign_marks.sort_by_key(|(node, _)| self.is_marked_with_other_blocks(desired, node));
         if let Some(&(node, mark)) = foreign_marks.first() {
             // The Job of a new namespace marks its volumes without seeing those of the others.
             let shares_genesis_block = !mark.blocks.is_disjoint(&desired.genesis_fingerprints);
             let is_stray = matching_nodes.iter().any(|matching_node| {
-                shares_genesis_block || matching_node.namespace == node.namespace
+                shares_genesis_block || matching_node.namespace == node.key.namespace
             });
-            return VolumeOwner::OtherNetwork(ForeignVolume {
-                claim: node.claim("data"),
-                stray_node: is_stray.then(|| node.clone()),
-            });
+            let volume = ForeignVolume {
+                claim: node.key.claim("data"),
+                stray_node: is_stray.then(|| node.key.clone()),
+            };
+            return if self.is_marked_with_other_blocks(desired, node) {
+                VolumeOwner::OtherBlocks(volume)
+            } else {
+                VolumeOwner::OtherNetwork(volume)
+            };
         }
         if !matching_nodes.is_empty() {
             return VolumeOwner::ThisNetwork;
@@ -138,6 +190,77 @@ impl Observed {
             }
         }
         VolumeOwner::Unknown
+    }
+
+    /// Whether the mark of a node's volume has a CA of the files, but none of their genesis blocks.
+    fn is_marked_with_other_blocks(&self, desired: &Desired, node: &DesiredNode) -> bool {
+        self.inventory
+            .claims
+            .get(&node.key.claim("data"))
+            .and_then(|claim| claim.mark.as_ref())
+            .zip(desired.volume_mark(node))
+            .is_some_and(|(mark, desired_mark)| {
+                mark.blocks.is_disjoint(&desired_mark.blocks)
+                    && !mark.authorities.is_disjoint(&desired_mark.authorities)
+            })
+    }
+
+    /// A node's ledgers that begin with a genesis block of the files.
+    pub(super) fn matching_ledgers<'a>(
+        &'a self,
+        input: &'a PlanInput,
+        node: &'a DesiredNode,
+    ) -> impl Iterator<Item = &'a ObservedLedger> {
+        input
+            .channels
+            .genesis
+            .iter()
+            .filter_map(move |(channel, genesis)| {
+                self.ledger(node, channel)
+                    .filter(|ledger| ledger.genesis_data_hash.as_ref() == Some(&genesis.data_hash))
+            })
+    }
+
+    /// Judges the marks that have other genesis blocks by the ledgers. It assumes that no node has
+    /// shown another genesis block for a channel of the files.
+    pub(super) fn ledger_verdict<'a>(&self, input: &'a PlanInput) -> LedgerVerdict<'a> {
+        let desired = &input.desired;
+        let mut doubtful_nodes: Vec<_> = desired
+            .nodes
+            .iter()
+            .filter(|node| self.is_marked_with_other_blocks(desired, node))
+            .collect();
+
+        let has_only_other_channels = doubtful_nodes
+            .iter()
+            .filter_map(|node| self.ledgers(node))
+            .any(|ledgers| {
+                !ledgers.is_empty() && ledgers.keys().all(|name| desired.channel(name).is_none())
+            });
+        if has_only_other_channels {
+            return LedgerVerdict::OtherNetwork;
+        }
+
+        // A node on a new volume has its genesis block from the files, so that block alone says
+        // nothing about the other volumes.
+        let is_witness = |node: &DesiredNode| {
+            self.matching_ledgers(input, node)
+                .any(|ledger| ledger.height > 1 || self.is_marked_with_other_blocks(desired, node))
+        };
+        if doubtful_nodes.is_empty() || desired.nodes.iter().any(is_witness) {
+            return LedgerVerdict::ThisNetwork;
+        }
+
+        let is_comparable = |channel: &String| input.channels.genesis.contains_key(channel);
+        doubtful_nodes.retain(|node| {
+            self.ledgers(node)
+                .is_none_or(|ledgers| ledgers.keys().any(is_comparable))
+        });
+        if doubtful_nodes.is_empty() {
+            LedgerVerdict::OtherNetwork
+        } else {
+            LedgerVerdict::Pending(doubtful_nodes)
+        }
     }
 
     /// Whether a node of this network has started with the Secrets of another one. If its org has

@@ -374,7 +374,7 @@ fn a_volume_without_a_mark_is_compared_with_jq() {
     let compare = |block: &str| {
         format!(
             "peer_at() {{ [[ $3 == list ]] && printf 'Channels:\\nmychannel\\n' || cp {block} $5; }}
-            org=org1 channel=; compare_unmarked_volumes"
+            org=org1 channel=; compare_volumes unmarked"
         )
     };
     job.run(&compare("files/mychannel.block")).ok();

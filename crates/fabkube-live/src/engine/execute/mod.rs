@@ -91,7 +91,15 @@ impl Executor<'_> {
                     .write_digests(&self.live.desired, key, digests)
                     .await?;
             }
-            Action::MarkVolume { claim, mark } => {
+            Action::MarkVolume {
+                claim,
+                mark,
+                wrong_blocks,
+            } => {
+                // The notes come first: they count only while a mark or the files have their blocks.
+                cluster
+                    .correct_notes(&self.live.desired, &claim.namespace, wrong_blocks)
+                    .await?;
                 cluster
                     .mark_claim(&self.live.desired.name, claim, mark)
                     .await?;

@@ -2,7 +2,7 @@
 
 use super::planner::Planner;
 use crate::reconcile::observed::ObjectState;
-use crate::reconcile::owner::{VolumeOwner, other_network_help};
+use crate::reconcile::owner::{LedgerVerdict, VolumeOwner, fetch_genesis_help, other_network_help};
 use crate::reconcile::{Observed, PlanInput};
 use fabkube_generate::desired::{Desired, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
@@ -11,13 +11,37 @@ use fabkube_model::{advice, command};
 use fabric_client::Error;
 use std::collections::BTreeSet;
 
+/// The problem to report if the cluster has another network, or a node has another channel with the
+/// same name; otherwise `None`. The ledgers outweigh the genesis blocks in the marks.
+pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
+    let desired = &input.desired;
+    let VolumeOwner::OtherBlocks(volume) = observed.volume_owner(desired) else {
+        return other_network_problem(desired, observed)
+            .or_else(|| other_genesis_problem(input, observed));
+    };
+
+    other_genesis_problem(input, observed).or_else(|| match observed.ledger_verdict(input) {
+        LedgerVerdict::OtherNetwork => {
+            Some(Problem::new(Code::OtherNetwork, volume.message()).help(volume.help()))
+        }
+        LedgerVerdict::ThisNetwork | LedgerVerdict::Pending(_) => {
+            let reason = foreign_object_evidence(desired, observed)?;
+            Some(Problem::new(Code::OtherNetwork, reason).help(other_network_help()))
+        }
+    })
+}
+
 /// The problem to report if the cluster has another project's network; otherwise `None`. If nodes
-/// were asked for their genesis blocks, `other_genesis_problem` can find more.
+/// were asked for their genesis blocks, use `other_ledgers_problem`.
 pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<Problem> {
     let key_evidence = match observed.volume_owner(desired) {
         VolumeOwner::OtherNetwork(volume) => {
             let problem = Problem::new(Code::OtherNetwork, volume.message());
             return Some(problem.help(volume.help()));
+        }
+        VolumeOwner::OtherBlocks(volume) => {
+            let problem = Problem::new(Code::OtherNetwork, volume.message());
+            return Some(problem.help(volume.other_blocks_help(desired)));
         }
         VolumeOwner::ThisNetwork => None,
         VolumeOwner::Unknown => foreign_key_evidence(desired, observed),
@@ -110,7 +134,7 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
 
 /// The problem to report if a node has a channel whose genesis block differs from the one in the
 /// files; otherwise `None`.
-pub(crate) fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
+fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
     input.desired.channels.iter().find_map(|channel| {
         let expected_hash = &input.channels.genesis.get(&channel.name)?.data_hash;
         let differing_node = input.desired.nodes_of(channel).find(|differing_node| {
@@ -127,12 +151,9 @@ pub(crate) fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> O
             differing_node.key
         );
         Some(Problem::new(Code::OtherNetwork, message).help(advice!(
-            "restore `channel-artifacts` and `fabkube.lock` from git; or delete `{name}.block` \
-             and its entry in `fabkube.lock`, and in the folder of that file, run {}; to delete \
-             all ledgers and start again, run {}",
-            command::on_cluster(format!(
-                "channel fetch 0 --channel {name} -o channel-artifacts/{name}.block"
-            )).without_option("-C"),
+            "{}; or restore `channel-artifacts` and `fabkube.lock` from git; to delete all ledgers \
+             and start again, run {}",
+            fetch_genesis_help(channel),
             command::on_cluster("destroy --delete-volumes")
         )))
     })

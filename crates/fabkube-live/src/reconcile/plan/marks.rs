@@ -2,7 +2,8 @@
 
 use super::draft::Plan;
 use super::planner::Planner;
-use crate::reconcile::action::{Action, Effect, Step, Wait};
+use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
+use crate::reconcile::owner::LedgerVerdict;
 use fabkube_generate::desired::DesiredNode;
 use std::collections::BTreeSet;
 
@@ -12,14 +13,12 @@ impl Planner<'_> {
         // A volume that was restored from a snapshot has ledgers but no mark, and may be of another
         // network. If a node had shown another genesis block, the plan would have been refused. A
         // node that lacks the genesis block is compared with the others by a later one.
-        let has_seen_genesis_block = self
-            .observed
-            .nodes
-            .values()
-            .filter_map(|node| node.ledgers.as_ref().ok())
-            .flat_map(|ledgers| ledgers.values())
-            .filter_map(|ledger| ledger.as_ref().ok())
-            .any(|ledger| ledger.genesis_data_hash.is_some());
+        let has_seen_genesis_block = self.desired.nodes.iter().any(|node| {
+            self.observed
+                .matching_ledgers(self.input, node)
+                .next()
+                .is_some()
+        });
 
         let mut nodes_to_mark = BTreeSet::new();
         for node in self.managed_nodes() {
@@ -31,13 +30,24 @@ impl Planner<'_> {
                 continue;
             };
             let old_mark = observed_claim.mark.as_ref();
-            let mark = desired_mark.merged_with(old_mark);
+            let has_matching_mark = old_mark.is_some_and(|mark| mark.matches(&desired_mark));
+            let wrong_blocks = match old_mark {
+                Some(old_mark) if !has_matching_mark => old_mark.blocks.clone(),
+                _ => BTreeSet::new(),
+            };
+            let mut mark = desired_mark.merged_with(old_mark);
+            mark.blocks.retain(|block| !wrong_blocks.contains(block));
+
             let has_verified_blocks = has_seen_genesis_block && self.has_shown_blocks(node);
             let belongs_to_network =
-                old_mark.is_some() || has_verified_blocks || self.observed.has_no_ledgers(node);
+                has_matching_mark || has_verified_blocks || self.observed.has_no_ledgers(node);
             if belongs_to_network && old_mark != Some(&mark) {
                 nodes_to_mark.insert(&node.key);
-                let action = Action::MarkVolume { claim, mark };
+                let action = Action::MarkVolume {
+                    claim,
+                    mark,
+                    wrong_blocks,
+                };
                 plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
             }
         }
@@ -46,6 +56,31 @@ impl Planner<'_> {
             if matches!(&step.action, Action::Join { node, .. } if nodes_to_mark.contains(node)) {
                 step.wait.get_or_insert(Wait::EarlierSteps);
             }
+        }
+        plan
+    }
+
+    /// Keeps only the steps that start nodes, as long as the marks have other genesis blocks and no
+    /// ledger has shown whether they are right. Only a running node can show that.
+    pub(super) fn restrict_until_ledgers_are_compared(&self, mut plan: Plan) -> Plan {
+        let LedgerVerdict::Pending(nodes) = self.observed.ledger_verdict(self.input) else {
+            return plan;
+        };
+
+        let needs_start = nodes.iter().any(|node| self.pod(node).is_none());
+        plan.steps.retain(|step| {
+            needs_start
+                && matches!(
+                    step.action.kind(),
+                    ActionKind::Object | ActionKind::Volume | ActionKind::Start
+                )
+        });
+        for node in nodes {
+            plan.add(Step::waiting(
+                &node.key,
+                "its volume may have another network (FK0920), so it must first show its genesis \
+                 block",
+            ));
         }
         plan
     }

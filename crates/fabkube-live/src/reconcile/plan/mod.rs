@@ -37,7 +37,7 @@ mod signatures;
 pub(super) mod tests;
 
 pub use draft::Plan;
-pub(crate) use guards::other_genesis_problem;
+pub(crate) use guards::other_ledgers_problem;
 pub use guards::other_network_problem;
 
 use super::damage::Damage;
@@ -49,8 +49,7 @@ use restarts::RestartReasons;
 /// Plans the next steps. Takes time in proportion to the number of nodes times channels.
 pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     let refusal = older::outdated_files_problem(input, &observed.inventory)
-        .or_else(|| other_network_problem(&input.desired, observed))
-        .or_else(|| other_genesis_problem(input, observed))
+        .or_else(|| other_ledgers_problem(input, observed))
         .or_else(|| agents::bundle_mismatch_problem(input.scope(), observed));
     if let Some(refusal) = refusal {
         return Plan::refused([refusal]);
@@ -97,6 +96,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     }
     plan = planner.with_volume_marks(plan);
     plan = planner.with_digest_steps(plan);
+    plan = planner.restrict_until_ledgers_are_compared(plan);
     for view in &views {
         let problems = control::foreign_right_problems(&input.desired, observed, view.name());
         plan.foreign_rights.extend(problems);

@@ -127,6 +127,17 @@ impl<'a> Diagnosis<'a> {
                 "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
                  values.yaml, and apply the manifests again",
             ),
+            // The Job has read a ledger, which outweighs the marks.
+            JobState::Failed(reason) if reason.contains("fabkube channel fetch 0") => {
+                let message = "a ledger has another genesis block than the Job's manifests";
+                let help = advice!(
+                    "if your files lack the real genesis block, fetch it as {} shows; then apply \
+                     your manifests again, or run {}",
+                    command::fabkube("explain FK0920"),
+                    command::apply()
+                );
+                Cause::JobFailed.finding(message, help)
+            }
             // The Job's advice to delete the volumes is meant for the other project.
             JobState::Failed(reason)
                 if reason.contains(&Code::OtherNetwork.to_string())

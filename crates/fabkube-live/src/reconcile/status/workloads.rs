@@ -1,8 +1,8 @@
 //! Problems that Kubernetes shows: other networks, and missing or outdated workloads.
 
 use super::{Cause, Diagnosis, Finding};
-use crate::reconcile::observed::PodState;
-use crate::reconcile::owner::{VolumeOwner, other_network_help};
+use crate::reconcile::observed::{JobState, PodState};
+use crate::reconcile::owner::{ForeignVolume, VolumeOwner, other_network_help};
 use fabkube_generate::desired;
 use fabkube_model::advice::Advice;
 use fabkube_model::{advice, command};
@@ -40,6 +40,10 @@ impl Diagnosis<'_> {
                 self.report(&volume.claim.namespace, finding);
                 return false;
             }
+            VolumeOwner::OtherBlocks(volume) => {
+                self.report_other_blocks(&volume);
+                return false;
+            }
             VolumeOwner::ThisNetwork => self.check_overwritten_keys(),
             VolumeOwner::Unknown => {
                 if let Some(namespace) = self.namespace_with_foreign_keys() {
@@ -66,6 +70,31 @@ impl Diagnosis<'_> {
             }
         }
         false
+    }
+
+    /// Reports a mark with other genesis blocks, and the pods that keep the ledgers from being
+    /// compared with the files.
+    fn report_other_blocks(&mut self, volume: &ForeignVolume) {
+        let desired = self.desired;
+        let observed = self.observed;
+        let namespace = &volume.claim.namespace;
+        let finding = match observed.activity.jobs.get(namespace).map(|job| &job.state) {
+            Some(JobState::Running(_)) => Cause::JobUnfinished.finding(
+                "the Job is checking whether the volumes have the ledgers of another network",
+                advice!("wait, or see {}", command::logs("job")),
+            ),
+            _ => Cause::OtherNetwork.finding(volume.message(), volume.other_blocks_help(desired)),
+        };
+        self.report(namespace, finding);
+
+        for node in &desired.nodes {
+            if let Some(pod) = observed.pod(node)
+                && !pod.is_running
+                && let Some(finding) = self.pod_finding(&node.key, pod)
+            {
+                self.report(&node.key, finding);
+            }
+        }
     }
 
     /// A namespace whose Secrets or TLS certificates are from other CAs. This evidence is used only

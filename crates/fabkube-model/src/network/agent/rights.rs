@@ -214,9 +214,10 @@ fn script_rules(network: &Network) -> Vec<RoleRule> {
     rules.extend(lease_rules());
     rules.extend([
         RoleRule::core("persistentvolumeclaims", "list"),
-        RoleRule::core("configmaps", "get").restricted_to(
-            names_per_channel(network, names::channel_record).chain(read_only_names),
-        ),
+        RoleRule::core("configmaps", "get").restricted_to(read_only_names),
+        // In the records of `apply`, the scripts only correct the genesis blocks.
+        RoleRule::core("configmaps", "get patch")
+            .restricted_to(names_per_channel(network, names::channel_record)),
         RoleRule::core("configmaps", "get create patch")
             .restricted_to(names_per_channel(network, names::digests_config_map)),
     ]);

@@ -39,6 +39,7 @@ fn worst_finding(case: &Case) -> Finding {
 fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
     let [mut blocks, mut names, mut keys] = [marked(), marked(), marked()];
     blocks.input.desired.genesis_fingerprints = ["new".into()].into();
+    blocks.ledger("o0").genesis_data_hash = Some(vec![1]);
     names.input.desired.genesis_fingerprints = ["new".into()].into();
     for node in &mut names.input.desired.nodes {
         node.key.name += "x";
@@ -106,4 +107,76 @@ fn the_owner_restarts_nodes_with_foreign_keys_without_a_quorum() {
     }
     assert_eq!(worst_finding(&case).cause, Cause::OtherSecrets);
     assert_eq!(case.ready(), ["restart: o0", "restart: o1"]);
+}
+
+/// A network whose marks have the block `one`, while the files have `real`.
+fn wrongly_marked() -> Case {
+    let mut case = marked();
+    case.input.desired.genesis_fingerprints = ["real".into()].into();
+    case
+}
+
+#[test]
+fn a_ledger_corrects_the_blocks_of_its_mark_but_not_the_cas() {
+    let mut case = wrongly_marked();
+    case.ledger("o0").genesis_data_hash = Some(Vec::new());
+    let desired = &case.input.desired;
+    let correction = Action::MarkVolume {
+        claim: key("o0").claim("data"),
+        mark: desired.volume_mark(&desired.nodes[0]).unwrap(),
+        wrong_blocks: ["one".into()].into(),
+    };
+    assert_eq!(case.ready(), ["mark volume: o0"]);
+    assert!(
+        case.plan()
+            .steps
+            .iter()
+            .any(|step| step.action == correction)
+    );
+
+    case.input.desired.orgs[1].authorities = ["new".into()].into();
+    assert_eq!(case.refusals(), [Code::OtherNetwork]);
+}
+
+#[test]
+fn only_stopped_nodes_start_before_a_ledger_is_compared() {
+    let mut case = wrongly_marked();
+    case.observed.inventory.objects.clear();
+    assert!(case.refusals().is_empty() && case.ready().is_empty());
+
+    case.observed.nodes.clear();
+    case.observed.channels.clear();
+    case.observed.workloads.clear();
+    let plan = case.plan();
+    assert!(plan.refusals.is_empty() && plan.ready_steps().count() > 0);
+    assert!(
+        plan.ready_steps()
+            .all(|step| matches!(step.action, Action::Apply(_)))
+    );
+}
+
+#[test]
+fn empty_volumes_and_other_channels_correct_no_mark() {
+    let [mut empty, mut renamed] = [wrongly_marked(), wrongly_marked()];
+    for node in empty.observed.nodes.values_mut() {
+        node.ledgers.as_mut().unwrap().clear();
+    }
+    renamed.ledger("o0").genesis_data_hash = Some(Vec::new());
+    let ledger = renamed.ledger("a0").clone();
+    renamed.observed.nodes.get_mut(&key("a0")).unwrap().ledgers =
+        Ok([("other".to_owned(), Ok(ledger))].into());
+
+    for mut case in [empty, renamed] {
+        assert_eq!(case.refusals(), [Code::OtherNetwork]);
+    }
+}
+
+#[test]
+fn a_new_volume_does_not_speak_for_the_others() {
+    let mut case = wrongly_marked();
+    let claim = key("o0").claim("data");
+    case.observed.inventory.claims.get_mut(&claim).unwrap().mark = None;
+    case.ledger("o0").genesis_data_hash = Some(Vec::new());
+    case.ledger("o0").height = 1;
+    assert!(case.ready().is_empty());
 }
