@@ -1,6 +1,8 @@
 # Runs an orderer.
 # Arguments: DATA_FOLDER [remove-old-logs]
 data=$1
+. ./_ledgers.sh
+check_block_folder "$data" "$data/chains"
 
 # Deletes the Raft logs and snapshots of channels that the orderer has left. Fabric keeps them, and
 # would use them for a new channel with the same name.

@@ -60,8 +60,10 @@ fn a_users_script_is_inserted_without_comments_and_without_jinja() {
 
 /// Runs a script in a folder after `stubs`, which replace programs, and returns its output.
 fn run(folder: &Project, stubs: &str, name: &str, arguments: &[&str]) -> String {
-    // `exec` cannot call a function.
-    let script = format!("{stubs}\n{}", text(name).replace("\nexec ", "\n"));
+    let script = format!("{stubs}\n{}", text(name))
+        .replace(". ./_ledgers.sh", &text("_ledgers.sh"))
+        // `exec` cannot call a function.
+        .replace("\nexec peer", "\npeer");
     let output = Command::new("sh")
         .args(["-c", &script, "sh"])
         .args(arguments)
@@ -102,6 +104,37 @@ fn a_peer_rebuilds_and_leaves_channels_only_when_it_must() {
     volume.write("unjoin/trade", "");
     assert_eq!(start("couchdb unjoin"), "unjoin -c trade\nstart\n");
     assert_eq!(start("couchdb unjoin"), "start\n");
+}
+
+#[test]
+fn a_node_does_not_start_empty_beside_block_files() {
+    let stubs = "export TMPDIR=.; trap 'exit 0' EXIT; peer() { echo runs; }; orderer() { peer; }";
+    for (script, folder) in [
+        ("peer/_start.sh", "ledgersData/chains/chains"),
+        ("orderer/_start.sh", "chains"),
+    ] {
+        let volume = Project::empty();
+        let start_with_blocks_in = |parent: &str| {
+            volume.write(&format!("{parent}{folder}/trade/blockfile_000000"), "");
+            run(
+                &volume,
+                stubs,
+                script,
+                &[".", "rebuild", "unjoin", "leveldb"],
+            )
+        };
+
+        assert_eq!(start_with_blocks_in(".discarded/"), "runs\n");
+        assert_eq!(start_with_blocks_in("lost+found/"), "runs\n");
+        assert_eq!(
+            start_with_blocks_in("production/"),
+            format!(
+                "the volume has block files in ./production/{folder}/trade, but this node reads \
+                 them from ./{folder}/CHANNEL\n"
+            )
+        );
+        assert_eq!(start_with_blocks_in(""), "runs\n");
+    }
 }
 
 /// Whether the startup probe succeeds. `newest` is the orderer's last block, or empty if it is down.

@@ -51,12 +51,34 @@ pub(super) fn script_lookup(
     let scripts: BTreeMap<String, Value> = templates
         .iter()
         .filter(|file| file.is_script())
-        .map(|file| (file.name.clone(), without_comments(&file.text).into()))
+        .map(|file| {
+            let text = with_sourced_scripts(&file.text, templates);
+            (file.name.clone(), without_comments(&text).into())
+        })
         .collect();
     move |name| match scripts.get(name) {
         Some(script) => Ok(script.clone()),
         None => Err(invalid_operation(format!("unknown script `{name}`"))),
     }
+}
+
+/// Replaces each line `. ./NAME` that names another script by its text. A pod verifies only one
+/// file, so that file must have all the code.
+fn with_sourced_scripts(script: &str, templates: &Templates) -> String {
+    let mut text = String::new();
+    for line in script.lines() {
+        let sourced = line.strip_prefix(". ./").and_then(|name| {
+            templates
+                .iter()
+                .find(|file| file.is_script() && file.name == name)
+        });
+        match sourced {
+            Some(file) => text.push_str(&file.text),
+            None => text.push_str(line),
+        }
+        text.push('\n');
+    }
+    text
 }
 
 /// Removes the comment lines of a script. Otherwise, every node would repeat them, and restart when

@@ -100,6 +100,7 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
     if let Some(pod) = observed.pod(node)
         && let PodState::Crashing { container, .. } = &pod.state
         && container == node.role.as_str()
+        && !pod.has_misplaced_ledgers()
     {
         // Without a panic, the details are any last lines.
         let last_line = pod.details.last()?;

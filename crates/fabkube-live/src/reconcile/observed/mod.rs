@@ -347,6 +347,12 @@ pub struct ObservedPod {
 }
 
 impl ObservedPod {
+    /// Whether `templates/_ledgers.sh` has found the node's ledgers in another folder. They are not
+    /// damaged, and a repair would discard them.
+    pub fn has_misplaced_ledgers(&self) -> bool {
+        self.mentions(&["the volume has block files in "])
+    }
+
     /// Whether the pod's [`Self::details`] contain one of these phrases.
     pub fn mentions(&self, phrases: &[&str]) -> bool {
         let details = self.details.concat();

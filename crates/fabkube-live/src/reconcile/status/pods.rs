@@ -113,6 +113,9 @@ impl Diagnosis<'_> {
             PodState::Crashing { container, .. } if pod.mentions(FULL_DISK_PHRASES) => {
                 return Some(Self::full_volume_finding(container).with_details(&pod.details));
             }
+            PodState::Crashing { .. } if pod.has_misplaced_ledgers() => {
+                return Some(Self::misplaced_ledgers_finding().with_details(&pod.details));
+            }
             PodState::Crashing { container, .. }
                 if !self.is_chaincode_server(key) && lacks_volume_permission(pod) =>
             {
@@ -181,6 +184,14 @@ impl Diagnosis<'_> {
             help += advice!("; if its data is damaged, run {}", repair);
         }
         help
+    }
+
+    fn misplaced_ledgers_finding() -> Finding {
+        Cause::Crashing.finding(
+            "the node does not start, because its ledgers are in another folder of its volume",
+            "move all its data, as \"Ledgers in another folder\" in `fabkube explain troubleshoot` \
+             shows",
+        )
     }
 
     fn full_volume_finding(container: &str) -> Finding {

@@ -102,3 +102,20 @@ fn a_chaincode_on_another_port_is_recognized() {
     let help = finding.help.without_options();
     assert!(help.contains("CHAINCODE_SERVER_ADDRESS"), "{help}");
 }
+
+#[test]
+fn ledgers_in_another_folder_need_a_move_and_no_repair() {
+    let mut case = healthy();
+    case.observed.nodes.remove(&key("a"));
+    let line = "the volume has block files in /a/b, but this node reads them from /b";
+    let pod = case.pod("a");
+    pod.state = PodState::Crashing {
+        container: "peer".into(),
+        exit_code: 1,
+    };
+    pod.details = vec![line.into()];
+
+    let status = case.expect("Unhealthy; Crashing a");
+    assert_eq!(status.problems[0].details, [line]);
+    assert!(!status.problems[0].help.without_options().contains("repair"));
+}
