@@ -5,6 +5,7 @@ use crate::command::shell_quoted_path;
 use crate::diag::{Code, Place, Problem, Problems, Stop};
 use crate::fs::{self, Dir, UserPath};
 use crate::project::{ENVIRONMENTS, Project};
+use crate::yaml::{self, YamlNode};
 use std::path::{Component, Path, PathBuf};
 
 /// The maximum depth of subfolders to search.
@@ -186,18 +187,42 @@ fn search_crypto_config_files(project: &Project) -> Vec<PathBuf> {
     })
 }
 
-/// The values of all lines with `key:` in a file, at any level, found without parsing YAML.
-/// Problems with the file are reported when it is loaded.
+/// The values of `key` in a file, at any level. Problems with the file are reported when it is
+/// loaded.
 fn scan_yaml_for_key(file: &UserPath, key: &str) -> Vec<String> {
     let bytes = fs::named::read(file).ok().flatten().unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
-    text.lines()
-        .filter_map(|line| {
-            let (before, value) = line.split_once(&format!("{key}:"))?;
-            let value = value.split(" #").next()?.trim().trim_matches(['"', '\'']);
-            (!before.contains('#')).then(|| value.to_owned())
-        })
-        .collect()
+    values_in_text(&String::from_utf8_lossy(&bytes), key)
+}
+
+fn values_in_text(text: &str, key: &str) -> Vec<String> {
+    let parse = |text: &str| yaml::parse(Path::new(""), text, &mut Problems::new());
+    match parse(text) {
+        Some(root) => values_below(&root, key),
+        // A mistake elsewhere in the file must not hide the keys, or new ones would be generated.
+        None => text
+            .lines()
+            .filter_map(parse)
+            .flat_map(|line| values_below(&line, key))
+            .collect(),
+    }
+}
+
+fn values_below(node: &YamlNode, key: &str) -> Vec<String> {
+    let mut values = Vec::new();
+    for (name, value) in node.entries() {
+        // configtxgen ignores the case of keys.
+        if name
+            .text()
+            .is_some_and(|name| name.eq_ignore_ascii_case(key))
+        {
+            values.extend(value.text().map(str::to_owned));
+        }
+        values.extend(values_below(value, key));
+    }
+    for item in node.items() {
+        values.extend(values_below(item, key));
+    }
+    values
 }
 
 /// The path with `.` and `..` resolved as text, without following links. A leading `..` stays.
@@ -327,4 +352,21 @@ fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) 
         dir_paths = subdir_paths;
     }
     Vec::new()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::values_in_text;
+
+    #[test]
+    fn a_key_is_found_in_each_style_of_yaml() {
+        for text in [
+            "Orgs: [{Name: A, Domain: a.com, Users: {Count: 1}}]",
+            r#"{"Orgs": [{"Domain": "a.com"}]}"#,
+            "Name: &name a.com\nDomain:\n  *name",
+            "Orgs:\n  - Domain: a.com # Domain: b.com\nInvalid: [",
+        ] {
+            assert_eq!(values_in_text(text, "Domain"), ["a.com"], "{text}");
+        }
+    }
 }
