@@ -80,6 +80,10 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::NewTrust, "needs two projects"),
     (Code::PartnerShutOut, "needs two projects"),
     (Code::CompanyCanHaltBft, "needs a BFT network"),
+    (
+        Code::BlockForExistingKeys,
+        "comes with a new block: tests/it/channel/artifacts.rs",
+    ),
     (Code::OtherNetwork, "needs a running network"),
     (Code::ImmutableVolume, "needs a running network"),
     (Code::ObjectRejected, "needs a cluster"),

@@ -227,3 +227,21 @@ fn peers_do_not_join_a_channel_because_their_org_is_listed_under_orderer() {
     assert_eq!(members("system"), ["OrdererMSP"]);
     assert_eq!(members("mychannel"), ["OrdererMSP", "Org1MSP"]);
 }
+
+#[test]
+fn only_a_block_for_keys_from_elsewhere_comes_with_a_note() {
+    let project = Project::sample_with_stores();
+    project.remove("channel-artifacts");
+    project.remove("fabkube.lock");
+    let genesis = || project.run(&["channel", "genesis"]).ok().stderr;
+    assert_contains!(
+        genesis(),
+        "peer channel fetch 0 channel-artifacts/mychannel.block"
+    );
+
+    for path in ["channel-artifacts", "crypto-config", "fabkube.lock"] {
+        project.remove(path);
+    }
+    project.ok("crypto generate");
+    assert_lacks!(genesis(), "FK1096");
+}

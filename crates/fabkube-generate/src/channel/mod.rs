@@ -37,7 +37,9 @@ pub(crate) use encode::organization::org_group_json;
 pub(crate) use encode::preflight::preflight;
 pub use inspect::inspection::Inspection;
 pub(crate) use inspect::summary::format_policy as policy_in_json;
-pub(crate) use stored::artifacts::{Artifacts, ChannelBlock, ensure_genesis_blocks, stored_blocks};
+pub(crate) use stored::artifacts::{
+    Artifacts, ChannelBlock, ensure_genesis_blocks, second_block_note, stored_blocks,
+};
 pub use stored::followed::ImportedOrderer;
 pub(crate) use stored::followed::{
     followed_channel_problem, imported_orderers, newest_block_file, stored_newest_block,

@@ -385,6 +385,7 @@ codes! {
     FK1090 Error StaleSecret
     FK1091 Error RestoreNeedsSecret
     FK1095 Warning AmbiguousRange
+    FK1096 Note BlockForExistingKeys
     FK1098 Warning EndorsersOutsideCollection
     FK1099 Note RemovalNeedsApply
     FK1100 Error ForeignRights

@@ -207,6 +207,24 @@ fn may_be_running_problem(channel: &Channel, system_channel: &str, store: &Store
         )))
 }
 
+/// The note for a channel that gets a new genesis block, although its keys come from elsewhere.
+pub(crate) fn second_block_note(channel: &Channel, store: &Store) -> Problem {
+    let name = &channel.name;
+    let path = store.path(Path::new(&channel.artifact_file()));
+    let message = format!(
+        "`{name}` gets a new genesis block for your existing keys, which fits only a new channel"
+    );
+    let help = format!(
+        "if the channel is already running, fetch its real block with `peer channel fetch 0 {} -c \
+         {name}`, and delete any entry of `{name}` under `channels` in `fabkube.lock` (`fabkube \
+         explain migrate`)",
+        command::shell_quoted_path(path.display())
+    );
+    Problem::new(Code::BlockForExistingKeys, message)
+        .at(&channel.place)
+        .help(help)
+}
+
 /// The genesis blocks in the store. Channels without one are skipped.
 pub(crate) fn stored_blocks(network: &Network, store: &Store) -> Result<Vec<ChannelBlock>, Stop> {
     let mut blocks = Vec::new();

@@ -59,7 +59,7 @@ impl StoredChannels {
     }
 
     /// The channels that have never had a block.
-    pub(super) fn channels_without_block<'n>(
+    pub(crate) fn channels_without_block<'n>(
         &self,
         network: &'n Network,
     ) -> impl Iterator<Item = &'n Channel> {
@@ -191,16 +191,18 @@ fn parse_stored_genesis(
              `fabkube.lock`",
             channel.name
         );
-        let help = format!(
+        let name = &channel.name;
+        let restore_help = format!(
             "restore the original block, which has the hash `{locked_hash}`; if another company \
              has also created this channel, see `fabkube explain parties`"
         );
-        problems.report_at(
-            Code::ChangedBlock,
-            &place,
-            message,
-            help_start_again_or(help),
+        let help = advice!(
+            "if this file is the real block of the running channel, from {}, delete the entry of \
+             `{name}` under `channels` in `fabkube.lock`\n{}",
+            command::on_cluster(format!("channel fetch 0 --channel {name} -o FILE")),
+            help_start_again_or(restore_help)
         );
+        problems.report_at(Code::ChangedBlock, &place, message, help);
         return None;
     }
 

@@ -13,6 +13,7 @@ use crate::crypto::{self, Material, TlsChains};
 use crate::pipeline::save::{input_files, lock_file};
 use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime, Stores};
 use fabkube_model::diag::{Code, NoProgress, Problem, Problems, Stop};
+use fabkube_model::lock::LockPolicy;
 use fabkube_model::network::{Network, Stage};
 use fabkube_model::project::Project;
 use fabkube_model::store::Store;
@@ -108,6 +109,7 @@ pub(crate) fn provision_keys_and_blocks(
         stage: Stage::Channels,
     };
     let material = provision_material(request, &history, stores, problems)?;
+    let blockless_channels: Vec<_> = history.channels_without_block(network).collect();
     let artifacts = channel::ensure_genesis_blocks(
         network,
         material.public(),
@@ -115,9 +117,29 @@ pub(crate) fn provision_keys_and_blocks(
         &stores.blocks,
         problems,
     )?;
+    if !blockless_channels.is_empty() && may_run_elsewhere(request, &material, stores)? {
+        for channel in blockless_channels {
+            problems.push(channel::second_block_note(channel, &stores.blocks));
+        }
+    }
+
     artifacts.record_in_lock(&mut stores.new_lock);
     stores.additions.blocks.clone_from(&artifacts.created_files);
     Ok((material, artifacts))
+}
+
+/// Whether the network may have channels that this project has not created, because its CAs or
+/// certificates come from elsewhere.
+fn may_run_elsewhere(
+    request: ProvisionRequest<'_>,
+    material: &Material,
+    stores: &Stores,
+) -> Result<bool, Stop> {
+    if request.options.lock_policy() == LockPolicy::Replace {
+        return Ok(false);
+    }
+    let are_cas_adopted = stores.old_lock.orgs.is_empty() && !material.has_new_ca(request.network);
+    Ok(are_cas_adopted || crypto::lacks_service_sans(request.network, &stores.keys)?)
 }
 
 /// Reads the keys of a network, and generates the missing ones in memory, but no genesis blocks.
