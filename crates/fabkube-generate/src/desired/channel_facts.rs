@@ -1,11 +1,11 @@
 //! The facts that a plan needs about each channel, computed from a bundle.
 
 use super::{Bundle, Digests};
-use crate::channel::{Comparison, RunningConfig};
+use crate::channel::{ChannelSettings, Comparison, RunningConfig, WantedConfig};
 use fabkube_model::diag::{Problems, Stop};
 use fabkube_model::network::CreatedBy;
 use fabric_proto::common::Block;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The facts that follow from the genesis blocks and configurations of the channels. Bundles do not
 /// store them: [`super::Bundle::channel_facts`] computes them.
@@ -16,6 +16,8 @@ pub struct ChannelFacts {
     pub genesis: BTreeMap<String, GenesisFacts>,
     /// The digests of each channel, by channel name.
     pub digests: BTreeMap<String, Digests>,
+    /// The names of the channels that other companies define, and that the files only follow.
+    pub followed: BTreeSet<String>,
 }
 
 /// The facts that a plan needs about the genesis block of a channel.
@@ -23,6 +25,8 @@ pub struct ChannelFacts {
 pub struct GenesisFacts {
     /// The hash of the genesis block's data, not of its header.
     pub data_hash: Vec<u8>,
+    /// The settings in the genesis block.
+    pub settings: ChannelSettings,
     /// The comparison of the genesis block's configuration with that in the files; `None` if no
     /// update can lead from one to the other.
     pub comparison: Option<Comparison>,
@@ -38,6 +42,10 @@ impl Bundle {
             facts
                 .digests
                 .insert(name.clone(), Digests::new(channel, self));
+            let wanted_config = self.payload.configs.get(name);
+            if wanted_config.is_some_and(WantedConfig::is_followed) {
+                facts.followed.insert(name.clone());
+            }
 
             if channel.created_by == CreatedBy::Transaction {
                 continue;
@@ -47,9 +55,9 @@ impl Bundle {
             };
 
             let genesis_config = RunningConfig::from_bytes(block, channel.place.clone(), problems)?;
-            let wanted_config = self.payload.configs.get(name);
             let genesis = GenesisFacts {
                 data_hash: Block::from_bytes(block).unwrap_or_default().data_hash(),
+                settings: genesis_config.settings(),
                 comparison: wanted_config
                     .and_then(|wanted_config| genesis_config.compare(wanted_config).ok()),
             };

@@ -195,6 +195,11 @@ impl Digests {
         self.0.is_empty()
     }
 
+    /// Whether these digests describe the channel's configuration at all.
+    pub fn has_settings(&self) -> bool {
+        self.0.keys().any(|subject| subject.starts_with('/'))
+    }
+
     /// Whether a subject has the digest of `value`, possibly as one of several. With `None`,
     /// whether the subject is absent.
     pub fn has_value(&self, subject: &str, value: Option<&str>) -> bool {

@@ -19,6 +19,8 @@ pub enum Harm {
     OverwritesChange { what: String },
     /// Overwrites the value `what`, although no record says who has set it.
     OverwritesUnknown { what: String },
+    /// Adds the member or consenter `what`, although no record shows that it was never removed.
+    AdmitsUnknown { what: String },
     /// A rollback for which Fabric calls `Init`, or that changes collections.
     Downgrade {
         chaincode: String,
@@ -91,6 +93,7 @@ impl Harm {
                 "undo-revocation"
             }
             Self::OverwritesChange { .. } | Self::OverwritesUnknown { .. } => "overwrite",
+            Self::AdmitsUnknown { .. } => "admit",
             Self::MayBreakChannel { .. } => "break-channel",
             Self::Downgrade { .. } => "downgrade",
             Self::SharesData { .. } => "share-data",
@@ -128,6 +131,13 @@ impl fmt::Display for Harm {
             }
             Self::OverwritesUnknown { what } => {
                 write!(f, "overwrites `{what}`, which fabkube has no record of")
+            }
+            Self::AdmitsUnknown { what } => {
+                write!(
+                    f,
+                    "adds `{what}`, which may have been removed on purpose: fabkube has no record \
+                     of this channel"
+                )
             }
             Self::Downgrade {
                 chaincode,

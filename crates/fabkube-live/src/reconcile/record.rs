@@ -18,6 +18,9 @@ pub struct Record {
     pub channel: String,
     /// Whether other companies are in the channel.
     pub is_shared: bool,
+    /// Whether no run has seen the channel accept transactions yet. The volumes may still turn out
+    /// to have an old channel, so the settings in [`Self::values`] do not count.
+    pub is_provisional: bool,
     /// The oldest Fabric version that the nodes reported when the record was written. `None` if no
     /// node has ever reported one.
     pub fabric_version: Option<String>,
@@ -150,13 +153,13 @@ impl PublishedSignature {
 /// Why a value in a channel differs from the files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DifferenceOrigin {
-    /// The files have changed, or they add a value that has no record.
+    /// The files have changed.
     Files,
     /// Somebody else has changed the value in the channel, and the files have not changed.
     Channel,
     /// The files and somebody else have both changed the value.
     Both,
-    /// No record says who has set the running value.
+    /// No record says who has set or removed the running value.
     Unknown,
 }
 
@@ -258,11 +261,9 @@ impl Record {
         };
 
         let is_recorded = |digest| recorded_digests.iter().any(|entry| entry == digest);
-        let has_no_record = recorded_digests.is_empty();
-        let is_unrecorded_addition = has_no_record && running_digest == ABSENT_DIGEST;
-        let origin = if is_recorded(running_digest) || is_unrecorded_addition {
+        let origin = if is_recorded(running_digest) {
             DifferenceOrigin::Files
-        } else if has_no_record {
+        } else if recorded_digests.is_empty() {
             DifferenceOrigin::Unknown
         } else if is_recorded(wanted_digest) {
             DifferenceOrigin::Channel
@@ -357,8 +358,8 @@ mod tests {
     }
 
     #[test]
-    fn without_a_record_only_additions_are_safe() {
-        assert_eq!(origin(&[("", "a")]), Some(DifferenceOrigin::Files));
+    fn without_a_record_the_origin_is_unknown() {
+        assert_eq!(origin(&[("", "a")]), Some(DifferenceOrigin::Unknown));
         assert_eq!(origin(&[("a", "b")]), Some(DifferenceOrigin::Unknown));
     }
 

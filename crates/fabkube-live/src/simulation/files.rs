@@ -341,6 +341,7 @@ impl Files {
         for name in &self.channels {
             let genesis = GenesisFacts {
                 data_hash: Vec::new(),
+                settings: blocks[name].settings(|consenter| blocks[name].keys[consenter].clone()),
                 comparison: Some(blocks[name].compare(self)),
             };
             channels.genesis.insert(name.to_string(), genesis);

@@ -55,6 +55,11 @@ impl SettingKey {
         matches!(self.part, SettingPart::Consenter(_))
     }
 
+    /// Whether adding this setting lets an organization or an orderer into the channel.
+    pub fn is_member_or_consenter(&self) -> bool {
+        matches!(self.part, SettingPart::Group | SettingPart::Consenter(_))
+    }
+
     /// Whether this setting is the group of an ordering organization, or of all of them.
     pub fn is_ordering_org(&self) -> bool {
         self.part == SettingPart::Group && self.group.first().is_some_and(|name| name == "Orderer")

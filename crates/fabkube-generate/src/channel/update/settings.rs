@@ -186,6 +186,11 @@ impl Comparison {
 }
 
 impl RunningConfig {
+    /// All settings of this configuration.
+    pub(crate) fn settings(&self) -> ChannelSettings {
+        flatten_settings(&self.group)
+    }
+
     /// Compares the running configuration with the files. Fails with the reasons why no update can
     /// lead to them.
     pub fn compare(&self, wanted_config: &WantedConfig) -> Result<Comparison, Vec<Problem>> {

@@ -256,7 +256,8 @@ fn newest_records(
     let own_namespace = scope.record_namespace();
     records.sort_by_key(|(namespace, record)| {
         let is_preferred = prefers_own_namespace && *namespace == own_namespace;
-        Reverse((is_preferred, record.revision))
+        // Another agent may update a new channel before this one has seen it work.
+        Reverse((!record.is_provisional, is_preferred, record.revision))
     });
 
     let mut newest_by_channel = BTreeMap::new();

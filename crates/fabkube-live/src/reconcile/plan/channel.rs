@@ -148,6 +148,7 @@ impl<'a> Planner<'a> {
             namespaces,
             nodes: node_names,
             is_shared: view.is_shared(),
+            is_provisional: view.settled_record().is_none() && !view.accepts_transactions(),
             fabric_version: oldest_version
                 .map(|version| version.to_string())
                 .or(old_record.fabric_version),

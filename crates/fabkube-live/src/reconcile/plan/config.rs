@@ -173,7 +173,7 @@ impl<'a> Planner<'a> {
         let old_record = if view.is_new {
             None
         } else {
-            view.stored_record
+            view.settled_record()
         };
         let mut keys: BTreeSet<_> = comparison.running.keys().collect();
         keys.extend(comparison.wanted.keys());
@@ -201,6 +201,9 @@ impl<'a> Planner<'a> {
             };
             let mut origin =
                 view.corrected_origin(origin, &key.to_string(), running_digest, wanted_digest);
+            if origin == DifferenceOrigin::Unknown {
+                origin = view.unrecorded_origin(key, running_digest, wanted_digest);
+            }
 
             // A partner removes its lost consenter, and adds it again.
             let is_added_again =
@@ -219,13 +222,13 @@ impl<'a> Planner<'a> {
             // Other companies add a member without its anchor peers, also for a second time.
             let lacks_anchors =
                 running_setting.is_none() && key.is_value("AnchorPeers") && view.is_shared();
-            if view.is_new
-                || is_lost_consenter
-                || has_new_tls_key
-                || is_added_again
-                || lacks_anchors
-            {
+            let is_own_consenter_change =
+                (has_new_tls_key || is_added_again) && view.has_record_or_digests();
+            if view.is_new || is_lost_consenter || is_own_consenter_change || lacks_anchors {
                 origin = DifferenceOrigin::Files;
+            } else if has_new_tls_key && origin == DifferenceOrigin::Channel {
+                // The channel cannot keep a key that the orderer does not have.
+                origin = DifferenceOrigin::Both;
             }
             if origin == DifferenceOrigin::Files {
                 draft

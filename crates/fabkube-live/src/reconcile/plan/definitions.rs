@@ -74,6 +74,10 @@ pub(super) fn check_definition(
         Some(&old_digest),
         Some(&new_digest),
     );
+    if origin == DifferenceOrigin::Unknown && !view.is_followed {
+        // No genesis block has a definition, so one without a record is somebody else's.
+        origin = DifferenceOrigin::Channel;
+    }
 
     let next_sequence = committed.sequence.unwrap_or(0).saturating_add(1);
     let desired_sequence = definition.sequence.unsigned_abs();

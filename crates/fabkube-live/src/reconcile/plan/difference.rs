@@ -32,13 +32,18 @@ impl<'a> Difference<'a> {
             .map_or("", |setting| setting.fact("address"))
     }
 
-    /// A line for each fact that differs.
-    pub(super) fn diff_lines(&self) -> Vec<String> {
-        let label = if self.key.is_consenter() {
+    /// The name of the setting for people.
+    fn label(&self) -> String {
+        if self.key.is_consenter() {
             format!("consenter {}", self.consenter_address())
         } else {
             self.key.to_string()
-        };
+        }
+    }
+
+    /// A line for each fact that differs.
+    pub(super) fn diff_lines(&self) -> Vec<String> {
+        let label = self.label();
         match (&self.key.part, self.running, self.wanted) {
             (SettingPart::Group | SettingPart::Consenter(_), None, _) => {
                 return vec![format!("+ {label}")];
@@ -136,9 +141,13 @@ impl<'a> Difference<'a> {
         }
 
         let mut harms: Vec<_> = setting_hazards.into_iter().map(Harm::Setting).collect();
+        let is_admission = self.running.is_none() && self.key.is_member_or_consenter();
+        if is_admission && self.origin == DifferenceOrigin::Unknown {
+            harms.push(Harm::AdmitsUnknown { what: self.label() });
+        }
         if harms.is_empty()
             && !self.only_adds()
-            && let Some(harm) = overwrite_harm(self.origin, &key)
+            && let Some(harm) = overwrite_harm(self.origin, &self.label())
         {
             harms.push(harm);
         }

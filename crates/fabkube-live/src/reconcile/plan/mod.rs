@@ -35,6 +35,7 @@ mod secrets;
 mod signatures;
 #[cfg(test)]
 pub(super) mod tests;
+mod unrecorded;
 
 pub use draft::Plan;
 pub(crate) use guards::other_ledgers_problem;

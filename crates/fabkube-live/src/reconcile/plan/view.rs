@@ -5,7 +5,7 @@ use crate::reconcile::action::Wait;
 use crate::reconcile::observed::{self, ObservedLedger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
 use crate::reconcile::record::{DifferenceOrigin, Record};
-use fabkube_generate::channel::{Comparison, Membership};
+use fabkube_generate::channel::{ChannelSettings, Comparison, Membership};
 use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
 use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
@@ -13,6 +13,8 @@ use std::collections::BTreeSet;
 /// One channel as a plan sees it: in the files, at the nodes, and in the records.
 pub(super) struct ChannelView<'a> {
     pub desired: &'a DesiredChannel,
+    /// Whether other companies define the channel, so that the files have only our members.
+    pub is_followed: bool,
     /// The channel as it was observed. `None` if no node is known to have it.
     pub observed: Option<&'a observed::ObservedChannel>,
     pub orderers: Vec<&'a DesiredNode>,
@@ -26,6 +28,8 @@ pub(super) struct ChannelView<'a> {
     /// The running configuration, compared with the files. For a new channel without other
     /// companies, the configuration in its genesis block is compared instead. `None` if unknown.
     pub comparison: Option<&'a Comparison>,
+    /// The settings in the genesis block. `None` if the project has no such block.
+    pub genesis_settings: Option<&'a ChannelSettings>,
     /// The channel's record in the cluster, if it has one.
     pub stored_record: Option<&'a Record>,
     /// The digests of the files that were last deployed to the channel, from each namespace.
@@ -218,14 +222,14 @@ impl<'a> Planner<'a> {
                 });
         let is_new = observed_channel.is_none() && (is_being_created || are_all_nodes_empty);
 
+        let genesis = self.input.channels.genesis.get(name);
         let comparison = match observed_channel {
             Some(channel) => channel
                 .compared_config()
                 .map(|compared| &compared.comparison),
-            None if is_new && desired_channel.external_msp_ids.is_empty() => genesis_comparison(
-                self.input.channels.genesis.get(&desired_channel.name),
-                &orderers,
-            ),
+            None if is_new && desired_channel.external_msp_ids.is_empty() => {
+                genesis_comparison(genesis, &orderers)
+            }
             None => None,
         };
         let membership = comparison.map(|comparison| &comparison.membership);
@@ -239,11 +243,13 @@ impl<'a> Planner<'a> {
 
         ChannelView {
             desired: desired_channel,
+            is_followed: self.input.channels.followed.contains(name),
             observed: observed_channel,
             height: observed_channel.map_or(0, |observed_channel| observed_channel.height),
             block_source,
             is_new,
             comparison,
+            genesis_settings: genesis.map(|genesis| &genesis.settings),
             stored_record: record,
             digests: self.stored_digests(name),
             sees_all_digests: !self.scope.is_agent() && desired_channel.external_msp_ids.is_empty(),

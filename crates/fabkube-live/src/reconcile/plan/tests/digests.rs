@@ -10,7 +10,7 @@ fn digests(version: &str) -> Digests {
 
 impl Case {
     /// The files have the digests `new`, and the cluster has `found`.
-    fn with_digests(mut self, found: Digests) -> Self {
+    pub(super) fn with_digests(mut self, found: Digests) -> Self {
         self.input
             .channels
             .digests
@@ -73,7 +73,7 @@ fn a_value_that_scripts_have_set_is_overwritten_without_consent() {
     let hazards = |carried_out: &str| {
         let found = Digests::parse(&format!("{} {size}", digest(carried_out.as_bytes())));
         let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
-        case.observed.inventory.records.clear();
+        case.lose_record_of_updated_channel();
         case.comparison().running.get_mut(&size).unwrap().digest = "running".into();
         plan(&case.input, &case.observed).hazard_ids().len()
     };

@@ -11,6 +11,7 @@ mod policies;
 mod ownership;
 mod progress;
 mod secrets;
+mod unrecorded;
 
 use super::{Plan, plan};
 use crate::reconcile::action::{Action, JoinSource, Step, Wait};
@@ -435,7 +436,7 @@ fn new_roots_and_lost_revocations_need_consent() {
 fn only_a_value_that_is_lost_counts_as_overwritten() {
     let hazards = |extend: bool| {
         let mut case = Case::running();
-        case.observed.inventory.records.clear();
+        case.lose_record_of_updated_channel();
         let size = SettingKey::new(&["Orderer"], SettingPart::Value("BatchSize".into()));
         let wanted = case.comparison().wanted.get_mut(&size).unwrap();
         wanted.digest = "new".into();

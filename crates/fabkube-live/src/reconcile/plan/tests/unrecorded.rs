@@ -1,0 +1,133 @@
+//! Channels that fabkube has no record of.
+
+use super::*;
+use fabkube_generate::desired::{Digests, digest};
+
+/// What a plan does about a difference between a channel and the files.
+#[derive(Debug, PartialEq)]
+enum Decision {
+    Keep,
+    Ask,
+    Change,
+}
+
+impl Case {
+    pub(super) fn lose_record_of_updated_channel(&mut self) {
+        self.observed.inventory.records.clear();
+        let channel = self.observed.channels.get_mut("one").unwrap();
+        let compared = channel.comparison.as_mut().unwrap().as_mut().unwrap();
+        compared.sequence = 2;
+    }
+
+    fn unrecorded(change: impl FnOnce(&mut World)) -> Self {
+        let mut case = Self::new(change);
+        case.lose_record_of_updated_channel();
+        case
+    }
+
+    fn decision(&self) -> Decision {
+        let plan = plan(&self.input, &self.observed);
+        let is_kept = plan
+            .problems()
+            .any(|problem| problem.code == Code::ChannelDrift);
+        if !plan.hazard_ids().is_empty() {
+            Decision::Ask
+        } else if is_kept {
+            Decision::Keep
+        } else {
+            Decision::Change
+        }
+    }
+}
+
+const EDITS: [fn(&mut World); 4] = [
+    |world| world.files.batch_size = 1,
+    |world| world.files.has_partner = true,
+    |world| world.files.orderers = 4,
+    |world| world.files.renew("o1"),
+];
+
+fn change_batch_size(world: &mut World) {
+    world.channels.get_mut("one").unwrap().config.batch_size = 100;
+}
+
+fn expel_founding_partner(world: &mut World) {
+    world.files.has_partner = true;
+    world.blocks.insert("one", world.files.config());
+}
+
+#[test]
+fn updates_since_genesis_and_committed_definitions_are_kept() {
+    let changes: [fn(&mut World); 3] = [change_batch_size, expel_founding_partner, |world| {
+        world.files.version = 2;
+    }];
+    for change in changes {
+        let mut case = Case::unrecorded(change);
+        assert_eq!(case.decision(), Decision::Keep);
+        case.plan();
+        assert_eq!(case.decision(), Decision::Keep, "with the new record");
+    }
+}
+
+#[test]
+fn edits_need_consent_only_if_the_channel_was_updated() {
+    for edit in EDITS {
+        let mut case = Case::new(edit);
+        case.observed.inventory.records.clear();
+        assert_eq!(case.decision(), Decision::Change);
+        case.lose_record_of_updated_channel();
+        assert_eq!(case.decision(), Decision::Ask);
+    }
+}
+
+#[test]
+fn peers_cannot_show_that_a_channel_was_never_updated() {
+    let mut case = Case::new(|world| world.files.has_partner = true);
+    case.observed.inventory.records.clear();
+    case.comparison().membership.consenter_keys = ["old".to_owned()].into();
+    let ids = plan(&case.input, &case.observed).hazard_ids();
+    assert!(ids.iter().any(|id| id.as_str().starts_with("admit-")));
+}
+
+#[test]
+fn without_a_genesis_block_each_difference_needs_consent() {
+    for change in [change_batch_size, expel_founding_partner] {
+        let mut case = Case::unrecorded(change);
+        case.input.channels.genesis.clear();
+        assert_eq!(case.decision(), Decision::Ask);
+    }
+}
+
+#[test]
+fn the_genesis_block_of_a_followed_channel_is_not_a_base() {
+    let mut case = Case::unrecorded(change_batch_size);
+    case.input.channels.followed.insert("one".into());
+    assert_eq!(case.decision(), Decision::Ask);
+}
+
+#[test]
+fn a_record_from_before_the_channel_was_read_gives_no_consent() {
+    let mut empty_cluster = World::default();
+    empty_cluster.input();
+    empty_cluster.files.batch_size = 1;
+    let mut first_round = Case::of(empty_cluster);
+    first_round.plan();
+    assert!(first_round.observed.inventory.records.contains_key("one"));
+
+    let mut case = Case::unrecorded(|world| world.files.batch_size = 1);
+    case.observed.inventory.records = first_round.observed.inventory.records;
+    assert_eq!(case.decision(), Decision::Ask);
+}
+
+#[test]
+fn digests_tell_a_new_member_from_an_expelled_one() {
+    let decide = |deployed_member: &str| {
+        let mut case = Case::unrecorded(|world| world.files.has_partner = true);
+        let group = SettingKey::new(&["Application", deployed_member], SettingPart::Group);
+        let group_digest = digest(case.comparison().wanted[&group].digest.as_bytes());
+        case.with_digests(Digests::parse(&format!("{group_digest} {group}")))
+            .decision()
+    };
+    assert_eq!(decide("a"), Decision::Change);
+    assert_eq!(decide(files::PARTNER), Decision::Keep);
+}

@@ -1,0 +1,94 @@
+//! Decides who has changed a value that fabkube has no record of. The files of a network that has
+//! run for years are rarely up to date, so in doubt the running channel is right.
+
+use super::view::ChannelView;
+use crate::reconcile::record::{DifferenceOrigin, Record};
+use fabkube_generate::channel::SettingKey;
+use fabkube_model::network::CreatedBy;
+
+impl<'a> ChannelView<'a> {
+    /// The record in the cluster, unless it is [provisional](Record::is_provisional).
+    pub(super) fn settled_record(&self) -> Option<&'a Record> {
+        self.stored_record.filter(|record| !record.is_provisional)
+    }
+
+    /// Whether fabkube or its Job has managed the running channel before.
+    pub(super) fn has_record_or_digests(&self) -> bool {
+        self.settled_record().is_some() || !self.digests.is_empty()
+    }
+
+    /// Whether the configuration is known to be the one in the genesis block.
+    fn was_never_updated(&self) -> bool {
+        // The transaction that creates a channel counts as its first update.
+        let first_sequence = u64::from(self.desired.created_by == CreatedBy::Transaction);
+        // A peer that has just joined shows the genesis block, however old the channel is.
+        let has_own_consenter = !self.quorum.own_consenters.is_empty();
+        has_own_consenter && self.sequence() <= first_sequence
+    }
+
+    /// Why a setting without a record differs from the files, judged by the Job's digests and the
+    /// genesis block. A digest is `None` if the setting does not exist on that side.
+    pub(super) fn unrecorded_origin(
+        &self,
+        key: &SettingKey,
+        running_digest: Option<&str>,
+        wanted_digest: Option<&str>,
+    ) -> DifferenceOrigin {
+        let is_addition = running_digest.is_none();
+        // Other companies wrote the genesis block, so it says nothing about our earlier files.
+        if self.is_followed {
+            return if is_addition {
+                DifferenceOrigin::Files
+            } else {
+                DifferenceOrigin::Unknown
+            };
+        }
+
+        let subject = key.to_string();
+        let were_deployed_with = |digest: Option<&str>| {
+            self.digests
+                .iter()
+                .any(|digests| digests.has_settings() && digests.has_value(&subject, digest))
+        };
+        if self.was_never_updated() || were_deployed_with(running_digest) {
+            return DifferenceOrigin::Files;
+        }
+
+        let genesis_digest = self
+            .genesis_settings
+            .and_then(|settings| settings.get(key))
+            .map(|setting| setting.digest.as_str());
+        let files_equal_genesis =
+            self.genesis_settings.is_some() && genesis_digest == wanted_digest;
+        // The Job also finishes without some updates, such as that of a renewed certificate.
+        let is_ensured_by_job = if is_addition {
+            key.is_member_or_consenter()
+        } else {
+            self.digests
+                .iter()
+                .any(|digests| digests.is_editable(&subject))
+        };
+        let are_files_unchanged = files_equal_genesis
+            || (is_ensured_by_job && were_deployed_with(wanted_digest))
+            || (!is_addition && self.wants_default_anchor_peers(key));
+
+        // A member that the genesis block lacks may have come and gone since.
+        let is_new_value = is_addition && genesis_digest.is_none() && !key.is_member_or_consenter();
+        if are_files_unchanged {
+            DifferenceOrigin::Channel
+        } else if is_new_value {
+            DifferenceOrigin::Files
+        } else {
+            DifferenceOrigin::Unknown
+        }
+    }
+
+    /// Whether a setting has the anchor peers of an org for which the files name none.
+    fn wants_default_anchor_peers(&self, key: &SettingKey) -> bool {
+        key.is_value("AnchorPeers")
+            && key
+                .group
+                .last()
+                .is_some_and(|org| self.desired.orgs_without_anchors.contains(org))
+    }
+}
