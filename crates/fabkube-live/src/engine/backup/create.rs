@@ -115,6 +115,7 @@ impl<'a> VolumeRun<'a> {
         let mut index = BackupIndex::new(name, input, OffsetDateTime::now_utc().unix_timestamp());
         let inventory = self.live.read_inventory().await?;
         index.records = inventory.records.into_values().collect();
+        index.save_digests(&input.desired, &inventory.digests);
         let no_baseline = Observed::default();
         let mut observed = self.wait_until_safe_to_stop(&no_baseline).await?;
 

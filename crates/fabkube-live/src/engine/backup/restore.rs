@@ -220,7 +220,7 @@ impl<'a> VolumeRun<'a> {
         self.stop_workloads(&workloads).await?;
 
         if backup::restores_orderers(targets) {
-            self.restore_records(index).await?;
+            self.restore_records(restoration).await?;
             // The restore may have undone the work of finished Jobs, so they must run again.
             self.live
                 .delete_jobs(cluster::OutdatedJobs::Finished)
@@ -352,17 +352,25 @@ impl<'a> VolumeRun<'a> {
         Ok(stdin.finish().await?)
     }
 
-    /// Replaces the channels' records with those of the backup. With newer records, the old
-    /// channels would look like somebody else's changes.
-    async fn restore_records(&self, index: &BackupIndex) -> Result<(), Error> {
+    /// Replaces the channels' records and digests with those of the backup. With newer ones, the
+    /// old channels would look like somebody else's changes.
+    async fn restore_records(&self, restoration: &Restoration<'_, 'a>) -> Result<(), Error> {
+        let index = restoration.index;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let inventory = self.live.read_inventory().await?;
-        // The channels may go back to earlier files.
-        for (key, digests) in &inventory.digests {
-            cluster
-                .write_digests(desired, key, &digests.marked_unfinished())
-                .await?;
+        let managed_namespaces = self.live.scope().managed_namespaces();
+        for (key, mut digests) in index.restored_digests(desired, &inventory.digests) {
+            let is_accessible = managed_namespaces.contains(key.namespace.as_str())
+                || inventory.digests.contains_key(&key);
+            if !is_accessible {
+                continue;
+            }
+            // The Job must not accept the files from before a revocation again.
+            if restoration.accepts_old_keys {
+                digests = digests.marked_unfinished();
+            }
+            cluster.write_digests(desired, &key, &digests).await?;
         }
         for channel in inventory.records.keys() {
             for namespace in desired.namespaces() {

@@ -1,6 +1,7 @@
 //! The list of a backup's content. It is written last, so a backup without it is incomplete.
 
 use super::KeyedHash;
+use super::digests::SavedDigests;
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, PlanInput, RunScope};
 use base64::Engine;
@@ -50,6 +51,9 @@ pub struct BackupIndex {
     pub channels: BTreeMap<String, SavedChannel>,
     /// The records that the channels had at the time of the backup.
     pub records: Vec<Record>,
+    /// The digests that the channels had, which are the only record of a Job's work.
+    #[serde(default)]
+    pub digests: Vec<SavedDigests>,
     pub volumes: Vec<SavedVolume>,
 }
 

@@ -5,6 +5,7 @@
 //! different times could not be combined: one would have entries as committed that the others
 //! decide again.
 
+mod digests;
 mod fit;
 mod index;
 mod keyed_hash;
@@ -12,6 +13,7 @@ mod list;
 #[cfg(test)]
 mod tests;
 
+pub use digests::SavedDigests;
 pub use index::{BackupIndex, IndexFile, SavedVolume, TarArchive, TarPart, VolumeContent};
 pub use keyed_hash::KeyedHash;
 pub(crate) use list::PART_SIZE;

@@ -135,7 +135,7 @@ fn was_deployed_from_other_files(
             return false;
         };
         let expected_digests = rendered_digests.with_versions_from(Some(stored_digests));
-        // A restore marks the digests as unfinished, although the files are the same.
+        // A restore can mark the digests as unfinished, although the files are the same.
         expected_digests.marked_unfinished() != stored_digests.marked_unfinished()
     })
 }

@@ -1,0 +1,93 @@
+//! The digests of channels in a backup. Without them, a restored network that only Jobs have
+//! deployed would look like a foreign one.
+
+use super::BackupIndex;
+use fabkube_generate::desired::{Desired, Digests, Key};
+use fabkube_model::network::names;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The digests that one namespace had for a channel.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedDigests {
+    channel: String,
+    namespace: String,
+    text: String,
+}
+
+impl BackupIndex {
+    /// Saves the digests of the network's channels. `stored` has those in the cluster, by ConfigMap.
+    pub fn save_digests(&mut self, desired: &Desired, stored: &BTreeMap<Key, Digests>) {
+        for channel in &desired.channels {
+            let name = names::digests_config_map(&desired.name, &channel.name);
+            for (key, digests) in stored.iter().filter(|(key, _)| key.name == name) {
+                self.digests.push(SavedDigests {
+                    channel: channel.name.clone(),
+                    namespace: key.namespace.clone(),
+                    text: digests.to_string(),
+                });
+            }
+        }
+    }
+
+    /// The digests that replace the `stored` ones in a restore, by ConfigMap.
+    pub fn restored_digests(
+        &self,
+        desired: &Desired,
+        stored: &BTreeMap<Key, Digests>,
+    ) -> BTreeMap<Key, Digests> {
+        // Digests that the backup lacks are newer than the channels, and only stop the Job.
+        let mut restored: BTreeMap<_, _> = stored
+            .keys()
+            .map(|key| (key.clone(), Digests::default().marked_unfinished()))
+            .collect();
+
+        for channel in &desired.channels {
+            let name = names::digests_config_map(&desired.name, &channel.name);
+            for node in desired.nodes_of(channel) {
+                let namespace = &node.key.namespace;
+                // The network may be restored into other namespaces.
+                if let Some(saved) = self
+                    .digests
+                    .iter()
+                    .filter(|saved| saved.channel == channel.name)
+                    .max_by_key(|saved| saved.namespace == *namespace)
+                {
+                    restored.insert(Key::new(namespace, &name), Digests::parse(&saved.text));
+                }
+            }
+        }
+        restored
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::simulation::World;
+
+    fn stored(namespace: &str, digests: Digests) -> BTreeMap<Key, Digests> {
+        let name = names::digests_config_map("fabric", "one");
+        [(Key::new(namespace, &name), digests)].into()
+    }
+
+    #[test]
+    fn a_restore_leaves_no_digests_that_are_newer_than_the_backup() {
+        let desired = World::default().input().desired;
+        let newer = stored("fabric", Digests::parse("new /Channel"));
+        let mut index = BackupIndex::default();
+        assert_eq!(
+            index.restored_digests(&desired, &newer),
+            stored("fabric", Digests::default().marked_unfinished())
+        );
+
+        let old_digests = Digests::parse("old /Channel");
+        index.save_digests(&desired, &stored("elsewhere", old_digests.clone()));
+        for in_cluster in [newer, BTreeMap::new()] {
+            assert_eq!(
+                index.restored_digests(&desired, &in_cluster),
+                stored("fabric", old_digests.clone())
+            );
+        }
+    }
+}
