@@ -128,6 +128,10 @@ impl World {
             } => self.define(channel, *call, definition, org(&endorsers[0].name), consent),
             Action::WriteRecord(record) => {
                 self.records.insert(record.channel.clone(), record.clone());
+                // Files that have dropped an expelled member can only list it again on purpose.
+                if let Some(channel) = self.channels.get_mut(&record.channel) {
+                    channel.expelled = &channel.expelled & &self.files.config().members;
+                }
             }
             other => panic!("unexpected {other:?}"),
         }
@@ -297,6 +301,7 @@ impl World {
             voters: BTreeSet::new(),
             followers: BTreeSet::default(),
             has_foreign_change: false,
+            expelled: BTreeSet::new(),
             committed: None,
             approvals: BTreeMap::default(),
         };
@@ -349,7 +354,12 @@ impl World {
                 (SettingPart::Group, member) if config.members.remove(member) => {
                     consent.require("removes a member");
                 }
-                (SettingPart::Group, member) => drop(config.members.insert(member.clone())),
+                (SettingPart::Group, member) => {
+                    if channel.expelled.remove(member) {
+                        consent.require("admits an expelled member");
+                    }
+                    config.members.insert(member.clone());
+                }
                 _ if key.is_orderer_addresses() => config.endpoints.clone_from(&wanted.endpoints),
                 _ => {
                     if std::mem::take(&mut channel.has_foreign_change) {

@@ -2,6 +2,7 @@
 
 use super::actions::Consent;
 use super::files::Files;
+use super::foreign::Joined;
 use super::runs::{Runner, Trouble};
 use super::world::{Volume, World};
 use crate::reconcile::Plan;
@@ -116,6 +117,10 @@ fn fault(world: &mut World, rng: &mut Rng) {
             world.add_block("one");
             "gets somebody else's update"
         }
+        7 if rng.bool() => {
+            world.lose_records();
+            "stays as it is, but the records are deleted"
+        }
         _ => {
             (world.unreachable, world.down) = Default::default();
             "and all others work again"
@@ -142,11 +147,18 @@ fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
                 world.agree(&step.action, consent)
             })
         }
-        Ending::Refused(plan)
-            if problems(plan).any(|problem| problem.code == Code::WrongSequence) =>
-        {
+        Ending::Refused(plan) if has_problem(plan, Code::WrongSequence) => {
             world.write_sequences();
             true
+        }
+        Ending::Refused(plan) if has_problem(plan, Code::UnrecordedChannel) => {
+            assert!(!world.records.contains_key("two"));
+            world.files.channels.insert("two")
+        }
+        Ending::Refused(plan)
+            if world.has_lost_records && has_problem(plan, Code::ChannelDrift) =>
+        {
+            world.accept_channel()
         }
         _ => false,
     }
@@ -154,6 +166,10 @@ fn follow_help(world: &mut World, ending: &Ending, consent: Consent) -> bool {
 
 fn problems(plan: &Plan) -> impl Iterator<Item = &Problem> {
     plan.refusals.iter().chain(&plan.obstacles)
+}
+
+fn has_problem(plan: &Plan, code: Code) -> bool {
+    problems(plan).any(|problem| problem.code == code)
 }
 
 /// Ends all faults, and runs the loop until it converges or names a cause that really exists.
@@ -187,7 +203,7 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
         let (verdict, is_true) = match problem.code {
             Code::ChannelDrift => (
                 Verdict::ChangeOfOthers,
-                world.channels["one"].config.batch_size >= 100,
+                world.channels["one"].config.batch_size >= 100 || world.has_unrecorded_difference(),
             ),
             Code::UnusableBlock => {
                 let mut blocks = world.blocks.values();
@@ -310,7 +326,8 @@ fn shrink(mut events: Vec<u64>, fails: impl Fn(&[u64]) -> bool) -> Vec<u64> {
     events
 }
 
-/// Raft and BFT, each before and after its first deployment, and a channel with another company.
+/// Raft and BFT, each before and after its first deployment, a channel with another company, and
+/// channels that others have run.
 fn starts() -> Vec<World> {
     let raft = World::default();
     let mut bft = World::default();
@@ -328,6 +345,8 @@ fn starts() -> Vec<World> {
         deployed(&raft, false),
         deployed(&raft, true),
         deployed(&bft, false),
+        World::aged(Joined::AtGenesis),
+        World::aged(Joined::Later),
         raft,
         bft,
     ]

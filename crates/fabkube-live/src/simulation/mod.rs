@@ -10,6 +10,7 @@ mod cluster;
 mod controllers;
 mod faults;
 pub(crate) mod files;
+mod foreign;
 mod histories;
 mod obedient;
 mod old_pipeline;

@@ -166,10 +166,15 @@ impl World {
     /// that got it, because the record notes it.
     fn accept(&mut self, plan: &Plan) {
         let steps = plan.steps.iter().filter(|step| step.subject == "one");
-        let mut hazards = steps.flat_map(|step| &step.hazards);
+        let harms: String = steps
+            .flat_map(|step| &step.hazards)
+            .map(|hazard| hazard.harm.to_string())
+            .collect();
         if let Some(channel) = self.channels.get_mut("one") {
-            channel.has_foreign_change &=
-                !hazards.any(|hazard| hazard.harm.to_string().contains("BatchSize"));
+            channel.has_foreign_change &= !harms.contains("BatchSize");
+            channel
+                .expelled
+                .retain(|member| !harms.contains(&format!("/Application/{member}`")));
         }
     }
 }

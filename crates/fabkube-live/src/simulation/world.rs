@@ -26,6 +26,8 @@ pub(crate) struct World {
     pub volumes: BTreeMap<String, Volume>,
     pub channels: BTreeMap<String, Channel>,
     pub records: BTreeMap<String, Record>,
+    /// Whether the records were ever deleted.
+    pub has_lost_records: bool,
     /// Nodes that work, but do not answer fabkube.
     pub unreachable: BTreeSet<String>,
     /// Pods that cannot start.
@@ -76,6 +78,8 @@ pub(crate) struct Channel {
     pub followers: BTreeSet<String>,
     /// Whether its batch size comes from somebody else.
     pub has_foreign_change: bool,
+    /// The members that somebody else has removed, as long as the user may not know that.
+    pub expelled: BTreeSet<String>,
     pub committed: Option<Definition>,
     /// The approved chaincode definitions, by org and sequence.
     pub approvals: BTreeMap<(String, i64), Definition>,
