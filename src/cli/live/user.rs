@@ -172,11 +172,39 @@ impl UserInterface for Terminal<'_> {
 
         self.ask_consent(PLAN_WORDING, count_destructive(&plan.steps))
             .await?;
-        if self.allow_destructive {
-            Ok(Consent::All)
-        } else {
-            Ok(Consent::Only(hazards))
+        Ok(Consent::Shown {
+            plan: plan.clone().into(),
+            allows_destructive: self.allow_destructive,
+        })
+    }
+
+    async fn confirm_changed_plan(
+        &self,
+        target: &DeployTarget,
+        plan: &Plan,
+    ) -> Result<Consent, Stop> {
+        if !self.assume_yes {
+            self.note("the plan has changed");
+            return self.confirm_plan(target, plan).await;
         }
+
+        self.show(Message::Plan(target, plan));
+        let is_destructive = !plan.hazard_ids().is_empty();
+        let message = if is_destructive {
+            "the plan has changed, and has destructive steps"
+        } else {
+            "the plan has changed, and adds a member to a channel"
+        };
+        let missing_option = if is_destructive && !self.allow_destructive {
+            " with `--allow-destructive`"
+        } else {
+            ""
+        };
+        let help = format!(
+            "{}; or, to accept the new plan above, run the command again{missing_option}",
+            PLAN_WORDING.alternative
+        );
+        Err(Problem::new(Code::NoConsent, message).help(help).into())
     }
 
     async fn confirm(&self, question: Question<'_>) -> Result<(), Stop> {

@@ -10,7 +10,7 @@ use crate::engine::Proposals;
 use crate::reconcile::Plan;
 use crate::reconcile::action::Action;
 use crate::reconcile::history::{RunKind, RunOutcome};
-use crate::reconcile::progress::{Consent, Ending};
+use crate::reconcile::progress::Ending;
 use fabkube_generate::channel::SignableUpdate;
 use fabkube_generate::pipeline;
 use fabkube_model::diag::{Problem, Problems};
@@ -161,7 +161,8 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             return Ok(plan.foreign_rights);
         }
         self.target.announce_stage(user);
-        let mut consent = self.confirm(&plan).await?;
+        self.report_problems(&plan)?;
+        let mut consent = user.confirm_plan(&self.target, &plan).await?;
 
         self.save_generated_files(&plan)?;
         if !plan.is_empty() {
@@ -191,13 +192,14 @@ impl<U: UserInterface> ApplyRun<'_, U> {
                 }
                 ending => return Err(Error::NotConverged(ending.into(), user.timeout())),
             };
-            consent = self.confirm(&plan).await?;
+            self.report_problems(&plan)?;
+            consent = user.confirm_changed_plan(target, &plan).await?;
         }
         Ok(plan.foreign_rights)
     }
 
-    /// Shows a plan, and returns the user's consent. Fails if the plan has refusals.
-    async fn confirm(&self, plan: &Plan) -> Result<Consent, Error> {
+    /// Shows the warnings that come before a plan. Fails if the plan has refusals.
+    fn report_problems(&self, plan: &Plan) -> Result<(), Error> {
         if !plan.refusals.is_empty() {
             self.user.note(&self.target.live.heading());
             return Err(Error::Refused(plan.refusals.clone()));
@@ -210,7 +212,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             warnings.extend(plan.foreign_rights.iter().cloned());
             self.user.show(Message::Warnings(&warnings));
         }
-        Ok(self.user.confirm_plan(&self.target, plan).await?)
+        Ok(())
     }
 
     /// Saves the keys, the blocks and the lock file that the plan was made with.

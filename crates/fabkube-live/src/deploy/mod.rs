@@ -48,6 +48,14 @@ pub trait UserInterface {
     /// Shows a plan, and returns which of its steps may run.
     async fn confirm_plan(&self, target: &DeployTarget, plan: &Plan) -> Result<Consent, Stop>;
 
+    /// Shows a plan that the consent to an earlier one does not cover, and asks again. Fails if the
+    /// user has answered in advance.
+    async fn confirm_changed_plan(
+        &self,
+        target: &DeployTarget,
+        plan: &Plan,
+    ) -> Result<Consent, Stop>;
+
     /// Asks the user a question, and fails unless they agree.
     async fn confirm(&self, question: Question<'_>) -> Result<(), Stop>;
 

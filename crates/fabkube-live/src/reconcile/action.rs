@@ -2,7 +2,7 @@
 
 use super::hazard::Hazard;
 use super::record::Record;
-use fabkube_generate::channel::Edit;
+use fabkube_generate::channel::{Edit, SettingKey};
 use fabkube_generate::desired::{Digests, Key, Mark, ObjectKey};
 use fabric_proto::rpc::lifecycle::Definition;
 use serde::Serialize;
@@ -388,6 +388,9 @@ pub struct Step {
     pub details: Vec<String>,
     /// The reasons why the step needs consent. Empty if it needs none.
     pub hazards: Vec<Hazard>,
+    /// The groups of the organizations that the step adds to its channel.
+    #[serde(skip)]
+    pub new_members: Vec<SettingKey>,
     /// Whether client requests can fail or stall while the step runs.
     pub interrupts: bool,
     /// An MSP ID for each administrator who signs the step in this run.
@@ -449,6 +452,7 @@ impl Step {
             reason: String::new(),
             details: Vec::new(),
             hazards: Vec::new(),
+            new_members: Vec::new(),
             interrupts: false,
             signers: Vec::new(),
             awaited_orgs: Vec::new(),

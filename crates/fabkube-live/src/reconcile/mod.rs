@@ -3,6 +3,7 @@
 
 pub mod action;
 pub mod backup;
+mod consent;
 mod control;
 pub(crate) mod damage;
 pub(crate) mod hazard;

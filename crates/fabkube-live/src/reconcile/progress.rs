@@ -3,8 +3,9 @@
 //!
 //! Each `now` is the time since the run began.
 
-use super::action::{ActionKind, Step, StepId};
-use super::hazard::HazardId;
+pub use super::consent::Consent;
+
+use super::action::{Action, ActionKind, Effect, Step, StepId, Wait};
 use super::retry::RETRY_PERIOD;
 use super::status::{Cause, Finding};
 use super::{Observed, Plan};
@@ -30,33 +31,15 @@ const TIME_TO_FIND_EXTERNAL_NODES: Duration = Duration::from_secs(45);
 /// How long a restarted node keeps the agents of other namespaces from restarting theirs.
 const TIME_TO_REJOIN: Duration = Duration::from_secs(120);
 
+/// How long a run that must ask again waits for its unread channels, so that it asks only once.
+const TIME_TO_READ_CHANNELS: Duration = Duration::from_secs(120);
+
 /// The number of successes after which a step that is still in the plan counts as ineffective.
 const MAX_REPEATS: usize = 5;
 
 /// The number of successes after which a step counts as ineffective if another program is known to
 /// have changed its object since.
 const MAX_REPEATS_IF_UNDONE: usize = 2;
-
-/// What the user has accepted.
-#[derive(Clone, Debug)]
-pub enum Consent {
-    /// Every change, with any hazard.
-    All,
-    /// Any change, as long as all [`Plan::hazard_ids`] are in this set.
-    Only(BTreeSet<HazardId>),
-    /// No change, because the plan had none to ask about.
-    Nothing,
-}
-
-impl Consent {
-    fn covers(&self, plan: &Plan) -> bool {
-        match self {
-            Self::All => true,
-            Self::Only(hazards) => plan.hazard_ids().is_subset(hazards),
-            Self::Nothing => plan.changes().next().is_none(),
-        }
-    }
-}
 
 /// How a run has ended.
 #[derive(Debug)]
@@ -93,6 +76,10 @@ pub(crate) enum Attempt {
 pub(crate) struct RunState {
     /// The newest plan.
     pub plan: Plan,
+    /// Whether `plan` needs new consent, and the run only continues to read the other channels.
+    is_unconfirmed: bool,
+    /// The channels that a plan of this run has found to be new.
+    created_channels: BTreeSet<String>,
     /// The status findings for the observation behind `plan`.
     findings: Vec<Finding>,
     /// The recent faults of pods, by workload name and cause.
@@ -136,14 +123,28 @@ impl RunState {
     /// Notes a new plan. Returns the end of the run if none of its steps may be taken.
     pub(crate) fn note_plan(&mut self, plan: Plan, consent: &Consent) -> Option<Ending> {
         self.plan = plan;
-        let plan = &self.plan;
-        if !plan.refusals.is_empty() {
-            return Some(Ending::Refused(plan.clone()));
-        }
-        if !consent.covers(plan) {
-            return Some(Ending::Unconfirmed(plan.clone()));
+        if !self.plan.refusals.is_empty() {
+            return Some(Ending::Refused(self.plan.clone()));
         }
 
+        self.created_channels
+            .extend(self.plan.new_channels.iter().cloned());
+        self.is_unconfirmed = !consent.covers(&self.plan, &self.created_channels);
+        if self.is_unconfirmed {
+            if !consent.awaits_reading(&self.plan) {
+                return Some(Ending::Unconfirmed(self.plan.clone()));
+            }
+            for step in self
+                .plan
+                .steps
+                .iter_mut()
+                .filter(|step| !only_prepares_node(step))
+            {
+                step.wait.get_or_insert(Wait::EarlierSteps);
+            }
+        }
+
+        let plan = &self.plan;
         let ready_ids: BTreeSet<_> = plan.ready_steps().map(Step::id).collect();
         self.refusals.retain(|id, _| ready_ids.contains(id));
 
@@ -334,6 +335,11 @@ impl RunState {
         }
 
         let is_waiting = plan.network_waits().next().is_some();
+        if self.is_unconfirmed {
+            let can_read_more = is_waiting && idle_time <= TIME_TO_READ_CHANNELS;
+            return (!can_read_more).then(|| Ending::Unconfirmed(plan.clone()));
+        }
+
         let has_waited_enough = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
         // Whatever else waits now usually waits for a damaged node.
         let is_starting = self.findings.iter().any(|finding| {
@@ -370,6 +376,20 @@ impl RunState {
 
     /// The ending of a run whose timeout has passed.
     pub(crate) fn timed_out(&self) -> Ending {
+        if self.is_unconfirmed {
+            return Ending::Unconfirmed(self.plan.clone());
+        }
         Ending::TimedOut(self.plan.clone(), self.findings.clone())
     }
+}
+
+/// Whether a step only gives a node what it needs to show its channels. Such a step changes neither
+/// a channel nor its record.
+fn only_prepares_node(step: &Step) -> bool {
+    let creates_object = step.action.kind() == ActionKind::Object && step.effect == Effect::Add;
+    let fills_node = matches!(
+        step.action,
+        Action::MarkVolume { .. } | Action::Join { .. } | Action::Install { .. }
+    );
+    step.hazards.is_empty() && (creates_object || fills_node)
 }

@@ -108,6 +108,7 @@ fn plan_json(plan: &Plan, target: &DeployTarget, project_args: &ProjectArgs) -> 
         "context": target.live.cluster.context,
         "namespaces": target.live.scope().managed_namespaces(),
         "steps": steps,
+        "unreadChannels": plan.unread_channels,
         "problems": problems,
     })
 }

@@ -37,7 +37,7 @@ pub(crate) fn visible_steps(plan: &Plan) -> Vec<&Step> {
 
 /// A plan for the terminal, in color: the heading, the steps and the summary.
 pub(crate) fn plan_text(plan: &Plan, heading: &str) -> Text {
-    let lines = format_steps(&visible_steps(plan));
+    let lines = format_plan(plan);
     let gap = if lines.is_empty() { "" } else { "\n" };
     let mut text = Text::from(format!("{heading}\n{gap}"));
     text.push(lines)
@@ -45,10 +45,22 @@ pub(crate) fn plan_text(plan: &Plan, heading: &str) -> Text {
     text.wrapped(terminal::stdout_width())
 }
 
+/// The visible steps of a plan, followed by the channels whose steps are still unknown.
+fn format_plan(plan: &Plan) -> Text {
+    let mut text = format_steps(&visible_steps(plan));
+    if plan.refusals.is_empty() && !plan.unread_channels.is_empty() {
+        let channels = first_few(usize::MAX, plan.unread_channels.iter());
+        text.paint(AnsiColor::Cyan.on_default(), "? not read yet")
+            .push(format!(": {channels}\n"))
+            .push("    if the ledgers lead to a destructive step or a new member, `apply` asks again\n");
+    }
+    text
+}
+
 /// The steps and the problems of a plan, without colors. The first character of a line shows its
 /// kind: `+`, `~`, `-`, `?` for a wait, or `!` for a problem.
 pub(crate) fn diff_lines(plan: &Plan, reporter: &Reporter) -> String {
-    let mut lines = format_steps(&visible_steps(plan)).to_string();
+    let mut lines = format_plan(plan).to_string();
     for problem in plan.problems() {
         let _ = writeln!(lines, "! {}", report::format_problem(problem, reporter));
     }
@@ -208,6 +220,12 @@ pub(crate) fn plan_summary(plan: &Plan) -> String {
     let destructive_count = steps.iter().filter(|step| !step.hazards.is_empty()).count();
     if destructive_count > 0 {
         summary += &format!("; {destructive_count} destructive");
+    }
+    if !plan.unread_channels.is_empty() {
+        summary += &format!(
+            "; {} not read yet",
+            count(plan.unread_channels.len(), "channel")
+        );
     }
     if count_steps(Effect::Wait) > 0 {
         summary += "; more can follow when the nodes work";

@@ -28,13 +28,8 @@ impl<'a> Planner<'a> {
         }
         let without_definitions = observed::ObservedChaincode::default();
         let manages_peers = self.manages_any(&view.peers);
-        let has_synced_peer = view
-            .peers
-            .iter()
-            .any(|peer| self.synced_ledger(peer, view).is_some());
-        // Until the first peer has joined, a channel without transactions has no definitions.
-        let has_only_genesis_block = view.height == 1;
-        let is_unused = !view.is_shared() && (view.is_new || has_only_genesis_block);
+        let has_synced_peer = self.has_synced_peer(view) && !self.is_moving_in(view);
+        let is_unused = view.is_unused();
 
         for chaincode in &view.desired.chaincodes {
             if !self.is_selected(chaincode) || !manages_peers {

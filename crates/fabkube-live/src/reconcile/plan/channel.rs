@@ -266,6 +266,7 @@ impl<'a> Planner<'a> {
         let quorum = &view.quorum;
         let reason = match &channel.config {
             Some(Err(error)) => format!("cannot read its configuration: {error}"),
+            _ if self.is_moving_in(view) => "no peer has caught up with its orderers".to_owned(),
             _ if view.comparison.is_none() => "cannot read its configuration".to_owned(),
             _ if quorum.available_votes < quorum.needed_votes => {
                 "too few orderers take part".to_owned()

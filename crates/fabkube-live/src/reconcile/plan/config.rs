@@ -347,6 +347,9 @@ impl<'a> Planner<'a> {
         }
         for difference in differences {
             step.details.extend(difference.locked_out_users_line(orgs));
+            if difference.key.part == SettingPart::Group && difference.running.is_none() {
+                step.new_members.push(difference.key.clone());
+            }
         }
         step.hazards.extend(breakage_hazards(view, differences));
 

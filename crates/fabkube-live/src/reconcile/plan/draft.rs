@@ -22,6 +22,10 @@ pub struct Plan {
     pub foreign_rights: Vec<Problem>,
     /// The forks and other damage that were found. Each is also listed in `obstacles`.
     pub damage: Vec<Damage>,
+    /// The channels whose configuration or chaincodes could not be read, so that steps are missing.
+    pub unread_channels: BTreeSet<String>,
+    /// The channels that exist nowhere yet, and that this plan creates.
+    pub new_channels: BTreeSet<String>,
 }
 
 impl Plan {

@@ -67,6 +67,13 @@ impl Planner<'_> {
             return plan;
         };
 
+        plan.unread_channels.extend(
+            self.desired
+                .channels
+                .iter()
+                .map(|channel| channel.name.clone()),
+        );
+
         let needs_start = nodes.iter().any(|node| self.pod(node).is_none());
         plan.steps.retain(|step| {
             needs_start

@@ -33,6 +33,7 @@ mod restarts;
 mod rollout;
 mod secrets;
 mod signatures;
+mod unread;
 #[cfg(test)]
 pub(super) mod tests;
 mod unrecorded;
@@ -101,6 +102,12 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     for view in &views {
         let problems = control::foreign_right_problems(&input.desired, observed, view.name());
         plan.foreign_rights.extend(problems);
+
+        if view.is_new && view.is_ordered_by_project() {
+            plan.new_channels.insert(view.name().to_owned());
+        } else if planner.is_unread(view) {
+            plan.unread_channels.insert(view.name().to_owned());
+        }
     }
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan

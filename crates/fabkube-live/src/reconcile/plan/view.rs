@@ -188,6 +188,11 @@ impl<'a> Planner<'a> {
             .filter(|&channel| !scope.is_agent() || has_managed_node(channel))
             .map(|channel| self.channel_view(channel))
             .collect();
+        for view in &mut views {
+            if self.is_moving_in(view) {
+                view.comparison = None;
+            }
+        }
         // The system channel comes first.
         views.sort_by_key(|view| view.desired.created_by != CreatedBy::SystemBlock);
         views

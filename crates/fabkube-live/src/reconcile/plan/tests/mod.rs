@@ -12,6 +12,7 @@ mod ownership;
 mod progress;
 mod secrets;
 mod unrecorded;
+mod unread;
 
 use super::{Plan, plan};
 use crate::reconcile::action::{Action, JoinSource, Step, Wait};

@@ -1,0 +1,80 @@
+//! What a user has accepted, and whether that covers the later plans of a run.
+
+use super::Plan;
+use super::action::{Action, Step};
+use super::hazard::HazardId;
+use fabkube_generate::channel::SettingKey;
+use std::collections::BTreeSet;
+
+/// What the user has accepted.
+#[derive(Clone, Debug)]
+pub enum Consent {
+    /// Every change. The plan of an agent already holds back what it may not do.
+    All,
+    /// Any change, as long as all [`Plan::hazard_ids`] are in this set.
+    Only(BTreeSet<HazardId>),
+    /// A plan that the user has seen, and the harmless steps that follow from it.
+    Shown {
+        plan: Box<Plan>,
+        /// Whether the channels that this plan has read may get further destructive updates. Some
+        /// can only be planned after others, such as after a revocation.
+        allows_destructive: bool,
+    },
+    /// No change, because the plan had none to ask about.
+    Nothing,
+}
+
+impl Consent {
+    /// Whether the steps of a plan may run. `created_channels` are those that the run has found to
+    /// be new, so that there was nothing to read.
+    pub(super) fn covers(&self, plan: &Plan, created_channels: &BTreeSet<String>) -> bool {
+        let (shown_plan, allows_destructive) = match self {
+            Self::All => return true,
+            Self::Only(hazards) => return plan.hazard_ids().is_subset(hazards),
+            Self::Nothing => return plan.changes().next().is_none(),
+            Self::Shown {
+                plan,
+                allows_destructive,
+            } => (plan, *allows_destructive),
+        };
+        let shown_hazards = shown_plan.hazard_ids();
+        let shown_members: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
+        let unread_channels = &shown_plan.unread_channels - created_channels;
+
+        plan.steps.iter().all(|step| {
+            let edits_read_channel =
+                edited_channel(step).is_some_and(|channel| !unread_channels.contains(channel));
+            let are_hazards_shown = step
+                .hazards
+                .iter()
+                .all(|hazard| shown_hazards.contains(&hazard.id));
+            if edits_read_channel {
+                are_hazards_shown || allows_destructive
+            } else {
+                are_hazards_shown && admissions(step).all(|member| shown_members.contains(&member))
+            }
+        })
+    }
+
+    /// Whether the user has accepted a plan that could not read a channel, and `plan` still cannot.
+    pub(super) fn awaits_reading(&self, plan: &Plan) -> bool {
+        matches!(self, Self::Shown { plan: shown_plan, .. }
+            if !shown_plan.unread_channels.is_disjoint(&plan.unread_channels))
+    }
+}
+
+/// The channel whose configuration, chaincodes or record a step changes.
+fn edited_channel(step: &Step) -> Option<&String> {
+    match &step.action {
+        Action::Update { channel, .. } | Action::Chaincode { channel, .. } => Some(channel),
+        Action::WriteRecord(record) => Some(&record.channel),
+        _ => None,
+    }
+}
+
+/// The channel and the group of each organization that a step admits.
+fn admissions(step: &Step) -> impl Iterator<Item = (&String, &SettingKey)> {
+    step.new_members
+        .iter()
+        .filter_map(move |member| Some((edited_channel(step)?, member)))
+}

@@ -1,0 +1,98 @@
+//! Plans that cannot read a channel, and the consent to them.
+
+use super::*;
+use crate::reconcile::progress::{Consent, Ending, RunState};
+use std::time::Duration;
+
+/// The consent of `--yes --allow-destructive`.
+fn accept(plan: &Plan) -> Consent {
+    Consent::Shown {
+        plan: plan.clone().into(),
+        allows_destructive: true,
+    }
+}
+
+fn asks_again(shown_plan: &Plan, plan: &Plan) -> bool {
+    let ending = RunState::default().note_plan(plan.clone(), &accept(shown_plan));
+    matches!(ending, Some(Ending::Unconfirmed(_)))
+}
+
+/// The plan for volumes without pods.
+fn blind_plan() -> Plan {
+    Case::new(|world| world.workloads.clear()).plan()
+}
+
+fn admission() -> Plan {
+    Case::new(|world| _ = world.files.peers.insert("c", 1)).plan()
+}
+
+fn overwrite(world: &mut World) {
+    world.files.batch_size = 1;
+    world.channels.get_mut("one").unwrap().config.batch_size = 100;
+}
+
+#[test]
+fn only_unseen_hazards_and_members_need_a_second_consent() {
+    let blind = blind_plan();
+    assert!(blind.unread_channels.contains("one"));
+    let edit = Case::new(|world| world.files.batch_size = 1).plan();
+    assert!(edit.unread_channels.is_empty() && !asks_again(&blind, &edit));
+
+    let overwriting = Case::new(overwrite);
+    for later in [
+        plan(&overwriting.input, &overwriting.observed),
+        Case::new(|world| world.files.channels = ["two"].into()).plan(),
+        admission(),
+    ] {
+        assert!(asks_again(&blind, &later));
+        assert!(!asks_again(&later, &later));
+    }
+}
+
+#[test]
+fn a_channel_that_turns_out_to_be_new_needs_no_second_consent() {
+    let creation = World::default().plan();
+    assert!(creation.unread_channels.is_empty());
+
+    let consent = accept(&blind_plan());
+    let mut state = RunState::default();
+    assert!(state.note_plan(creation, &consent).is_none());
+    assert!(state.note_plan(admission(), &consent).is_none());
+}
+
+#[test]
+fn a_run_changes_nothing_while_it_waits_for_the_rest_of_a_new_plan() {
+    let case = Case::new(|world| {
+        overwrite(world);
+        world.down.extend(["a0", "a1", "b0", "b1"].map(Into::into));
+    });
+    let partial = plan(&case.input, &case.observed);
+    assert!(partial.ready_steps().next().is_some());
+
+    let mut state = RunState::default();
+    assert!(state.note_plan(partial, &accept(&blind_plan())).is_none());
+    assert!(state.plan.ready_steps().next().is_none());
+    assert!(state.ending_if_stuck(Duration::ZERO).is_none());
+    let ending = state.ending_if_stuck(Duration::MAX);
+    assert!(matches!(ending, Some(Ending::Unconfirmed(_))));
+}
+
+#[test]
+fn new_nodes_do_not_show_the_state_of_a_channel_with_other_consenters() {
+    let empty = Case::of(World::default());
+    let mut fetching = Case::new(|world| {
+        world.records.clear();
+        world.channels.get_mut("one").unwrap().committed = None;
+    });
+    for workload in fetching.observed.workloads.values_mut() {
+        workload.pods[0].state = observed::PodState::NotReady;
+    }
+
+    for mut case in [empty, fetching] {
+        case.input.desired.channels[0].has_other_consenters = true;
+        let plan = case.plan();
+        assert!(plan.unread_channels.contains("one"));
+        assert!(!plan.changes().any(|step| step.title.contains("sequence")));
+        assert!(case.observed.inventory.records.is_empty());
+    }
+}
