@@ -91,6 +91,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::UpgradeSkipsStage, "needs a running network"),
     (Code::WrongSequence, "needs a running network"),
     (Code::ChannelDrift, "needs a running network"),
+    (Code::UnrecordedChannel, "needs a running network"),
     (Code::Damage, "needs a running network"),
     (Code::OperatorDiffers, "needs a cluster"),
     (Code::OutdatedFiles, "needs a cluster"),

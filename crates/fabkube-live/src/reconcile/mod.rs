@@ -19,6 +19,7 @@ pub(crate) mod record;
 pub(crate) mod retry;
 mod scope;
 pub mod status;
+mod unrecorded;
 
 pub(crate) use input::{AgentRun, CliRun};
 pub use input::{AgentTask, PlanInput};

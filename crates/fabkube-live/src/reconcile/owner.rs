@@ -82,12 +82,22 @@ pub(super) fn fetch_genesis_help(channel: &DesiredChannel) -> Advice {
         CreatedBy::SystemBlock => SYSTEM_BLOCK_FILE.to_owned(),
         CreatedBy::Block | CreatedBy::Transaction => format!("{name}.block"),
     };
-    let fetch = format!("channel fetch 0 --channel {name} -o channel-artifacts/{file}");
     advice!(
         "to fetch the real genesis block, delete `{file}` and its entry under `channels` in \
          `fabkube.lock`, and in the folder of the lock file, run {}",
-        command::on_cluster(fetch).without_option("-C")
+        fetch_genesis_command(name, &file)
     )
+}
+
+/// The command that saves the genesis block of a running channel as `file`. It must run in the
+/// folder of the lock file.
+pub(super) fn fetch_genesis_command(channel: &str, file: &str) -> command::SuggestedCommand {
+    command::on_cluster(format!(
+        "channel fetch 0 --channel {} -o {}",
+        command::shell_quoted(channel),
+        command::shell_quoted(format!("channel-artifacts/{file}"))
+    ))
+    .without_option("-C")
 }
 
 /// The help for a cluster that has another network: keep that network, or delete its ledgers.

@@ -384,6 +384,7 @@ codes! {
     FK1084 Error CannotAdopt
     FK1090 Error StaleSecret
     FK1091 Error RestoreNeedsSecret
+    FK1093 Error UnrecordedChannel
     FK1095 Warning AmbiguousRange
     FK1096 Note BlockForExistingKeys
     FK1098 Warning EndorsersOutsideCollection

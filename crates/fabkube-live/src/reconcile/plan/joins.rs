@@ -6,6 +6,7 @@ use super::view::ChannelView;
 use crate::reconcile::action::{Action, Effect, JoinSource, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::owner::recreate_network_help;
+use crate::reconcile::unrecorded::{is_unrecorded, unrecorded_channel_problem};
 use fabkube_generate::channel::{Comparison, SettingPart};
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::{Code, Problem};
@@ -339,13 +340,23 @@ impl<'a> Planner<'a> {
     /// Removes nodes from channels that the files do not give them.
     pub(super) fn plan_departures(&self, views: &[ChannelView<'a>]) -> Departures<'a> {
         let mut departures = Departures::default();
+        let mut unrecorded_channels = BTreeSet::new();
         let version = self.desired.version;
         for node in self.managed_nodes() {
             let Some(ledgers) = self.observed.ledgers(node) else {
                 continue;
             };
             for name in ledgers.keys().filter(|name| !node.channels.contains(name)) {
+                // The lock file is the record of a system channel.
+                let must_stay = is_unrecorded(name, self.desired, &self.observed.inventory)
+                    && self.facts.former_system_channel.as_ref() != Some(name);
                 let refusal = match node.role {
+                    // Fabric lets orderers keep all channels that the system channel has created.
+                    Role::Orderer if self.desired.has_system_channel() => None,
+                    _ if must_stay => {
+                        unrecorded_channels.insert(name.as_str());
+                        None
+                    }
                     Role::Peer if version.features().can_unjoin => {
                         departures
                             .channels_to_leave
@@ -361,8 +372,6 @@ impl<'a> Planner<'a> {
                                     to Fabric 2.5";
                         Some(Problem::new(Code::ChangeNotPermitted, message).help(help))
                     }
-                    // Fabric lets orderers keep all channels that the system channel has created.
-                    Role::Orderer if self.desired.has_system_channel() => None,
                     Role::Orderer => {
                         let view = views.iter().find(|view| view.name() == name);
                         departures
@@ -383,6 +392,12 @@ impl<'a> Planner<'a> {
                 }
             }
         }
+
+        departures.plan.obstacles.extend(
+            unrecorded_channels
+                .into_iter()
+                .map(unrecorded_channel_problem),
+        );
         departures
     }
 

@@ -3,6 +3,7 @@
 use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::history::RunOutcome;
 use crate::reconcile::observed::{JobState, ObservedWorkload, PodState};
+use crate::reconcile::unrecorded::{adoption_help, is_unrecorded};
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::advice::Advice;
 use fabkube_model::network::Role;
@@ -95,10 +96,14 @@ impl Diagnosis<'_> {
 
         for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
             let message = format!("in the channel `{channel}`, unlike in your files");
-            let help = advice!(
-                "add the channel to network.yaml, or leave it with {}",
-                command::apply()
-            );
+            let help = if is_unrecorded(channel, self.desired, &self.observed.inventory) {
+                adoption_help(channel)
+            } else {
+                advice!(
+                    "add the channel to network.yaml, or leave it with {}",
+                    command::apply()
+                )
+            };
             self.report(&node.key, Cause::NotInFiles.finding(message, help));
         }
     }

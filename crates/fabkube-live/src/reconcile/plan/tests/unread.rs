@@ -1,7 +1,9 @@
-//! Plans that cannot read a channel, and the consent to them.
+//! Plans for channels that they cannot read, or have no record of.
 
 use super::*;
 use crate::reconcile::progress::{Consent, Ending, RunState};
+use fabkube_generate::desired::Digests;
+use fabkube_model::network::names;
 use std::time::Duration;
 
 /// The consent of `--yes --allow-destructive`.
@@ -95,4 +97,24 @@ fn new_nodes_do_not_show_the_state_of_a_channel_with_other_consenters() {
         assert!(!plan.changes().any(|step| step.title.contains("sequence")));
         assert!(case.observed.inventory.records.is_empty());
     }
+}
+
+#[test]
+fn a_channel_is_deleted_only_with_a_record_or_digests() {
+    let mut case = Case::new(|world| {
+        world.files.channels = ["two"].into();
+        world.records.clear();
+    });
+    let leaves = |plan: &Plan| plan.changes().any(|step| step.title == "leave `one`");
+    let unrecorded = case.plan();
+    let codes: Vec<_> = unrecorded.problems().map(|problem| problem.code).collect();
+    assert_eq!(codes, [Code::UnrecordedChannel]);
+    assert!(!leaves(&unrecorded));
+
+    let name = names::digests_config_map(&case.input.desired.name, "one");
+    case.observed
+        .inventory
+        .digests
+        .insert(key(&name), Digests::default());
+    assert!(leaves(&case.plan()));
 }

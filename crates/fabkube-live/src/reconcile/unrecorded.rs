@@ -1,0 +1,36 @@
+//! Channels that only the nodes know. Their ledgers may be the only copy, so they are not deleted.
+
+use super::observed::Inventory;
+use super::owner::fetch_genesis_command;
+use fabkube_generate::desired::Desired;
+use fabkube_model::advice::Advice;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::names;
+use fabkube_model::{advice, command};
+
+/// Whether a channel is missing from the files, the records and the digests of Jobs.
+pub(super) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Inventory) -> bool {
+    let digests_name = names::digests_config_map(&desired.name, channel);
+    desired.channels.iter().all(|listed| listed.name != channel)
+        && !inventory.records.contains_key(channel)
+        && inventory.digests.keys().all(|key| key.name != digests_name)
+}
+
+/// The obstacle that a plan reports instead of deleting an unrecorded channel.
+pub(super) fn unrecorded_channel_problem(channel: &str) -> Problem {
+    let message = format!(
+        "your files lack the channel `{channel}`; fabkube has no record of it, and keeps its ledgers"
+    );
+    Problem::new(Code::UnrecordedChannel, message).help(adoption_help(channel))
+}
+
+/// How to adopt or remove an unrecorded channel.
+pub(super) fn adoption_help(channel: &str) -> Advice {
+    advice!(
+        "to adopt it, add it to network.yaml, run {} in the folder of `fabkube.lock` unless you \
+         have that block, and run {}; to remove it, adopt it first, then delete it from \
+         network.yaml, and apply again (`fabkube explain FK1093`)",
+        fetch_genesis_command(channel, &format!("{channel}.block")),
+        command::apply()
+    )
+}
