@@ -239,6 +239,13 @@ impl Digests {
         self.0.contains_key(&version_subject(chaincode, version))
     }
 
+    /// The name of a chaincode for each version that has run.
+    pub fn deployed_chaincodes(&self) -> impl Iterator<Item = &str> {
+        self.0
+            .keys()
+            .filter_map(|subject| subject.strip_prefix("version ")?.rsplit(' ').next())
+    }
+
     /// A copy of these digests that also has the chaincode versions recorded in `earlier`.
     pub fn with_versions_from(&self, earlier: Option<&Self>) -> Self {
         let mut merged = earlier.cloned().unwrap_or_default();

@@ -45,6 +45,10 @@ pub struct Record {
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
+    /// The chaincodes that fabkube has deployed, and whose removal from the files a person has
+    /// applied. Fabric keeps their definitions.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub removed_chaincodes: BTreeSet<String>,
     /// The names of the peers whose CouchDB has the state of the channel.
     pub peers: BTreeSet<String>,
     /// The digests of the TLS key and the signing key with which each node was last seen to run,

@@ -5,8 +5,9 @@ use crate::proposal::Invocation;
 use crate::{Error, Result};
 use fabric_proto::peer::ApplicationPolicy;
 use fabric_proto::rpc::lifecycle::{
-    ApprovedResult, CheckCommitReadinessResult, CommittedResult, Definition, DefinitionQuery,
-    DefinitionResult, InstallChaincodeArgs, InstalledChaincode, InstalledChaincodes,
+    ApprovedResult, CheckCommitReadinessResult, CommittedChaincodes, CommittedResult, Definition,
+    DefinitionQuery, DefinitionResult, InstallChaincodeArgs, InstalledChaincode,
+    InstalledChaincodes,
 };
 use prost::Message;
 use std::collections::BTreeMap;
@@ -42,6 +43,17 @@ impl PeerClient {
             ))
             .await?;
         Ok(answer.installed_chaincodes)
+    }
+
+    /// The names of the chaincodes that have a committed definition in a channel.
+    pub async fn committed_chaincodes(&self, channel: &str) -> Result<Vec<String>> {
+        let call = lifecycle_invocation(channel, "QueryChaincodeDefinitions", &());
+        let answer: CommittedChaincodes = self.query(call).await?;
+        Ok(answer
+            .chaincode_definitions
+            .into_iter()
+            .map(|chaincode| chaincode.name)
+            .collect())
     }
 
     /// The committed definition of a chaincode, with its approvals. Fails with

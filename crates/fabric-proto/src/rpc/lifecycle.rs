@@ -78,6 +78,16 @@ rpc_messages! {
         8 approvals: BTreeMap<String, bool>;
     }
 
+    /// The chaincodes that a channel has committed (`QueryChaincodeDefinitionsResult`).
+    CommittedChaincodes {
+        1 chaincode_definitions: Vec<CommittedChaincode>;
+    }
+
+    /// An entry of [`CommittedChaincodes`], without its definition.
+    CommittedChaincode {
+        1 name: String;
+    }
+
     /// The fields of `QueryApprovedChaincodeDefinitionResult` that are not in [`DefinitionResult`].
     ApprovedResult {
         8 source: Option<ChaincodeSource>;

@@ -62,6 +62,7 @@ pub(crate) fn format_finding(finding: &Finding, reporter: &Reporter) -> Text {
         FindingSeverity::Error => bold_text(AnsiColor::Red, "error"),
         FindingSeverity::Unknown => bold_text(AnsiColor::Yellow, "unknown"),
         FindingSeverity::Warning => bold_text(AnsiColor::Yellow, "warning"),
+        FindingSeverity::Note => bold_text(AnsiColor::Cyan, "note"),
     };
     let mut details = String::new();
     for line in &finding.details {

@@ -78,7 +78,36 @@ pub(super) async fn observe(
         comparison,
         foreign_rights,
         chaincodes,
+        // These only lead to a note, so a failed question is not reported.
+        unlisted_chaincodes: unlisted_chaincodes(&members, desired)
+            .await
+            .unwrap_or_default(),
     }
+}
+
+/// The approvals of the committed chaincodes that the files lack, by name. Empty for a plan.
+async fn unlisted_chaincodes(
+    members_highest_first: &[&NodeProbe<'_>],
+    desired: &desired::DesiredChannel,
+) -> Fact<BTreeMap<String, Approvals>> {
+    let mut unlisted = BTreeMap::new();
+    let highest_peer = members_highest_first
+        .iter()
+        .find_map(|probe| match &probe.client {
+            Ok(Client::Peer(peer)) if probe.live.plan_input.is_none() => Some(peer),
+            _ => None,
+        });
+    let Some(peer) = highest_peer else {
+        return Ok(unlisted);
+    };
+
+    for name in peer.committed_chaincodes(&desired.name).await? {
+        if desired.chaincodes.iter().all(|listed| listed.name != name) {
+            let committed = peer.committed_definition(&desired.name, &name).await?;
+            unlisted.insert(name, committed.approvals);
+        }
+    }
+    Ok(unlisted)
 }
 
 /// Observes each chaincode of a channel, by name. Empty if no member is a connected peer.

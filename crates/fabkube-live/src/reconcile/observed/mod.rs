@@ -543,6 +543,9 @@ pub struct ObservedChannel {
     /// The definitions of each chaincode in the files, by chaincode name. A chaincode has no entry
     /// if no peer could be asked.
     pub chaincodes: BTreeMap<String, Fact<ObservedChaincode>>,
+    /// The approvals of the committed chaincodes that the files lack, by chaincode name. Only the
+    /// status asks for them.
+    pub unlisted_chaincodes: BTreeMap<String, fabric_client::peer::Approvals>,
 }
 
 impl ObservedChannel {

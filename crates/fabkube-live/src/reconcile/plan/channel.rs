@@ -155,8 +155,31 @@ impl<'a> Planner<'a> {
             backup_key: self.facts.backup_key.clone().or(old_record.backup_key),
             values: BTreeMap::new(),
             peers: couchdb_peers,
+            removed_chaincodes: self.removed_chaincodes(view),
             ..old_record
         }
+    }
+
+    /// The next [`Record::removed_chaincodes`]. A record is written only with consent to the whole
+    /// plan, which marks the deletion of a server as destructive once a peer has answered.
+    fn removed_chaincodes(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
+        let mut removed = view
+            .stored_record
+            .map(|record| record.removed_chaincodes.clone())
+            .unwrap_or_default();
+        if !self.scope.is_agent() && self.has_synced_peer(view) {
+            if let Some(record) = view.stored_record {
+                removed.extend(record.versions.keys().cloned());
+            }
+            for digests in &view.digests {
+                removed.extend(digests.deployed_chaincodes().map(str::to_owned));
+            }
+        }
+
+        for chaincode in &view.desired.chaincodes {
+            removed.remove(&chaincode.name);
+        }
+        removed
     }
 
     /// Whether a peer's CouchDB has the state of a channel. See `NodeFault::StaleState`.

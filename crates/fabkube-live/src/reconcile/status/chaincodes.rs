@@ -80,6 +80,38 @@ impl Diagnosis<'_> {
         }
     }
 
+    /// Names the committed chaincodes that we have approved and that the files lack, unless a
+    /// person has applied their removal.
+    pub(super) fn check_unlisted_chaincodes(&mut self, channel: &DesiredChannel) {
+        let observed = self.observed;
+        let Some(observed_channel) = observed.channels.get(&channel.name) else {
+            return;
+        };
+        let record = observed.inventory.records.get(&channel.name);
+
+        for (name, approvals) in &observed_channel.unlisted_chaincodes {
+            let has_own_approval = self
+                .desired
+                .nodes_of(channel)
+                .any(|node| approvals.get(&node.msp_id) == Some(&true));
+            let is_removed = record.is_some_and(|record| record.removed_chaincodes.contains(name));
+            if !has_own_approval || is_removed {
+                continue;
+            }
+
+            let message = format!(
+                "committed in `{}` with your approval, but not in your files",
+                channel.name
+            );
+            let help = advice!(
+                "to run this chaincode, add it to network.yaml, and run {}; if you have removed it \
+                 from that file, the same command confirms the removal",
+                command::apply()
+            );
+            self.report(name, Cause::UnlistedChaincode.finding(message, help));
+        }
+    }
+
     fn check_definition(
         &mut self,
         channel: &DesiredChannel,

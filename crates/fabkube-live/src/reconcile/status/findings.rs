@@ -27,6 +27,8 @@ pub enum FindingSeverity {
     /// Something could not be checked.
     Unknown,
     Warning,
+    /// Something that may be intended.
+    Note,
 }
 
 /// The kind of a finding, for programs. Findings are listed in this order.
@@ -101,6 +103,8 @@ pub enum Cause {
     Outdated,
     /// A pod or a node exists, or a node is in a channel, although the files do not say so.
     NotInFiles,
+    /// One of our organizations has approved a committed chaincode that the files lack.
+    UnlistedChaincode,
     /// Another run holds the Lease.
     Changing,
 }
@@ -116,6 +120,7 @@ impl Cause {
                 | Self::Outdated
                 | Self::NotInFiles
                 | Self::Changing => FindingSeverity::Warning,
+                Self::UnlistedChaincode => FindingSeverity::Note,
                 _ => FindingSeverity::Error,
             },
             cause: self,

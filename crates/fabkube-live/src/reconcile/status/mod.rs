@@ -45,7 +45,7 @@ pub struct Status {
     pub certificates: Vec<CertificateStatus>,
 }
 
-/// The verdict on a network. Warnings do not change it.
+/// The verdict on a network. Warnings and notes do not change it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Health {
@@ -117,6 +117,7 @@ impl Status {
                 .collect();
             for channel in &desired.channels {
                 status.channels.push(diagnosis.check_channel(channel));
+                diagnosis.check_unlisted_chaincodes(channel);
                 for chaincode in &channel.chaincodes {
                     status
                         .chaincodes
@@ -132,7 +133,7 @@ impl Status {
         status.health = match worst_severity {
             Some(FindingSeverity::Error) => Health::Unhealthy,
             Some(FindingSeverity::Unknown) => Health::Unknown,
-            Some(FindingSeverity::Warning) | None => Health::Healthy,
+            Some(FindingSeverity::Warning | FindingSeverity::Note) | None => Health::Healthy,
         };
         status
     }

@@ -140,9 +140,8 @@ fn healthy() -> Case {
         observed::ObservedChannel {
             height: 9,
             config: Some(Ok(config)),
-            comparison: None,
-            foreign_rights: Vec::new(),
             chaincodes,
+            ..Default::default()
         },
     );
     let input = PlanInput {
@@ -536,4 +535,26 @@ fn a_job_that_refuses_the_genesis_block_leads_to_a_new_network() {
     let status = case.expect("Unhealthy; JobFailed job");
     let help = status.problems[0].help.without_options();
     assert!(help.contains("render --new-network"), "{help}");
+}
+
+#[test]
+fn an_unlisted_chaincode_with_our_approval_is_named_until_its_removal_is_confirmed() {
+    let mut case = healthy();
+    for (name, is_ours) in [("ours", true), ("theirs", false)] {
+        let approvals = [("a".into(), is_ours), ("partner".into(), true)].into();
+        case.channel()
+            .unlisted_chaincodes
+            .insert(name.into(), approvals);
+    }
+    case.expect("Healthy; UnlistedChaincode ours");
+
+    let record = case
+        .observed
+        .inventory
+        .records
+        .entry("trade".into())
+        .or_default();
+    record.authorities.insert("ours".into());
+    record.removed_chaincodes.insert("ours".into());
+    case.expect("Healthy");
 }

@@ -118,3 +118,23 @@ fn a_channel_is_deleted_only_with_a_record_or_digests() {
         .insert(key(&name), Digests::default());
     assert!(leaves(&case.plan()));
 }
+
+#[test]
+fn the_record_notes_a_removed_chaincode_until_it_returns() {
+    let mut case = Case::running();
+    let chaincodes = std::mem::take(&mut case.input.desired.channels[0].chaincodes);
+    case.plan();
+    assert!(
+        case.observed.inventory.records["one"]
+            .removed_chaincodes
+            .contains("cc")
+    );
+
+    case.input.desired.channels[0].chaincodes = chaincodes;
+    case.plan();
+    assert!(
+        case.observed.inventory.records["one"]
+            .removed_chaincodes
+            .is_empty()
+    );
+}
