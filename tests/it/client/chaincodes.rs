@@ -243,6 +243,10 @@ impl Scenario<'_> {
                 .iter()
                 .any(|group| group.needed == 1 && group.peers[0].mspid == "Org1MSP")
         );
+
+        let announced_height = peer.announced_height(CHANNEL, "Org1MSP").await.unwrap();
+        let height = peer.height(CHANNEL).await.unwrap();
+        assert!((2..=height).contains(&announced_height.unwrap()));
     }
 
     pub(super) async fn chaincode_errors(&self) {

@@ -1,11 +1,13 @@
-//! Service discovery: which peers can endorse for a chaincode.
+//! Service discovery: which peers can endorse for a chaincode, and how many blocks they have.
 
 use crate::peer::PeerClient;
 use crate::{Error, Result};
+use fabric_proto::common::Empty;
 use fabric_proto::error::required;
 use fabric_proto::msp::SerializedIdentity;
 use fabric_proto::rpc::discovery::{
-    AuthInfo, ChaincodeCall, ChaincodeInterest, ChaincodeQuery, Query, Request, Response,
+    AuthInfo, ChaincodeCall, ChaincodeInterest, ChaincodeQuery, Query, QueryResult, Request,
+    Response,
 };
 use fabric_proto::signer::signed_envelope;
 use prost::Message;
@@ -30,28 +32,16 @@ impl PeerClient {
         let chaincodes = vec![ChaincodeCall {
             name: chaincode.to_owned(),
         }];
-        let request = Request {
-            authentication: Some(AuthInfo {
-                client_identity: self.signer.identity().encode_to_vec(),
-                client_tls_cert_hash: self.grpc.endpoint.certificate_hash(),
+        let query = Query {
+            channel: channel.to_owned(),
+            peer_query: None,
+            cc_query: Some(ChaincodeQuery {
+                interests: vec![ChaincodeInterest { chaincodes }],
             }),
-            queries: vec![Query {
-                channel: channel.to_owned(),
-                cc_query: Some(ChaincodeQuery {
-                    interests: vec![ChaincodeInterest { chaincodes }],
-                }),
-            }],
         };
+        let result = self.discover(query).await?;
 
-        let request = signed_envelope(&*self.signer, &request)?;
-        let method = "/discovery.Discovery/Discover";
-        let mut response: Response = self.grpc.call(method, request).await?;
-
-        // The request has one query for one chaincode, so each list has one entry.
-        let result = required(response.results.pop(), "result")?;
-        if let Some(error) = result.error {
-            return Err(Error::from_text(error.content));
-        }
+        // The query is for one chaincode, so the list has one entry.
         let mut descriptors = result.cc_query_res.unwrap_or_default().content;
         let descriptor = required(descriptors.pop(), "endorsers")?;
 
@@ -72,5 +62,44 @@ impl PeerClient {
             layouts.push(groups);
         }
         Ok(layouts)
+    }
+
+    /// The greatest height that a peer of an organization has announced by gossip, which can be
+    /// some seconds old. `None` if this peer knows no such peer with an external endpoint.
+    pub async fn announced_height(&self, channel: &str, msp_id: &str) -> Result<Option<u64>> {
+        let query = Query {
+            channel: channel.to_owned(),
+            peer_query: Some(Empty {}),
+            cc_query: None,
+        };
+        let mut members = required(self.discover(query).await?.members, "members")?;
+
+        Ok(members
+            .peers_by_org
+            .remove(msp_id)
+            .into_iter()
+            .flat_map(|org| org.peers)
+            .filter_map(|peer| peer.state_info?.payload?.state_info?.properties)
+            .map(|properties| properties.ledger_height)
+            .max())
+    }
+
+    async fn discover(&self, query: Query) -> Result<QueryResult> {
+        let request = Request {
+            authentication: Some(AuthInfo {
+                client_identity: self.signer.identity().encode_to_vec(),
+                client_tls_cert_hash: self.grpc.endpoint.certificate_hash(),
+            }),
+            queries: vec![query],
+        };
+        let request = signed_envelope(&*self.signer, &request)?;
+        let method = "/discovery.Discovery/Discover";
+        let mut response: Response = self.grpc.call(method, request).await?;
+
+        let result = required(response.results.pop(), "result")?;
+        if let Some(error) = result.error {
+            return Err(Error::from_text(error.content));
+        }
+        Ok(result)
     }
 }

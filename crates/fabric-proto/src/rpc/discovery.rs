@@ -1,5 +1,6 @@
-//! Queries for endorsers (`discovery/protocol.proto`).
+//! Queries for endorsers and members (`discovery/protocol.proto`, `gossip/message.proto`).
 
+use crate::common::Empty;
 use crate::derive::rpc_messages;
 use crate::msp::SerializedIdentity;
 use std::collections::BTreeMap;
@@ -17,6 +18,8 @@ rpc_messages! {
 
     Query {
         1 channel: String;
+        /// A `PeerMembershipQuery` without a filter.
+        3 peer_query: Option<Empty>;
         4 cc_query: Option<ChaincodeQuery>;
     }
 
@@ -36,11 +39,16 @@ rpc_messages! {
         1 results: Vec<QueryResult>;
     }
 
-    /// The answer to one discovery query: an error, or the endorsers of chaincodes. Only one field
-    /// is set.
+    /// The answer to one discovery query: an error, the endorsers of chaincodes, or the peers of a
+    /// channel. Only one field is set.
     QueryResult {
         1 error: Option<Error>;
         3 cc_query_res: Option<ChaincodeQueryResult>;
+        4 members: Option<PeerMembershipResult>;
+    }
+
+    PeerMembershipResult {
+        1 peers_by_org: BTreeMap<String, Peers>;
     }
 
     Error {
@@ -67,6 +75,23 @@ rpc_messages! {
     }
 
     Peer {
+        1 state_info: Option<GossipEnvelope>;
         3 identity: Option<SerializedIdentity>;
+    }
+
+    GossipEnvelope {
+        1 payload: Option<GossipMessage>;
+    }
+
+    GossipMessage {
+        15 state_info: Option<StateInfo>;
+    }
+
+    StateInfo {
+        5 properties: Option<Properties>;
+    }
+
+    Properties {
+        1 ledger_height: u64;
     }
 }

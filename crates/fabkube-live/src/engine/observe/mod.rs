@@ -16,7 +16,7 @@ use fabkube_generate::crypto::{Revocations, key_fingerprint};
 use fabkube_generate::desired::{Key, PlanFacts, digest};
 use fabkube_model::network::Role;
 use futures_util::{StreamExt, stream};
-use node::NodeProbe;
+use node::{Client, NodeProbe};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -67,7 +67,11 @@ pub(super) async fn ask_nodes(
         run_concurrently(partner_probes)
     );
 
-    let heights = &channel_heights(probes.iter().chain(&partner_probes));
+    let mut heights = channel_heights(probes.iter().chain(&partner_probes));
+    if live.plan_input.is_some() {
+        raise_to_announced_heights(live, &probes, &mut heights).await;
+    }
+    let heights = &heights;
     let deadline = Instant::now() + TIME_TO_CATCH_UP;
     let cluster_state = &*observed;
     run_concurrently(probes.iter_mut().map(|probe| async move {
@@ -110,6 +114,36 @@ fn channel_heights<'a, 'live: 'a>(
         *max_height = ledger.height.max(*max_height);
     }
     heights
+}
+
+/// Raises the `heights` of channels that only others order to those of our orgs' other peers. New
+/// peers would otherwise seem to have caught up as soon as they agree with each other.
+async fn raise_to_announced_heights(
+    live: &Live,
+    probes: &[NodeProbe<'_>],
+    heights: &mut BTreeMap<String, u64>,
+) {
+    for channel in &live.desired.channels {
+        if live.desired.orderers_of(channel).next().is_some() {
+            continue;
+        }
+        let Some(height) = heights.get_mut(&channel.name) else {
+            continue;
+        };
+
+        let requests = probes.iter().filter_map(|probe| match &probe.client {
+            Ok(Client::Peer(peer)) if probe.ledger(&channel.name).is_some() => {
+                Some(peer.announced_height(&channel.name, &probe.node.msp_id))
+            }
+            _ => None,
+        });
+        // The answer is optional, because discovery can be disabled.
+        *height = run_concurrently(requests)
+            .await
+            .into_iter()
+            .filter_map(|answer| answer.ok()?)
+            .fold(*height, u64::max);
+    }
 }
 
 /// Observes the workloads, and the CAs and revocations in the orgs' Secrets. Asks only Kubernetes,
