@@ -19,6 +19,9 @@ const ABSENT: &str = "none";
 /// The value of a subject whose presence is all that counts.
 const PRESENT: &str = "";
 
+/// The placeholder for the package ID of an org that approves a chaincode without running it.
+pub const NO_PACKAGE: &str = "";
+
 /// The digest of each subject, such as `/Channel/Orderer BatchSize` or `chaincode assets`. As text,
 /// each is a line with the digest, a space and the subject. The subjects `retired keys of …` have a
 /// number instead. During a change, scripts list the digests of both sides, separated by commas.
@@ -62,7 +65,17 @@ impl Digests {
         digests.add_members(channel, desired);
         digests.add_retired_key_counts(channel, bundle);
         for chaincode in &channel.chaincodes {
-            digests.add_chaincode(chaincode, facts.packages_of(&channel.name, &chaincode.name));
+            let packages = facts.packages_of(&channel.name, &chaincode.name);
+            digests.add_chaincode(chaincode, packages);
+            for peer in desired
+                .nodes_of(channel)
+                .filter(|node| node.role == Role::Peer)
+            {
+                let package = packages
+                    .get(&peer.msp_id)
+                    .map_or(NO_PACKAGE, String::as_str);
+                digests.add(&package_subject(&chaincode.name, &peer.msp_id), package);
+            }
         }
         digests
     }
@@ -246,6 +259,24 @@ impl Digests {
             .filter_map(|subject| subject.strip_prefix("version ")?.rsplit(' ').next())
     }
 
+    /// Whether these digests record the package with this ID for an org's approval of a chaincode.
+    pub fn has_package(&self, chaincode: &str, msp_id: &str, package_id: &str) -> bool {
+        self.has_value(&package_subject(chaincode, msp_id), Some(package_id))
+    }
+
+    /// Whether files in which an org approves a chaincode have been carried out.
+    pub fn has_approval(&self, chaincode: &str, msp_id: &str) -> bool {
+        !self.lacks(&package_subject(chaincode, msp_id))
+    }
+
+    /// Whether these digests have a chaincode, but are from before digests listed its packages.
+    pub fn predates_packages(&self, chaincode: &str) -> bool {
+        let any_org = "";
+        let prefix = package_subject(chaincode, any_org);
+        self.digest_of(&format!("chaincode {chaincode}")) != ABSENT
+            && !self.0.keys().any(|subject| subject.starts_with(&prefix))
+    }
+
     /// A copy of these digests that also has the chaincode versions recorded in `earlier`.
     pub fn with_versions_from(&self, earlier: Option<&Self>) -> Self {
         let mut merged = earlier.cloned().unwrap_or_default();
@@ -277,6 +308,13 @@ impl fmt::Display for Digests {
 /// The subject which says that a version of a chaincode has run.
 pub(crate) fn version_subject(chaincode: &str, version: &str) -> String {
     sanitize_subject(&format!("version {version} of {chaincode}"))
+}
+
+/// The subject with the ID of the package that an org approves for a chaincode.
+fn package_subject(chaincode: &str, msp_id: &str) -> String {
+    sanitize_subject(&format!(
+        "value of chaincode {chaincode} package of {msp_id}"
+    ))
 }
 
 /// A subject in the form that digests use: line breaks and special characters become `?`.

@@ -61,7 +61,7 @@ pub enum Action {
         endorsers: Vec<Key>,
     },
     /// Writes the `Record` of a channel to the cluster.
-    WriteRecord(Record),
+    WriteRecord(Box<Record>),
     /// Writes the digests of a channel to the ConfigMap `key`.
     WriteDigests { key: Key, digests: Digests },
     /// Annotates a volume claim with the network that its ledgers belong to.

@@ -27,6 +27,8 @@ pub enum Harm {
         from: String,
         to: String,
     },
+    /// Replaces an org's approval of a package that the files have never had.
+    ReplacesApproval { msp_id: String, chaincode: String },
     /// Gives the organizations with the MSP IDs `readers` all private data of a collection.
     SharesData {
         collection: String,
@@ -96,6 +98,7 @@ impl Harm {
             Self::AdmitsUnknown { .. } => "admit",
             Self::MayBreakChannel { .. } => "break-channel",
             Self::Downgrade { .. } => "downgrade",
+            Self::ReplacesApproval { .. } => "replace-approval",
             Self::SharesData { .. } => "share-data",
             Self::DeletesLedgers { .. } => "delete-ledger",
             Self::ChangesBackupKey => "backup-key",
@@ -150,6 +153,11 @@ impl fmt::Display for Harm {
                      collections"
                 )
             }
+            Self::ReplacesApproval { msp_id, chaincode } => write!(
+                f,
+                "replaces an approval that fabkube has no record of: peers of `{msp_id}` outside \
+                 your files stop running `{chaincode}`"
+            ),
             Self::SharesData {
                 collection,
                 readers,

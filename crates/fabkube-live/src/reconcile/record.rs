@@ -42,6 +42,8 @@ pub struct Record {
     pub values: BTreeMap<String, Vec<String>>,
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,
+    /// The approvals that count as fabkube's own, by chaincode name and then by MSP ID.
+    pub approvals: BTreeMap<String, BTreeMap<String, OwnApprovals>>,
     /// The names of the orderers that have taken part in the consensus. If one of them lacks the
     /// channel, it has lost its volume.
     pub orderers: BTreeSet<String>,
@@ -76,6 +78,39 @@ pub struct Record {
     pub stale_gateways: BTreeSet<String>,
     /// The progress of a change of the consensus type. `None` if no such change is under way.
     pub migration: Option<Migration>,
+}
+
+/// What fabkube may have approved for one org and one chaincode.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct OwnApprovals {
+    /// The digests of the package IDs that the files have had since the org's approval last matched
+    /// them.
+    pub packages: BTreeSet<String>,
+    /// Whether the org's approval has ever matched the files.
+    pub is_adopted: bool,
+    /// Whether the approval is from before records listed packages, so that any package counts.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_unlisted_packages: bool,
+}
+
+impl OwnApprovals {
+    /// The entry of an org that has approved the package in the files, and no other.
+    pub(super) fn only(package_id: &str) -> Self {
+        Self {
+            packages: [digest(package_id.as_bytes())].into(),
+            is_adopted: true,
+            has_unlisted_packages: false,
+        }
+    }
+
+    pub(super) fn add(&mut self, package_id: &str) {
+        self.packages.insert(digest(package_id.as_bytes()));
+    }
+
+    pub(super) fn has(&self, package_id: &str) -> bool {
+        self.has_unlisted_packages || self.packages.contains(&digest(package_id.as_bytes()))
+    }
 }
 
 /// The stage that a replaced CA has reached in a network. It never goes back.
@@ -184,8 +219,8 @@ pub(super) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
 }
 
 impl Record {
-    /// Adds the digests and chaincode versions that only `other`, the record of another namespace,
-    /// knows. The orderers' operator cannot see chaincodes.
+    /// Adds the digests, chaincode versions and approvals that only `other`, the record of another
+    /// namespace, knows. The orderers' operator cannot see chaincodes.
     pub fn complete_from(&mut self, other: &Record) {
         for (key, digests) in &mut self.values {
             if digests.is_empty() {
@@ -195,6 +230,14 @@ impl Record {
         for (name, versions) in &other.versions {
             let own_versions = self.versions.entry(name.clone()).or_default();
             own_versions.extend(versions.iter().cloned());
+        }
+        for (name, approvals_by_org) in &other.approvals {
+            let known = self.approvals.entry(name.clone()).or_default();
+            for (org, approvals) in approvals_by_org {
+                known
+                    .entry(org.clone())
+                    .or_insert_with(|| approvals.clone());
+            }
         }
     }
 

@@ -5,8 +5,11 @@ use super::files::{PARTNER, org};
 use super::world::{Channel, World};
 use crate::reconcile::action::{Action, JoinSource, LifecycleCall};
 use fabkube_generate::channel::{Edit, SettingKey, SettingPart};
-use fabric_proto::rpc::lifecycle::Definition;
+use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// The beginning of the ID of each package that somebody else has approved.
+const FOREIGN_PACKAGE: &str = "foreign";
 
 /// Whether the user allows destructive actions.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -55,6 +58,21 @@ impl World {
         let approvals = &mut self.channels.get_mut(channel).unwrap().approvals;
         approvals.insert((PARTNER.into(), definition.sequence), definition.clone());
         true
+    }
+
+    /// Lets an administrator of an org approve another package for the definition in `one`.
+    pub(crate) fn approve_foreign_package(&mut self, org: &str) {
+        let channel = self.channels.get_mut("one").unwrap();
+        let mut approval = channel.committed.clone().unwrap();
+        approval.source = Some(ChaincodeSource {
+            unavailable: None,
+            local_package: Some(LocalPackage {
+                package_id: FOREIGN_PACKAGE.into(),
+            }),
+        });
+        channel
+            .approvals
+            .insert((org.into(), approval.sequence), approval);
     }
 
     /// Writes the next `sequence` for each channel, as FK0925 says.
@@ -127,7 +145,8 @@ impl World {
                 endorsers,
             } => self.define(channel, *call, definition, org(&endorsers[0].name), consent),
             Action::WriteRecord(record) => {
-                self.records.insert(record.channel.clone(), record.clone());
+                self.records
+                    .insert(record.channel.clone(), record.as_ref().clone());
                 // Files that have dropped an expelled member can only list it again on purpose.
                 if let Some(channel) = self.channels.get_mut(&record.channel) {
                     channel.expelled = &channel.expelled & &self.files.config().members;
@@ -392,6 +411,24 @@ impl World {
             call,
             LifecycleCall::Commit | LifecycleCall::CommitWithOthers
         );
+        let replaces_foreign_approval = self
+            .files
+            .peers
+            .keys()
+            .filter(|member| is_commit || **member == org)
+            .filter_map(|member| channel.package(member))
+            .any(|package| package.starts_with(FOREIGN_PACKAGE));
+        if replaces_foreign_approval {
+            consent.require("replaces a foreign approval");
+            for node in self.files.nodes() {
+                // The other approvals of this round may have added their blocks already.
+                let lag = channel.height - self.height(&node, name).unwrap_or(0);
+                assert!(
+                    lag <= self.files.peers.len() as u64 + 1,
+                    "replaces a foreign approval before {node} has caught up"
+                );
+            }
+        }
         if is_commit {
             let is_shared = channel.config.members.contains(PARTNER);
             assert!(

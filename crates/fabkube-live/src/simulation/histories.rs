@@ -1,7 +1,7 @@
 //! Random histories of edits, faults and interrupted runs. `actions` checks every step.
 
 use super::actions::Consent;
-use super::files::Files;
+use super::files::{Files, org};
 use super::foreign::Joined;
 use super::runs::{Runner, Trouble};
 use super::world::{Volume, World};
@@ -92,6 +92,10 @@ fn edit(files: &mut Files, checkouts: &mut Vec<Files>, rng: &mut Rng) {
 fn fault(world: &mut World, rng: &mut Rng) {
     let nodes = world.files.nodes();
     let node = nodes[rng.usize(..nodes.len())].clone();
+    let runs_chaincode = world
+        .channels
+        .get("one")
+        .is_some_and(|channel| channel.package(org(&node)).is_some());
     let what = match rng.usize(..8) {
         0 | 1 => {
             world.unreachable.insert(node.clone());
@@ -120,6 +124,10 @@ fn fault(world: &mut World, rng: &mut Rng) {
         7 if rng.bool() => {
             world.lose_records();
             "stays as it is, but the records are deleted"
+        }
+        6 if runs_chaincode && rng.bool() => {
+            world.approve_foreign_package(org(&node));
+            "gets somebody else's approval"
         }
         _ => {
             (world.unreachable, world.down) = Default::default();

@@ -264,9 +264,11 @@ async fn observe_chaincode(
     }
 
     let committed_sequence = next_sequence - 1;
+    // A new definition replaces the current approvals too, so a plan must know whose they are.
+    let needs_current = has_desired_content || (committed.is_some() && queried.facts.is_some());
     let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
         let mut approvals = OrgApprovals::default();
-        if has_desired_content {
+        if needs_current {
             match fetch_approved_definition(peers, channel, &desired.name, committed_sequence).await
             {
                 Err(Error::NoPrivateData(_)) => approvals.is_lost = true,

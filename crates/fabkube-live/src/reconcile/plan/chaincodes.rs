@@ -8,6 +8,7 @@ use super::planner::Planner;
 use super::rollout::Rollout;
 use super::view::ChannelView;
 use crate::reconcile::action::{LifecycleCall, Step, Wait};
+use crate::reconcile::hazard::Hazard;
 use crate::reconcile::observed::{self, Runnable};
 use fabkube_generate::channel::definition_digest;
 use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
@@ -32,6 +33,7 @@ impl<'a> Planner<'a> {
         let is_unused = view.is_unused();
 
         for chaincode in &view.desired.chaincodes {
+            self.record_packages(view, chaincode, draft);
             if !self.is_selected(chaincode) || !manages_peers {
                 // An agent without peers cannot see definitions, so its record would get outdated.
                 let cannot_see_definitions = !manages_peers && self.scope.is_agent();
@@ -74,6 +76,7 @@ impl<'a> Planner<'a> {
                 peers_by_org: &peers_by_org,
                 awaits_config_update: draft.awaits_config_update,
             };
+            self.record_approvals(&rollout, draft);
             self.roll_out(&rollout, draft);
         }
     }
@@ -103,10 +106,13 @@ impl<'a> Planner<'a> {
         let awaits_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
         let is_committed = committed.is_some_and(|committed| committed.matches(chaincode));
         let is_in_effect = is_committed && !self.has_lost_approval(rollout);
+        let foreign_approvals = self.foreign_approvals(rollout, draft);
         let mut steps = match chaincode.lifecycle {
             Lifecycle::Instantiation if is_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiation_step(rollout).into_iter().collect(),
-            Lifecycle::Definition if is_in_effect || awaits_init => self.post_commit_steps(rollout),
+            Lifecycle::Definition if is_in_effect || awaits_init => {
+                self.post_commit_steps(rollout, &foreign_approvals)
+            }
             Lifecycle::Definition => self.approve_and_commit_steps(rollout, draft),
         };
 
@@ -138,7 +144,7 @@ impl<'a> Planner<'a> {
             self.plan_endorser_waits(rollout, draft);
         }
         let must_wait = draft.awaits_config_update || !view.accepts_transactions();
-        for step in steps {
+        for step in self.guard_foreign_approvals(rollout, steps, foreign_approvals) {
             draft.plan.add(step.deferred_if(must_wait));
         }
     }
@@ -257,7 +263,11 @@ impl<'a> Planner<'a> {
 
     /// The steps that a committed definition still needs: approvals of the right packages, and
     /// `Init`.
-    fn post_commit_steps(&self, rollout: &Rollout<'_, 'a>) -> Vec<Step> {
+    fn post_commit_steps(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        foreign_approvals: &BTreeMap<&str, Hazard>,
+    ) -> Vec<Step> {
         let Rollout {
             chaincode,
             observed,
@@ -276,12 +286,13 @@ impl<'a> Planner<'a> {
                 .as_ref()
                 .is_some_and(|committed| committed.approvals.get(org) == Some(&true));
             // Only its own peers know an org's package, but all know whether it has approved.
-            let has_other_package = observed.approvals_by_org.get(org).is_some_and(|approvals| {
-                approvals
+            let has_other_package = match observed.approvals_by_org.get(org) {
+                Some(approvals) => approvals
                     .current
                     .as_ref()
-                    .is_none_or(|approval| approval.source != desired_approval.source)
-            });
+                    .is_none_or(|approval| approval.source != desired_approval.source),
+                None => foreign_approvals.contains_key(org),
+            };
             if !has_approved {
                 steps.push(self.approval_step(rollout, org, desired_approval));
             } else if has_other_package {
@@ -291,7 +302,8 @@ impl<'a> Planner<'a> {
         }
 
         match &observed.is_initialized {
-            Some(Err(error)) => {
+            // Peers cannot tell until their org has approved a package that they have.
+            Some(Err(error)) if steps.is_empty() => {
                 let reason = format!("cannot find out whether it is initialized: {error}");
                 steps.push(Step::waiting(&chaincode.name, reason));
             }
@@ -302,7 +314,7 @@ impl<'a> Planner<'a> {
                 }
                 steps.push(step);
             }
-            Some(Ok(true)) | None => {}
+            Some(Ok(true) | Err(_)) | None => {}
         }
         steps
     }

@@ -314,10 +314,10 @@ fn record_step(view: &ChannelView<'_>, record: &Record) -> Option<Step> {
     if view.comparison.is_none() || view.stored_record == Some(record) {
         return None;
     }
-    let action = Action::WriteRecord(Record {
+    let action = Action::WriteRecord(Box::new(Record {
         revision: record.revision.saturating_add(1),
         ..record.clone()
-    });
+    }));
     Some(Step::new(action, Effect::None, "record", &view.name()))
 }
 

@@ -62,11 +62,11 @@ impl ChannelView<'_> {
             .as_ref()
             .filter(|new_key| *new_key != old_key)?;
 
-        let action = Action::WriteRecord(Record {
+        let action = Action::WriteRecord(Box::new(Record {
             backup_key: Some(new_key.clone()),
             revision: record.revision.saturating_add(1),
             ..record.clone()
-        });
+        }));
         let step = Step::new(action, Effect::Remove, "replace backup key", &self.name());
         Some(Step {
             hazards: vec![Harm::ChangesBackupKey.into_hazard(&[self.name(), old_key, new_key])],
@@ -100,11 +100,11 @@ impl ChannelView<'_> {
             return None;
         }
 
-        let action = Action::WriteRecord(Record {
+        let action = Action::WriteRecord(Box::new(Record {
             revoked: next_record.revoked.clone(),
             revision: record.revision.saturating_add(1),
             ..record.clone()
-        });
+        }));
         let step = Step::new(action, Effect::Remove, "undo revocations", &self.name());
         Some(Step {
             hazards,

@@ -12,6 +12,7 @@ mod planner;
 mod view;
 
 mod agents;
+mod approvals;
 mod chaincodes;
 mod channel;
 mod config;

@@ -1,6 +1,7 @@
 //! Plans for a simulated network: the cases that random histories do not contain.
 
 mod agents;
+mod approvals;
 mod consenters;
 mod control;
 mod digests;
@@ -62,7 +63,7 @@ impl Case {
                 self.observed
                     .inventory
                     .records
-                    .insert(record.channel.clone(), record.clone());
+                    .insert(record.channel.clone(), record.as_ref().clone());
             }
         }
         plan(&self.input, &self.observed)

@@ -1,0 +1,255 @@
+//! Tells the approvals that fabkube has made from foreign ones, and replaces those with care.
+//!
+//! An org approves one package for all of its peers. If the files have never had that package,
+//! peers outside the files may run it, and they stop endorsing when the approval is replaced.
+
+use super::definitions::record_key;
+use super::draft::Draft;
+use super::planner::Planner;
+use super::rollout::Rollout;
+use super::view::ChannelView;
+use crate::reconcile::action::{Action, LifecycleCall, Step};
+use crate::reconcile::hazard::{Harm, Hazard};
+use crate::reconcile::record::OwnApprovals;
+use fabkube_generate::desired::{DesiredChaincode, DesiredNode, Digests, Key, NO_PACKAGE};
+use fabkube_model::network::names;
+use fabric_proto::rpc::lifecycle::Definition;
+use std::collections::BTreeMap;
+
+/// Who has made the approval with which an org runs a chaincode.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Approver {
+    /// fabkube has made it, or there is no package that a peer could run.
+    Fabkube,
+    Foreign,
+    /// fabkube has no record of it, and none of the org's peers has caught up to show it.
+    Unseen,
+}
+
+impl<'a> Planner<'a> {
+    /// Adds the packages in the files to the record, before any step approves them.
+    pub(super) fn record_packages(
+        &self,
+        view: &ChannelView<'a>,
+        chaincode: &DesiredChaincode,
+        draft: &mut Draft<'a>,
+    ) {
+        let name = &chaincode.name;
+        let record_predates_packages = view.stored_record.is_some_and(|record| {
+            record.values.contains_key(&record_key(chaincode))
+                && !record.approvals.contains_key(name)
+        });
+
+        let approvals_by_org = draft.record.approvals.entry(name.clone()).or_default();
+        for peer in &view.peers {
+            let org = &peer.msp_id;
+            // Another agent changes this approval, so the entry would get outdated.
+            if self.scope.is_agent() && !self.scope.manages(&peer.org) {
+                approvals_by_org.remove(org);
+                continue;
+            }
+
+            let digests = self.digests_beside(peer, view);
+            let own = approvals_by_org.entry(org.clone()).or_insert_with(|| {
+                let predates_packages = record_predates_packages
+                    || digests.is_some_and(|digests| digests.predates_packages(name));
+                OwnApprovals {
+                    is_adopted: predates_packages,
+                    has_unlisted_packages: predates_packages,
+                    ..OwnApprovals::default()
+                }
+            });
+            own.is_adopted |= digests.is_some_and(|digests| digests.has_approval(name, org));
+            own.add(self.desired_package(view, chaincode, org));
+        }
+    }
+
+    /// Forgets the earlier packages of each org whose only approval is that of the files.
+    pub(super) fn record_approvals(&self, rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
+        let Some(recorded) = draft.record.approvals.get_mut(&rollout.chaincode.name) else {
+            return;
+        };
+        for (org, own) in recorded {
+            let desired_package = self.desired_package(rollout.view, rollout.chaincode, org);
+            let is_desired = |approval: &Definition| package_id(approval) == desired_package;
+            if let Some(approvals) = rollout.observed.approvals_by_org.get(org)
+                && approvals.current.as_ref().is_some_and(is_desired)
+                && approvals.next.as_ref().is_none_or(is_desired)
+            {
+                *own = OwnApprovals::only(desired_package);
+            }
+        }
+    }
+
+    /// The hazard of replacing each foreign approval of a managed org, by MSP ID.
+    pub(super) fn foreign_approvals(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        draft: &Draft<'a>,
+    ) -> BTreeMap<&'a str, Hazard> {
+        let Some(recorded) = draft.record.approvals.get(&rollout.chaincode.name) else {
+            return BTreeMap::new();
+        };
+        let approvers: BTreeMap<_, _> = self
+            .managed_msp_ids(rollout)
+            .into_iter()
+            .filter_map(|org| Some((org, self.approver(rollout, org, recorded.get(org)?))))
+            .collect();
+        if !approvers.values().any(|who| *who == Approver::Foreign) {
+            return BTreeMap::new();
+        }
+
+        // The unseen approvals count too, or each org that catches up would need new consent.
+        approvers
+            .into_iter()
+            .filter(|(_, approver)| *approver != Approver::Fabkube)
+            .map(|(org, _)| (org, self.replacement_hazard(rollout, org)))
+            .collect()
+    }
+
+    /// Makes the `steps` that replace `foreign_approvals` need consent, and wait until the nodes in
+    /// the files can take over.
+    pub(super) fn guard_foreign_approvals(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        mut steps: Vec<Step>,
+        foreign_approvals: BTreeMap<&str, Hazard>,
+    ) -> Vec<Step> {
+        let must_wait = !foreign_approvals.is_empty() && !self.can_take_over(rollout);
+        for (org, hazard) in foreign_approvals {
+            if let Some(step) = steps.iter_mut().find(|step| replaces_approval(step, org)) {
+                step.hazards.push(hazard);
+            }
+        }
+        steps
+            .into_iter()
+            .map(|step| step.deferred_if(must_wait))
+            .collect()
+    }
+
+    fn approver(&self, rollout: &Rollout<'_, 'a>, org: &str, own: &OwnApprovals) -> Approver {
+        let observed = rollout.observed;
+        let Some(approvals) = observed.approvals_by_org.get(org) else {
+            let has_approved = observed
+                .committed
+                .as_ref()
+                .is_some_and(|committed| committed.approvals.get(org) == Some(&true));
+            return if has_approved && !own.is_adopted {
+                Approver::Unseen
+            } else {
+                Approver::Fabkube
+            };
+        };
+
+        let digests = self.digests_beside(rollout.peers_by_org[org][0], rollout.view);
+        let is_foreign = |approval: &Definition| {
+            let package = package_id(approval);
+            let is_from_job = digests
+                .is_some_and(|digests| digests.has_package(&rollout.chaincode.name, org, package));
+            package != NO_PACKAGE && !own.has(package) && !is_from_job
+        };
+        // Once fabkube approves for an org, a lost approval is its own, and one for the next
+        // sequence can be left from reverted files.
+        let has_doubtful_approval =
+            approvals.is_lost || approvals.next.as_ref().is_some_and(is_foreign);
+        if approvals.current.as_ref().is_some_and(is_foreign)
+            || (has_doubtful_approval && !own.is_adopted)
+        {
+            Approver::Foreign
+        } else {
+            Approver::Fabkube
+        }
+    }
+
+    fn replacement_hazard(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Hazard {
+        let Rollout {
+            view,
+            chaincode,
+            observed,
+            ..
+        } = *rollout;
+        let sequence = observed
+            .committed
+            .as_ref()
+            .map_or(0, |committed| committed.content.sequence);
+
+        let harm = Harm::ReplacesApproval {
+            msp_id: org.to_owned(),
+            chaincode: chaincode.name.clone(),
+        };
+        // The old package is not part of the ID, because it may be seen only after the consent.
+        harm.into_hazard(&[
+            view.name(),
+            &chaincode.name,
+            org,
+            &sequence.to_string(),
+            self.desired_package(view, chaincode, org),
+        ])
+    }
+
+    /// Whether all managed nodes have caught up, and all orgs can run their new packages. New
+    /// orderers count too, because only a consenter is sure to know the channel's height.
+    fn can_take_over(&self, rollout: &Rollout<'_, 'a>) -> bool {
+        let view = rollout.view;
+        let are_peers_synced = self
+            .managed_among(&view.peers)
+            .all(|peer| self.synced_ledger(peer, view).is_some());
+        let are_consenters_ordering = self
+            .managed_among(&view.orderers)
+            .filter(|orderer| view.desired.consenters.contains(&orderer.key))
+            .all(|orderer| self.ordering_ledger(orderer, view).is_some());
+        let awaits_package = self
+            .managed_msp_ids(rollout)
+            .into_iter()
+            .any(|org| self.awaits_package(rollout, org));
+        are_peers_synced && are_consenters_ordering && !awaits_package
+    }
+
+    /// The ID of the package that the files give to an org, or [`NO_PACKAGE`].
+    fn desired_package(
+        &self,
+        view: &ChannelView<'a>,
+        chaincode: &DesiredChaincode,
+        org: &str,
+    ) -> &'a str {
+        self.facts
+            .packages_of(view.name(), &chaincode.name)
+            .get(org)
+            .map_or(NO_PACKAGE, String::as_str)
+    }
+
+    /// The channel's digests in a peer's namespace. The Jobs of other namespaces can finish without
+    /// having seen the approvals of its org.
+    fn digests_beside(&self, peer: &DesiredNode, view: &ChannelView<'a>) -> Option<&'a Digests> {
+        let name = names::digests_config_map(&self.desired.name, view.name());
+        self.observed
+            .inventory
+            .digests
+            .get(&Key::new(&peer.key.namespace, &name))
+    }
+}
+
+/// The ID of the package in an approval, or [`NO_PACKAGE`].
+fn package_id(approval: &Definition) -> &str {
+    approval
+        .source
+        .as_ref()
+        .and_then(|source| source.local_package.as_ref())
+        .map_or(NO_PACKAGE, |package| package.package_id.as_str())
+}
+
+/// Whether a step can change the package that an org's peers run. An approval of the next sequence
+/// counts, because others can commit that.
+fn replaces_approval(step: &Step, org: &str) -> bool {
+    let Action::Chaincode { call, .. } = &step.action else {
+        return false;
+    };
+    match call {
+        LifecycleCall::Approve => step.signers == [org],
+        LifecycleCall::Commit | LifecycleCall::CommitWithOthers => true,
+        LifecycleCall::Init
+        | LifecycleCall::Reinit
+        | LifecycleCall::Instantiate
+        | LifecycleCall::Upgrade => false,
+    }
+}
