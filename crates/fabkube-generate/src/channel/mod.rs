@@ -12,6 +12,7 @@ mod stored;
 #[cfg(test)]
 mod testing;
 
+pub use config::consensus::OrdererType;
 pub use config::membership::Membership;
 pub(crate) use config::membership::{bft_quorum, raft_quorum};
 pub use config::outline::Outline;
@@ -35,7 +36,9 @@ pub use encode::input::AddressForm;
 pub(crate) use encode::input::Encoding;
 pub(crate) use encode::organization::org_group_json;
 pub(crate) use encode::preflight::preflight;
+pub use inspect::content::{ConsenterEntry, SettingContent};
 pub use inspect::inspection::Inspection;
+pub use inspect::msp::{MspContent, MspPart};
 pub(crate) use inspect::summary::format_policy as policy_in_json;
 pub(crate) use stored::artifacts::{
     Artifacts, ChannelBlock, ensure_genesis_blocks, second_block_note, stored_blocks,

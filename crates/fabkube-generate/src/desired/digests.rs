@@ -9,6 +9,13 @@ use fabkube_model::network::Role;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+/// The version of the way in which settings are hashed. Digests of another version say nothing
+/// about a setting, and one `fabkube apply` replaces them.
+pub const DIGEST_FORMAT: u32 = 2;
+
+/// The subject that has [`DIGEST_FORMAT`] instead of a digest.
+const FORMAT: &str = "format";
+
 /// The subject that marks a channel which may be between two versions of the files. The digests of
 /// the files never contain it.
 const UNFINISHED: &str = "unfinished";
@@ -44,6 +51,9 @@ impl Digests {
         } = bundle;
 
         let mut digests = Self::default();
+        digests
+            .0
+            .insert(FORMAT.to_owned(), DIGEST_FORMAT.to_string());
         if let Some(config) = payload.configs.get(&channel.name) {
             digests.add_config(config, channel, desired);
         }
@@ -236,6 +246,7 @@ impl Digests {
     /// Whether the scripts of a Job may have changed a subject since the loop last finished.
     pub fn is_editable(&self, subject: &str) -> bool {
         !self.is_unfinished()
+            && !self.has_other_format()
             && self
                 .0
                 .contains_key(&sanitize_subject(&format!("value of {subject}")))
@@ -245,6 +256,12 @@ impl Digests {
     /// versions of the files.
     pub fn is_unfinished(&self) -> bool {
         self.0.contains_key(UNFINISHED)
+    }
+
+    /// Whether the settings were hashed in another [`DIGEST_FORMAT`]. The scripts of a Job then
+    /// accept no files.
+    pub fn has_other_format(&self) -> bool {
+        self.has_settings() && self.digest_of(FORMAT).parse() != Ok(DIGEST_FORMAT)
     }
 
     /// Whether these digests record that a version of a chaincode has run.

@@ -21,7 +21,7 @@ mod wire;
 
 pub use bundle::{AgentBundle, Bundle, OrgCertificates, Payload};
 pub use channel_facts::{ChannelFacts, GenesisFacts};
-pub use digests::{Digests, NO_PACKAGE};
+pub use digests::{DIGEST_FORMAT, Digests, NO_PACKAGE};
 pub(crate) use digests::{sanitize_subject, version_subject};
 pub use facts::{OrgPackages, PlanFacts};
 pub use project::{CertificateValidity, DesiredVolume, ProjectFacts};

@@ -148,6 +148,7 @@ impl Cluster {
                 // The channel becomes part of the name of a ConfigMap that fabkube deletes.
                 let record = parse_note::<Record>(&config_map, RECORD_FILE)
                     .filter(|record| check_channel_name(&record.channel).is_ok())
+                    .map(Record::without_unusable_digests)
                     .ok_or_else(|| {
                         Error::UnreadableRecord(Key::new(namespace, &config_map.metadata.name))
                     })?;

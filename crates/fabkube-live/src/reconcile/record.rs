@@ -2,7 +2,9 @@
 //! somebody else made. It is kept in the cluster, and contains no secrets.
 
 use fabkube_generate::channel::{Edit, RunningConfig, WantedConfig};
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredOrg, PlanFacts, digest};
+use fabkube_generate::desired::{
+    DIGEST_FORMAT, Desired, DesiredNode, DesiredOrg, PlanFacts, digest,
+};
 use fabric_proto::configtx::ConfigSignature;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,6 +42,8 @@ pub struct Record {
     /// shared channel also keeps those of reverted definitions. A value without an entry did not
     /// exist.
     pub values: BTreeMap<String, Vec<String>>,
+    /// The [`DIGEST_FORMAT`] of the settings in [`Self::values`].
+    pub digest_format: u32,
     /// The versions that each chaincode has had, by its name.
     pub versions: BTreeMap<String, BTreeSet<String>>,
     /// The approvals that count as fabkube's own, by chaincode name and then by MSP ID.
@@ -219,6 +223,20 @@ pub(super) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
 }
 
 impl Record {
+    /// Makes the origin of each setting unknown if it was hashed in another [`DIGEST_FORMAT`].
+    /// Otherwise, each edit would look like a conflict with somebody else's change.
+    pub fn without_unusable_digests(mut self) -> Self {
+        if self.digest_format != DIGEST_FORMAT {
+            for (key, digests) in &mut self.values {
+                let is_setting = key.starts_with('/');
+                if is_setting {
+                    digests.clear();
+                }
+            }
+        }
+        self
+    }
+
     /// Adds the digests, chaincode versions and approvals that only `other`, the record of another
     /// namespace, knows. The orderers' operator cannot see chaincodes.
     pub fn complete_from(&mut self, other: &Record) {

@@ -4,7 +4,7 @@
 use super::files::{PARTNER, org};
 use super::world::{Channel, World};
 use crate::reconcile::action::{Action, JoinSource, LifecycleCall};
-use fabkube_generate::channel::{Edit, SettingKey, SettingPart};
+use fabkube_generate::channel::{Edit, OrdererType, SettingKey, SettingPart};
 use fabric_proto::rpc::lifecycle::{ChaincodeSource, Definition, LocalPackage};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -282,7 +282,7 @@ impl World {
 
         let channel = &self.channels[name];
         if channel.voters.contains(node) {
-            let is_raft = channel.config.consensus == "etcdraft";
+            let is_raft = channel.config.consensus == OrdererType::Raft;
             // A known gap: in a shared channel, only the record shows that a consenter has voted.
             let is_unrecorded = self.files.has_partner
                 && self

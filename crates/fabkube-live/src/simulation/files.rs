@@ -2,7 +2,8 @@
 
 use crate::reconcile::{PlanInput, RunLimits, RunMode};
 use fabkube_generate::channel::{
-    ChannelSettings, Comparison, ConsensusState, Membership, Setting, SettingKey, SettingPart,
+    ChannelSettings, Comparison, ConsensusState, ConsenterEntry, Membership, MspContent,
+    OrdererType, Setting, SettingContent, SettingKey, SettingPart,
 };
 use fabkube_generate::desired::{
     self, ChannelFacts, Desired, GenesisFacts, Key, ObjectKey, PlanFacts, ProjectFacts,
@@ -31,7 +32,7 @@ pub(crate) struct Files {
     /// The number of peers, by org.
     pub peers: BTreeMap<&'static str, usize>,
     pub channels: BTreeSet<&'static str>,
-    pub consensus: &'static str,
+    pub consensus: OrdererType,
     pub batch_size: usize,
     /// Stands for all settings of pods.
     pub setting: usize,
@@ -52,7 +53,7 @@ pub(crate) struct Files {
 /// A channel's configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Config {
-    pub consensus: &'static str,
+    pub consensus: OrdererType,
     pub batch_size: usize,
     pub members: BTreeSet<String>,
     pub consenters: BTreeSet<String>,
@@ -86,7 +87,7 @@ impl Default for Files {
             orderers: 3,
             peers: [("a", 2), ("b", 2)].into(),
             channels: ["one"].into(),
-            consensus: "etcdraft",
+            consensus: OrdererType::Raft,
             batch_size: 0,
             setting: 0,
             class: None,
@@ -249,7 +250,7 @@ impl Files {
             consenters: consenters.iter().map(|name| key(name)).collect(),
             chaincodes: vec![self.chaincode(name)],
             created_by: CreatedBy::Block,
-            is_bft: self.consensus == "BFT",
+            is_bft: self.consensus == OrdererType::Bft,
             has_other_consenters: false,
             external_msp_ids: self
                 .has_partner
@@ -372,7 +373,7 @@ impl Files {
 impl Config {
     pub(crate) fn membership(&self) -> Membership {
         Membership {
-            consensus: self.consensus.into(),
+            consensus: self.consensus,
             consenter_keys: self.keys.values().cloned().collect(),
             ..Membership::default()
         }
@@ -423,64 +424,75 @@ impl Config {
 
     fn settings(&self, listed_key: impl Fn(&String) -> String) -> ChannelSettings {
         let mut all = ChannelSettings::new();
-        let mut add = |group: &[&str], part, (name, fact): (&str, &str)| {
+        let mut add = |group: &[&str], part, content, digest: &str| {
             let guard = match group.first() {
                 Some(&"Application") => self.majority(PrincipalRole::Admin),
                 _ => Rule::SignedBy(Principal::new("o", PrincipalRole::Admin)),
             };
+            // Real digests would slow down the histories, and be unreadable in their failures.
             let setting = Setting {
-                facts: [(name.into(), fact.into())].into(),
-                digest: fact.into(),
-                root_ca_keys: BTreeSet::new(),
-                ca_keys_by_revocation: BTreeMap::new(),
+                content,
+                digest: digest.into(),
                 required_signers: guard,
             };
             all.insert(SettingKey::new(group, part), setting);
         };
         let value = |name: &str| SettingPart::Value(name.into());
-        add(&["Orderer"], SettingPart::Group, ("", ""));
+
+        for section in ["Orderer", "Application"] {
+            add(&[section], SettingPart::Group, SettingContent::Group, "");
+        }
+        let members = self.members.iter().map(|id| ["Application", id.as_str()]);
+        for path @ [_, id] in members.chain([["Orderer", "o"]]) {
+            let msp = MspContent {
+                id: id.into(),
+                ..MspContent::default()
+            };
+            add(&path, SettingPart::Group, SettingContent::Group, "");
+            add(&path, value("MSP"), SettingContent::Msp(msp), id);
+        }
+
+        let batch_size = SettingContent::Other {
+            key: "BatchSize".into(),
+            value: serde_json::json!({"max_message_count": self.batch_size}),
+        };
         add(
             &["Orderer"],
             value("BatchSize"),
-            ("", &self.batch_size.to_string()),
+            batch_size,
+            &self.batch_size.to_string(),
         );
+        let consensus = SettingContent::Consensus {
+            orderer_type: self.consensus,
+            metadata: serde_json::Value::Null,
+        };
         add(
             &["Orderer"],
             value("ConsensusType"),
-            ("type", self.consensus),
+            consensus,
+            self.consensus.name(),
         );
-        add(&["Orderer", "o"], value("MSP"), ("ID", "o"));
-        let addresses = self
-            .endpoints
-            .iter()
-            .map(String::as_str)
-            .collect::<Vec<_>>()
-            .join(" ");
-        add(&["Orderer", "o"], SettingPart::Group, ("", ""));
-        add(&["Orderer", "o"], value("Endpoints"), ("", &addresses));
+        add(
+            &["Orderer", "o"],
+            value("Endpoints"),
+            SettingContent::Addresses(self.endpoints.clone()),
+            &format!("{:?}", self.endpoints),
+        );
+
         for consenter in &self.consenters {
             // The address is also the digest, which has to change with the key.
             let address = format!("{consenter}.fabric.{}", self.keys[consenter]);
+            let entry = ConsenterEntry {
+                address: address.clone(),
+                ..ConsenterEntry::default()
+            };
             add(
                 &["Orderer"],
                 SettingPart::Consenter(listed_key(consenter)),
-                ("address", &address),
+                SettingContent::Consenter(entry),
+                &address,
             );
         }
-        add(&["Application"], SettingPart::Group, ("", ""));
-        for member in &self.members {
-            add(&["Application", member], SettingPart::Group, ("", ""));
-            add(&["Application", member], value("MSP"), ("ID", member));
-        }
-        let (_, endpoints) = all
-            .iter_mut()
-            .find(|(key, _)| key.is_orderer_addresses())
-            .unwrap();
-        endpoints.facts = self
-            .endpoints
-            .iter()
-            .map(|address| (address.clone(), String::new()))
-            .collect();
         all
     }
 }

@@ -8,6 +8,7 @@ use super::world::{Volume, World};
 use crate::reconcile::Plan;
 use crate::reconcile::action::Wait;
 use crate::reconcile::progress::Ending;
+use fabkube_generate::channel::OrdererType;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::sweep;
 use fastrand::Rng;
@@ -58,7 +59,7 @@ enum Verdict {
 fn edit(files: &mut Files, checkouts: &mut Vec<Files>, rng: &mut Rng) {
     checkouts.push(files.clone());
     match rng.usize(..13) {
-        0 if files.consensus == "BFT" => files.orderers = 4 + rng.usize(..2),
+        0 if files.consensus == OrdererType::Bft => files.orderers = 4 + rng.usize(..2),
         0 => files.orderers = 1 + rng.usize(..5),
         1 => {
             _ = files
@@ -339,7 +340,7 @@ fn shrink(mut events: Vec<u64>, fails: impl Fn(&[u64]) -> bool) -> Vec<u64> {
 fn starts() -> Vec<World> {
     let raft = World::default();
     let mut bft = World::default();
-    bft.files.consensus = "BFT";
+    bft.files.consensus = OrdererType::Bft;
     bft.files.orderers = 4;
     let deployed = |world: &World, has_partner| {
         let mut world = world.clone();

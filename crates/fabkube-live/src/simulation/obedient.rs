@@ -7,6 +7,7 @@ use super::world::{Volume, World};
 use crate::reconcile::damage::{Cure, next_cures};
 use crate::reconcile::progress::Ending;
 use crate::reconcile::status::{Health, Status};
+use fabkube_generate::channel::OrdererType;
 use fabkube_model::diag::Problem;
 use time::OffsetDateTime;
 
@@ -120,7 +121,7 @@ impl World {
 
     fn change_to_bft(&mut self) {
         *self = Self::default();
-        self.files.consensus = "BFT";
+        self.files.consensus = OrdererType::Bft;
         self.files.orderers = 4;
         self.converge();
     }

@@ -5,6 +5,7 @@ use super::runs::Runner;
 use super::world::World;
 use crate::reconcile::action::Step;
 use crate::reconcile::progress::Ending;
+use fabkube_generate::channel::OrdererType;
 use fabkube_model::diag::Code;
 
 impl World {
@@ -30,7 +31,7 @@ impl World {
     }
 }
 
-fn after_old_pipeline(consensus: &'static str, orderers: usize) -> World {
+fn after_old_pipeline(consensus: OrdererType, orderers: usize) -> World {
     let mut world = World::default();
     world.files.consensus = consensus;
     world.files.orderers = orderers;
@@ -47,8 +48,8 @@ fn after_old_pipeline(consensus: &'static str, orderers: usize) -> World {
 #[test]
 fn one_run_recovers_whichever_nodes_have_restarted() {
     for start in [
-        after_old_pipeline("etcdraft", 3),
-        after_old_pipeline("BFT", 4),
+        after_old_pipeline(OrdererType::Raft, 3),
+        after_old_pipeline(OrdererType::Bft, 4),
     ] {
         let nodes = start.files.nodes();
         for chosen in 0..1 << nodes.len() {
@@ -71,7 +72,7 @@ fn one_run_recovers_whichever_nodes_have_restarted() {
 
 #[test]
 fn a_container_with_an_old_key_gets_a_new_pod() {
-    let mut world = after_old_pipeline("etcdraft", 3);
+    let mut world = after_old_pipeline(OrdererType::Raft, 3);
     for node in world.files.nodes() {
         world.restart_container(&node);
     }
@@ -81,7 +82,7 @@ fn a_container_with_an_old_key_gets_a_new_pod() {
 
 #[test]
 fn an_unreachable_node_keeps_its_protection() {
-    let mut world = after_old_pipeline("etcdraft", 5);
+    let mut world = after_old_pipeline(OrdererType::Raft, 5);
     world.replace_pod("o0");
     world.replace_pod("o1");
     world.tick(|| true);

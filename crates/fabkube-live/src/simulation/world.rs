@@ -7,7 +7,7 @@ use crate::reconcile::observed::{
 };
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, Plan, PlanInput, plan};
-use fabkube_generate::channel::RunningConfig;
+use fabkube_generate::channel::{OrdererType, RunningConfig};
 use fabkube_generate::desired::{Desired, Key};
 use fabric_client::Error;
 use fabric_proto::configtx;
@@ -370,7 +370,7 @@ impl World {
                 let has_leader = self.has_quorum(of);
                 ledger.has_leader = Some(has_leader);
                 ledger.is_leader = Some(has_leader && leader.unwrap() == name);
-                let is_raft = channel.config.consensus == "etcdraft";
+                let is_raft = channel.config.consensus == OrdererType::Raft;
                 ledger.active_consenters =
                     is_raft.then(|| self.votes(of) * usize::from(has_leader));
             }

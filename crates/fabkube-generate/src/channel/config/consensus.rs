@@ -1,19 +1,67 @@
 //! Reads and replaces the consensus type and the consenters in a configuration.
 
 use super::policy::bft_block_validation;
+use fabkube_model::network::Consensus;
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::orderer::{ConsensusType, RaftConsenter, RaftMetadata};
 use fabric_proto::smartbft::{self, Orderers};
 use prost::Message;
+use serde::{Deserialize, Serialize};
+use std::fmt;
 
-/// `OrdererType` of Raft.
-pub(crate) const ETCDRAFT: &str = "etcdraft";
+/// The consensus type of a channel. It is printed and stored as `OrdererType` in configtx.yaml.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OrdererType {
+    Solo,
+    Kafka,
+    #[serde(rename = "etcdraft")]
+    Raft,
+    #[serde(rename = "BFT")]
+    Bft,
+    /// The type is missing, or no release of Fabric has it.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
 
-/// `OrdererType` of Kafka.
-pub(crate) const KAFKA: &str = "kafka";
+impl OrdererType {
+    /// The type that has this name in a channel's configuration.
+    pub(crate) fn from_name(name: &str) -> Self {
+        [Self::Solo, Self::Kafka, Self::Raft, Self::Bft]
+            .into_iter()
+            .find(|orderer_type| orderer_type.name() == name)
+            .unwrap_or_default()
+    }
 
-/// `OrdererType` of BFT.
-pub(crate) const BFT: &str = "BFT";
+    /// Fabric's name for the type.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Solo => "solo",
+            Self::Kafka => "kafka",
+            Self::Raft => "etcdraft",
+            Self::Bft => "BFT",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
+impl From<&Consensus> for OrdererType {
+    fn from(consensus: &Consensus) -> Self {
+        match consensus {
+            Consensus::Solo => Self::Solo,
+            Consensus::Kafka { .. } => Self::Kafka,
+            Consensus::Raft { .. } => Self::Raft,
+            Consensus::Bft { .. } => Self::Bft,
+        }
+    }
+}
+
+impl fmt::Display for OrdererType {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
 
 /// Converts a Raft consenter to BFT's form. Its ID, MSP ID and identity stay empty.
 pub(crate) fn to_bft_consenter(raft: RaftConsenter) -> smartbft::Consenter {
@@ -41,19 +89,19 @@ pub(crate) fn consensus_type_of(group: &ConfigGroup) -> Option<ConsensusType> {
 }
 
 /// The `OrdererType` of a channel, such as `etcdraft`; `None` if it has no `ConsensusType` value.
-pub(crate) fn orderer_type(group: &ConfigGroup) -> Option<String> {
-    consensus_type_of(group).map(|consensus| consensus.r#type)
+pub(crate) fn orderer_type(group: &ConfigGroup) -> Option<OrdererType> {
+    consensus_type_of(group).map(|consensus| OrdererType::from_name(&consensus.r#type))
 }
 
 /// Whether a channel is ordered with BFT.
 pub(crate) fn is_bft(group: &ConfigGroup) -> bool {
-    orderer_type(group).as_deref() == Some(BFT)
+    orderer_type(group) == Some(OrdererType::Bft)
 }
 
 /// The options of BFT; empty for other consensus types.
 pub(crate) fn bft_options(root: &ConfigGroup) -> smartbft::Options {
     consensus_type_of(root)
-        .filter(|consensus| consensus.r#type == BFT)
+        .filter(|consensus| consensus.r#type == OrdererType::Bft.name())
         .and_then(|consensus| smartbft::Options::decode(&*consensus.metadata).ok())
         .unwrap_or_default()
 }
@@ -102,7 +150,8 @@ pub(crate) fn replace_consenters(root: &mut ConfigGroup, consenters: Vec<smartbf
 
 /// The consenters and options of Raft; `None` for other consensus types.
 pub(crate) fn raft_metadata(group: &ConfigGroup) -> Option<RaftMetadata> {
-    let raft = consensus_type_of(group).filter(|consensus| consensus.r#type == ETCDRAFT)?;
+    let raft = consensus_type_of(group)
+        .filter(|consensus| consensus.r#type == OrdererType::Raft.name())?;
     RaftMetadata::decode(raft.metadata.as_slice()).ok()
 }
 

@@ -1,6 +1,6 @@
 //! Who takes part in a running channel.
 
-use super::consensus::{BFT, ETCDRAFT, KAFKA, consensus_type_of, consenters};
+use super::consensus::{OrdererType, consenters, orderer_type};
 use super::orgs::{all_orgs, msp_of};
 use crate::crypto::{MspFolder, Revocations, key_fingerprint};
 use fabkube_model::network::Role;
@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The consenters and the peer organizations in a channel's configuration.
 #[derive(Clone, Debug, Default)]
 pub struct Membership {
-    /// The channel's `OrdererType`, such as `etcdraft` or `BFT`.
-    pub consensus: String,
+    /// The channel's consensus type.
+    pub consensus: OrdererType,
     /// The fingerprint of each consenter's TLS key; empty if its certificate is invalid.
     pub consenter_keys: Vec<String>,
     /// The number of anchor peers, by the name of the organization.
@@ -56,7 +56,7 @@ impl Membership {
             .collect();
 
         Self {
-            consensus: consensus_type_of(root).unwrap_or_default().r#type,
+            consensus: orderer_type(root).unwrap_or_default(),
             consenter_keys,
             anchor_peer_counts,
             revoked_certs,
@@ -65,17 +65,17 @@ impl Membership {
 
     /// Whether the consensus is Raft.
     pub fn is_raft(&self) -> bool {
-        self.consensus == ETCDRAFT
+        self.consensus == OrdererType::Raft
     }
 
     /// Whether the consensus is Kafka.
     pub fn is_kafka(&self) -> bool {
-        self.consensus == KAFKA
+        self.consensus == OrdererType::Kafka
     }
 
     /// Whether the consensus is BFT.
     pub fn is_bft(&self) -> bool {
-        self.consensus == BFT
+        self.consensus == OrdererType::Bft
     }
 
     /// How many blocks a working node may lack. A BFT consenter notices a gap only from two blocks
@@ -92,9 +92,9 @@ impl Membership {
     /// How many consenters must agree if the channel has `count` of them; `None` for Solo and
     /// Kafka.
     pub fn quorum_of(&self, count: usize) -> Option<usize> {
-        match &*self.consensus {
-            ETCDRAFT => Some(raft_quorum(count)),
-            BFT => Some(bft_quorum(count)),
+        match self.consensus {
+            OrdererType::Raft => Some(raft_quorum(count)),
+            OrdererType::Bft => Some(bft_quorum(count)),
             _ => None,
         }
     }

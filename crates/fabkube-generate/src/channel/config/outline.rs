@@ -1,6 +1,6 @@
 //! The members, consenters and policies of a running channel, for people.
 
-use super::consensus::{BFT, bft_options, consensus_type_of, consenters};
+use super::consensus::{OrdererType, bft_options, consenters, orderer_type};
 use super::orgs::{msp_id_of, orgs_in};
 use super::policy::decode_policy;
 use fabric_proto::configtx::Config;
@@ -18,8 +18,8 @@ pub struct Outline {
     pub members: Vec<String>,
     /// The MSP IDs of the orgs in the Orderer section.
     pub orderer_orgs: Vec<String>,
-    /// The channel's `OrdererType`, such as `etcdraft` or `BFT`.
-    pub consensus: String,
+    /// The channel's consensus type.
+    pub consensus: OrdererType,
     /// The address of each consenter, as `host:port`.
     pub consenters: Vec<String>,
     /// How long orderers wait for a block to fill, such as `2s`. [`Self::batch_timeout_key`] names
@@ -58,9 +58,9 @@ impl Outline {
         let orderer = root.group_at(&["Orderer"]);
         let timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
         let size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
-        let consensus = consensus_type_of(root).unwrap_or_default().r#type;
-        let batch_timeout = match &*consensus {
-            BFT => bft_options(root).request_batch_max_interval,
+        let consensus = orderer_type(root).unwrap_or_default();
+        let batch_timeout = match consensus {
+            OrdererType::Bft => bft_options(root).request_batch_max_interval,
             _ => timeout.unwrap_or_default().timeout,
         };
 
@@ -78,8 +78,8 @@ impl Outline {
     /// The key in configtx.yaml that sets [`Self::batch_timeout`]. BFT ignores `BatchTimeout`
     /// (fabric `orderer/consensus/smartbft/util.go`).
     pub fn batch_timeout_key(&self) -> &'static str {
-        match &*self.consensus {
-            BFT => "RequestBatchMaxInterval",
+        match self.consensus {
+            OrdererType::Bft => "RequestBatchMaxInterval",
             _ => "BatchTimeout",
         }
     }

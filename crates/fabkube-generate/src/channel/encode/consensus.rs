@@ -2,7 +2,7 @@
 //! types a Fabric version supports.
 
 use super::input::Encoding;
-use crate::channel::config::consensus::{BFT, ETCDRAFT, KAFKA, to_bft_consenter};
+use crate::channel::config::consensus::{OrdererType, to_bft_consenter};
 use crate::channel::file::none_if_folder;
 use crate::crypto::{keep_public_pem_blocks, key_fingerprint};
 use fabkube_model::diag::{Code, Place, Problems, Stop};
@@ -24,9 +24,8 @@ pub(super) fn consensus_type(
     encoding: Encoding<'_>,
     problems: &mut Problems,
 ) -> Result<ConsensusType, Stop> {
-    let (name, metadata) = match consensus {
-        Consensus::Solo => ("solo", Vec::new()),
-        Consensus::Kafka { brokers: _ } => (KAFKA, Vec::new()),
+    let metadata = match consensus {
+        Consensus::Solo | Consensus::Kafka { .. } => Vec::new(),
         Consensus::Raft {
             consenters,
             options,
@@ -38,12 +37,12 @@ pub(super) fn consensus_type(
                     .collect::<Result<_, _>>()?,
                 options: Some(encode_raft_options(options)),
             };
-            (ETCDRAFT, metadata.encode_to_vec())
+            metadata.encode_to_vec()
         }
-        Consensus::Bft { options, .. } => (BFT, encode_bft_options(options).encode_to_vec()),
+        Consensus::Bft { options, .. } => encode_bft_options(options).encode_to_vec(),
     };
     Ok(ConsensusType {
-        r#type: name.into(),
+        r#type: OrdererType::from(consensus).name().into(),
         metadata,
         state: STATE_NORMAL,
     })

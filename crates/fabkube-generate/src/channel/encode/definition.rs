@@ -2,7 +2,6 @@
 
 use super::deployment::chaincode_spec;
 use crate::channel::config::policy::{application_policy, encode_endorsement, signature_policy};
-use crate::channel::inspect::summary::short_digest;
 use fabkube_model::network::{Chaincode, ChaincodeChannel, Collection, Language, Policy};
 use fabric_proto::definition::Instantiation;
 use fabric_proto::peer::{ApplicationPolicy, ChaincodeId};
@@ -11,6 +10,7 @@ use fabric_proto::rpc::lifecycle::{
     StaticCollectionConfig,
 };
 use prost::Message;
+use sha2::{Digest, Sha256};
 
 /// The definition of a chaincode in a channel, with the defaults that peers fill in. Its sequence
 /// is 0 unless the files set one.
@@ -52,7 +52,9 @@ pub fn definition_digest(definition: &Definition) -> String {
         collections: Some(collections),
         ..definition.clone()
     };
-    short_digest(&content.encode_to_vec())
+    // Records store this text, so it must not follow the way in which digests are displayed.
+    let hash = Sha256::digest(content.encode_to_vec());
+    format!("sha256:{}…", hex::encode(&hash[..16]))
 }
 
 /// The call of Fabric 1.4 that starts a chaincode in a channel, with the `arguments` of `Init`.

@@ -6,7 +6,7 @@
 //! brokers.
 
 use super::genesis::StoredGenesis;
-use crate::channel::config::consensus::{KAFKA, consensus_type_of};
+use crate::channel::config::consensus::{OrdererType, orderer_type};
 use fabkube_model::diag::{Code, Place, Problems, help_start_again_or};
 use fabkube_model::network::{Channel, Consensus, Kafka, Network, OrgKind, addresses};
 use fabric_proto::orderer::KafkaBrokers;
@@ -58,8 +58,8 @@ fn brokers_in_block(genesis: &StoredGenesis) -> Vec<String> {
         .group
         .group_at(&["Orderer"])
         .and_then(|orderer| orderer.value::<KafkaBrokers>("KafkaBrokers"));
-    match (consensus_type_of(&genesis.group), brokers) {
-        (Some(consensus), Some(brokers)) if consensus.r#type == KAFKA => brokers.brokers,
+    match (orderer_type(&genesis.group), brokers) {
+        (Some(OrdererType::Kafka), Some(brokers)) => brokers.brokers,
         _ => Vec::new(),
     }
 }
@@ -104,7 +104,7 @@ mod tests {
     /// The genesis block of a network with Kafka.
     fn block(brokers: &[&str]) -> StoredGenesis {
         let consensus = ConsensusType {
-            r#type: KAFKA.to_owned(),
+            r#type: OrdererType::Kafka.to_string(),
             ..ConsensusType::default()
         };
         let brokers = KafkaBrokers {

@@ -3,7 +3,6 @@
 use super::genesis::{BlockContent, StoredGenesis, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{all_orgs, msp_of};
-use crate::channel::inspect::summary::is_revocation;
 use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use crate::channel::update::control::{ForeignRight, OwnOrg, foreign_rights};
 use crate::channel::update::normalize::normalize;
@@ -12,6 +11,8 @@ use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem};
 use fabkube_model::network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
+use fabric_proto::msp::{MSP_FABRIC, MspConfig};
+use prost::Message;
 
 impl BlockContent {
     /// The MSP ID and the certificates of each org in the block.
@@ -57,6 +58,7 @@ pub(super) fn unexpected_rights_problem(
     let root_path = &[];
     normalize(&genesis.group, &mut desired_config, root_path);
     use_addresses_of_block(&genesis.group, &mut desired_config);
+    use_revocations_of_block(&genesis.group, &mut desired_config);
     // The files of a later member describe the channel as it is now.
     let is_founder = all_orgs(&genesis.group)
         .filter_map(msp_of)
@@ -94,6 +96,28 @@ pub(super) fn unexpected_rights_problem(
     )
 }
 
+/// Gives each MSP in `desired_config` the revocations that it has in the block, so that they are
+/// not compared. They give nobody any rights.
+fn use_revocations_of_block(block: &ConfigGroup, desired_config: &mut ConfigGroup) {
+    if let Some(block_msp) = msp_of(block)
+        && let Some(mut desired_msp) = msp_of(desired_config)
+        && desired_msp.revocation_list != block_msp.revocation_list
+    {
+        desired_msp.revocation_list = block_msp.revocation_list;
+        let value = MspConfig {
+            r#type: MSP_FABRIC,
+            config: desired_msp.encode_to_vec(),
+        };
+        desired_config.replace_value("MSP", &value);
+    }
+
+    for (name, desired_group) in &mut desired_config.groups {
+        if let Some(block_group) = block.groups.get(name) {
+            use_revocations_of_block(block_group, desired_group);
+        }
+    }
+}
+
 fn gives_rights(change: &ConfigChange, desired_config: &ConfigGroup) -> bool {
     let is_only_reencoded = change.kind == ChangeKind::Reencoded;
     let is_in_added_group = desired_config.group_at(&change.group_path).is_none();
@@ -102,9 +126,8 @@ fn gives_rights(change: &ConfigChange, desired_config: &ConfigGroup) -> bool {
         // An added group is reported as a whole.
         _ if is_only_reencoded || is_in_added_group => false,
         ChangedElement::Policy(_) => true,
-        ChangedElement::Value { key, part } if key == "MSP" => {
-            let is_removal = matches!(change.kind, ChangeKind::Removed(_));
-            !is_removal && !part.as_deref().is_some_and(is_revocation)
+        ChangedElement::Value { key, .. } if key == "MSP" => {
+            !matches!(change.kind, ChangeKind::Removed(_))
         }
         ChangedElement::Value { key, .. } => key == "ACLs",
     }

@@ -4,19 +4,19 @@
 
 use super::history::StoredChannels;
 use crate::channel::config::block;
-use crate::channel::config::consensus::{BFT, ETCDRAFT, KAFKA, orderer_type};
+use crate::channel::config::consensus::{OrdererType, orderer_type};
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop, help_start_again_or};
 use fabkube_model::lock::Lock;
-use fabkube_model::network::{Channel, Consensus, CreatedBy, Network};
+use fabkube_model::network::{Channel, CreatedBy, Network};
 use fabkube_model::store::Store;
 use fabric_proto::configtx::ConfigGroup;
 use std::path::{Path, PathBuf};
 
 /// The number of migrations from one `OrdererType` to another; `None` if none lead there.
-pub(crate) fn migration_count(from: &str, to: &str) -> Option<usize> {
-    let stage = |orderer_type: &str| match orderer_type {
-        BFT => 2_usize,
-        ETCDRAFT => 1,
+pub(crate) fn migration_count(from: OrdererType, to: OrdererType) -> Option<usize> {
+    let stage = |orderer_type: OrdererType| match orderer_type {
+        OrdererType::Bft => 2_usize,
+        OrdererType::Raft => 1,
         _ => 0,
     };
     let steps = stage(to).checked_sub(stage(from))?;
@@ -77,13 +77,8 @@ fn migration_problem(
     }
 
     let old_type = orderer_type(genesis)?;
-    let new_type = match network.ordering_config(channel).consensus()? {
-        Consensus::Solo => "solo",
-        Consensus::Kafka { .. } => KAFKA,
-        Consensus::Raft { .. } => ETCDRAFT,
-        Consensus::Bft { .. } => BFT,
-    };
-    let can_migrate = migration_count(&old_type, new_type).is_some();
+    let new_type = OrdererType::from(network.ordering_config(channel).consensus()?);
+    let can_migrate = migration_count(old_type, new_type).is_some();
     if can_migrate {
         return None;
     }
@@ -104,15 +99,16 @@ fn migration_problem(
 
 #[cfg(test)]
 mod tests {
+    use super::OrdererType::{Bft, Kafka, Raft, Solo};
     use super::*;
 
     #[test]
     fn migrations_lead_only_towards_bft() {
-        let types = ["solo", KAFKA, ETCDRAFT, BFT];
+        let types = [Solo, Kafka, Raft, Bft];
         let from = |old| types.map(|new| migration_count(old, new));
-        assert_eq!(from("solo"), [Some(0), None, Some(1), Some(2)]);
-        assert_eq!(from(KAFKA), [None, Some(0), Some(1), Some(2)]);
-        assert_eq!(from(ETCDRAFT), [None, None, Some(0), Some(1)]);
-        assert_eq!(from(BFT), [None, None, None, Some(0)]);
+        assert_eq!(from(Solo), [Some(0), None, Some(1), Some(2)]);
+        assert_eq!(from(Kafka), [None, Some(0), Some(1), Some(2)]);
+        assert_eq!(from(Raft), [None, None, Some(0), Some(1)]);
+        assert_eq!(from(Bft), [None, None, None, Some(0)]);
     }
 }

@@ -285,11 +285,6 @@ fn full_facts(group: &[&str], key: &str, value: &[u8]) -> Facts {
     value_facts
 }
 
-/// Formats a policy as configtx.yaml writes it, or by its digest if it is unreadable.
-pub(super) fn policy_text(policy: Option<&Policy>) -> String {
-    format_policy_with(policy, summary::format_policy)
-}
-
 /// Formats a policy as configtx.yaml writes it, followed by the fields that this notation omits.
 pub(crate) fn full_policy_text(policy: Option<&Policy>) -> String {
     // The search for such fields is slow, and there are none if the notation gives the same bytes.

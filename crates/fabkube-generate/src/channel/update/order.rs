@@ -140,7 +140,7 @@ pub(super) fn successive_configs(current: &ConfigGroup, target: ConfigGroup) -> 
 
     differences.sort_by_key(|&(key, operation)| {
         let setting = current_settings.get(key).or(target_settings.get(key));
-        (operation, setting.map(|setting| setting.fact("address")))
+        (operation, setting.and_then(Setting::consenter_address))
     });
     let order = UpdateOrder {
         differences,

@@ -213,20 +213,18 @@ fn hazards_between(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String
     let new_settings = flatten_settings(after);
     for (key, old_setting) in &flatten_settings(before) {
         let new_setting = new_settings.get(key);
-        let is_unchanged = new_setting.is_some_and(|setting| {
-            setting.digest == old_setting.digest && setting.root_ca_keys == old_setting.root_ca_keys
-        });
+        let is_unchanged = new_setting.is_some_and(|setting| setting.digest == old_setting.digest);
         if is_unchanged {
             continue;
         }
 
         // A consenter that gets a new key at the same address is not removed.
-        let address = old_setting.fact("address");
-        let is_consenter = !address.is_empty();
+        let address = old_setting.consenter_address();
+        let is_consenter = address.is_some();
         let keeps_address = is_consenter
             && new_settings
                 .values()
-                .any(|setting| setting.fact("address") == address);
+                .any(|setting| setting.consenter_address() == address);
         if !keeps_address {
             let setting_hazards = Setting::hazards(key, Some(old_setting), new_setting);
             hazards.extend(setting_hazards.iter().map(ToString::to_string));

@@ -2,42 +2,32 @@
 //! value by value.
 
 use super::current::{ConsensusState, RunningConfig, TargetConfig};
-use super::normalize::key_fingerprints;
 use super::setting_key::{SettingKey, SettingPart};
 use super::wanted::WantedConfig;
 use super::{changes, checks};
-use crate::channel::config::consensus::{self, consenters, is_bft};
+use crate::channel::config::consensus::{self, OrdererType, consenters, is_bft};
 use crate::channel::config::membership::Membership;
-use crate::channel::config::orgs::msp_of;
 use crate::channel::config::policy::{
     commit_policy, implicit_collection_policies, required_signatures,
 };
-use crate::channel::inspect::json;
-use crate::channel::inspect::summary::{
-    Facts, REVOKED_PREFIX, is_revocation, recorded_msp_facts, short_digest, single_fact,
-};
-use crate::crypto::{MspFolder, Revocations, key_fingerprint};
+use crate::channel::inspect::content::SettingContent;
+use crate::channel::inspect::msp::MspContent;
+use crate::channel::inspect::summary::{Facts, content_facts, short_digest};
+use crate::crypto::key_fingerprint;
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::network::Rule;
 use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::msp::FabricMspConfig;
 use fabric_proto::smartbft::Consenter;
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The content of one group, value, policy or consenter of a channel, and who may change it.
 #[derive(Clone, Debug)]
 pub struct Setting {
-    /// The setting's parts as texts, by name, as `channel inspect --summary` shows them.
-    pub facts: Facts,
-    /// A digest that is equal for equal content. Records and hazard IDs contain it, so no release
-    /// may change it.
+    pub content: SettingContent,
+    /// The digest of [`Self::content`], which records and hazard IDs contain.
     pub digest: String,
-    /// For an MSP, the key fingerprints of its root CAs and TLS root CAs. Empty for other settings.
-    pub root_ca_keys: BTreeSet<String>,
-    /// For an MSP, the key fingerprint of the CA that issued each revocation, by the name of the
-    /// revocation's fact. Empty for other settings.
-    pub ca_keys_by_revocation: BTreeMap<String, String>,
     /// Who must sign a change of the setting. For a group: who must sign to add or remove an
     /// element.
     pub required_signers: Rule,
@@ -87,14 +77,12 @@ pub enum SettingHazard {
 }
 
 impl Setting {
-    /// A setting without root CAs or revocations, whose digest is computed from `facts`.
-    pub fn new(facts: Facts, guard: Rule) -> Self {
+    /// A setting with the digest of its content.
+    pub fn new(content: SettingContent, required_signers: Rule) -> Self {
         Self {
-            digest: digest_of(&facts),
-            facts,
-            root_ca_keys: BTreeSet::new(),
-            ca_keys_by_revocation: BTreeMap::new(),
-            required_signers: guard,
+            digest: content.digest(),
+            content,
+            required_signers,
         }
     }
 
@@ -106,8 +94,10 @@ impl Setting {
             (SettingPart::Group, Some(_), None) => vec![SettingHazard::RemovesMember(org_name)],
             (SettingPart::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
             (_, Some(old), Some(new)) if key.is_value("MSP") => {
+                let old = old.msp_or_empty();
+                let new = new.msp_or_empty();
                 let mut hazards = Vec::new();
-                if new.lacks_revocations_of(old) {
+                if new.lacks_revocations_of(&old) {
                     hazards.push(SettingHazard::UndoesRevocation(org_name.clone()));
                 }
                 let adds_root = !new.root_ca_keys.is_subset(&old.root_ca_keys);
@@ -125,56 +115,57 @@ impl Setting {
         }
     }
 
-    /// Whether this MSP lacks a revocation that its older version `old` has. Revocations by a CA
-    /// that this version has dropped do not count, because all certificates of that CA are invalid.
-    pub fn lacks_revocations_of(&self, old: &Self) -> bool {
-        let is_dropped =
-            |ca: &String| old.root_ca_keys.contains(ca) && !self.root_ca_keys.contains(ca);
-        old.facts.keys().any(|fact| {
-            is_revocation(fact)
-                && !self.facts.contains_key(fact)
-                && !old.ca_keys_by_revocation.get(fact).is_some_and(is_dropped)
-        })
+    /// The content of this setting, if it is a readable MSP.
+    pub fn msp(&self) -> Option<&MspContent> {
+        match &self.content {
+            SettingContent::Msp(msp) => Some(msp),
+            _ => None,
+        }
     }
 
-    /// Whether this MSP differs from its older version `old` only in revocations and
-    /// administrators.
-    pub fn only_revokes(&self, old: &Self) -> bool {
-        let is_compared = |(fact, _): &(&String, &String)| {
-            !is_revocation(fact) && !fact.starts_with("admincerts ")
-        };
-        self.facts
-            .iter()
-            .filter(is_compared)
-            .eq(old.facts.iter().filter(is_compared))
+    /// The address, if this setting is a consenter.
+    pub fn consenter_address(&self) -> Option<&str> {
+        match &self.content {
+            SettingContent::Consenter(consenter) => Some(&consenter.address),
+            _ => None,
+        }
     }
 
-    /// Whether this MSP revokes the certificate with this serial number, in hex.
-    pub fn revokes(&self, serial: &str) -> bool {
-        let prefix = format!("{REVOKED_PREFIX}{serial} ");
-        self.facts.keys().any(|fact| fact.starts_with(&prefix))
+    /// Whether `other` is an MSP with a revocation that this setting lacks.
+    pub fn lacks_revocations_of(&self, other: &Self) -> bool {
+        self.msp_or_empty()
+            .lacks_revocations_of(&other.msp_or_empty())
     }
 
-    /// The fact with this name; empty if there is none.
-    pub fn fact(&self, name: &str) -> &str {
-        self.facts.get(name).map_or("", String::as_str)
+    /// The MSP in this setting. An unreadable one trusts nobody, and revokes nothing.
+    fn msp_or_empty(&self) -> Cow<'_, MspContent> {
+        self.msp().map(Cow::Borrowed).unwrap_or_default()
+    }
+
+    /// The setting's parts as texts for people, by name. No decision may depend on them.
+    pub fn describe(&self) -> Facts {
+        content_facts(&self.content)
     }
 }
 
-fn digest_of(facts: &Facts) -> String {
-    let text: String = facts
-        .iter()
-        .flat_map(|(name, value)| [name, "\0", value, "\0"])
-        .collect();
-    short_digest(text.as_bytes())
+fn orderer_type_in(settings: &ChannelSettings) -> Option<OrdererType> {
+    let key = SettingKey::new(&["Orderer"], SettingPart::Value("ConsensusType".to_owned()));
+    match settings.get(&key)?.content {
+        SettingContent::Consensus { orderer_type, .. } => Some(orderer_type),
+        _ => Some(OrdererType::Unknown),
+    }
 }
 
 impl Comparison {
-    /// The running and the wanted `OrdererType`, if they differ.
-    pub fn consensus_change(&self) -> Option<(&str, &str)> {
-        let key = SettingKey::new(&["Orderer"], SettingPart::Value("ConsensusType".to_owned()));
-        let old = self.running.get(&key)?.fact("type");
-        let new = self.wanted.get(&key)?.fact("type");
+    /// The consensus type that the files ask for.
+    pub fn wanted_orderer_type(&self) -> Option<OrdererType> {
+        orderer_type_in(&self.wanted)
+    }
+
+    /// The running and the wanted consensus type, if they differ.
+    pub fn consensus_change(&self) -> Option<(OrdererType, OrdererType)> {
+        let old = orderer_type_in(&self.running)?;
+        let new = self.wanted_orderer_type()?;
         (old != new).then_some((old, new))
     }
 
@@ -245,15 +236,12 @@ impl RunningConfig {
     /// Reports MSPs that would lose a revocation if the channel changed to `target`.
     pub fn check_revocations(&self, target: &TargetConfig, problems: &mut Problems) {
         let target_settings = flatten_settings(&target.group);
-        for (key, old_msp) in &flatten_settings(&self.group) {
-            if key.is_value("MSP")
-                && let Some(new_msp) = target_settings.get(key)
-                && new_msp.lacks_revocations_of(old_msp)
+        for (key, old_setting) in &flatten_settings(&self.group) {
+            if let Some(old_msp) = old_setting.msp()
+                && let Some(new_setting) = target_settings.get(key)
+                && new_setting.lacks_revocations_of(old_setting)
             {
-                let message = format!(
-                    "the update would undo a revocation of `{}`",
-                    old_msp.fact("ID")
-                );
+                let message = format!("the update would undo a revocation of `{}`", old_msp.id);
                 let help = advice!(
                     "get the newest files of its folder `msp/crls`; to undo the revocation, run {}",
                     command::apply()
@@ -325,25 +313,9 @@ pub(super) fn flatten_settings(root: &ConfigGroup) -> ChannelSettings {
     let required_signers = required_signatures(root, &["Orderer"], consenters_mod_policy);
 
     for consenter in consenters(root) {
-        let certificates = [
-            &*consenter.client_tls_cert,
-            &consenter.server_tls_cert,
-            &consenter.identity,
-        ];
-        let mut facts = Facts::from([
-            ("address".to_owned(), consenter.address()),
-            (
-                "certificates".to_owned(),
-                short_digest(&certificates.concat()),
-            ),
-        ]);
-        let is_bft_consenter = !consenter.msp_id.is_empty();
-        if is_bft_consenter {
-            let id = format!("{} of {}", consenter.id, consenter.msp_id);
-            facts.insert("ID".to_owned(), id);
-        }
         let key = consenter_setting_key(tls_key_fingerprint(&consenter));
-        settings.insert(key, Setting::new(facts, required_signers.clone()));
+        let content = SettingContent::from_consenter(consenter);
+        settings.insert(key, Setting::new(content, required_signers.clone()));
     }
     settings
 }
@@ -352,73 +324,35 @@ fn add_group_settings(root: &ConfigGroup, path: &[&str], settings: &mut ChannelS
     let Some(group) = root.group_at(path) else {
         return;
     };
-    let new_setting =
-        |facts, mod_policy: &str| Setting::new(facts, required_signatures(root, path, mod_policy));
-    let mut add = |part, setting| settings.insert(SettingKey::new(path, part), setting);
-    add(
-        SettingPart::Group,
-        new_setting(Facts::new(), &group.mod_policy),
-    );
+    let mut add = |part, content, mod_policy: &str| {
+        let setting = Setting::new(content, required_signatures(root, path, mod_policy));
+        settings.insert(SettingKey::new(path, part), setting);
+    };
+    add(SettingPart::Group, SettingContent::Group, &group.mod_policy);
 
-    // Each consenter is a setting of its own, and the files do not set the consensus state.
+    // Each consenter is a setting of its own.
     for (key, value) in group.values.iter().filter(|(key, _)| *key != "Orderers") {
-        let mut facts = changes::decode_facts(path, key, &value.value);
-        if key == "ConsensusType" {
-            facts.retain(|name, _| name != "state" && !name.starts_with("consenter "));
-        }
-        let mut setting = new_setting(facts, &value.mod_policy);
-        if key == "MSP"
-            && let Some(msp) = msp_of(group)
-        {
-            if let Some(decoded) = json::decode_value(&value.value, path, key) {
-                setting.digest = digest_of(&recorded_msp_facts(&decoded.value));
-            }
-            setting.root_ca_keys = root_ca_keys(&msp);
-            let revocations = Revocations::from_msp(&MspFolder::from_channel_msp(&msp));
-            setting.ca_keys_by_revocation = revocations
-                .names_with_issuers()
-                .map(|(name, ca)| {
-                    (
-                        format!("{REVOKED_PREFIX}{name}"),
-                        ca.key_fingerprint.clone(),
-                    )
-                })
-                .collect();
-        }
-        add(SettingPart::Value(key.clone()), setting);
+        let content = SettingContent::from_value(path, key, &value.value);
+        add(SettingPart::Value(key.clone()), content, &value.mod_policy);
     }
 
     for (name, entry) in &group.policies {
-        let text = if name == "BlockValidation" && is_bft(root) {
+        let content = if name == "BlockValidation" && is_bft(root) {
             // The policy itself changes with each consenter, and is not a difference of its own.
-            "a quorum of the consenters".to_owned()
+            SettingContent::ConsenterQuorum
         } else {
-            changes::policy_text(entry.policy.as_ref())
+            SettingContent::from_policy(entry.policy.as_ref())
         };
-        let facts = single_fact(text);
         add(
             SettingPart::Policy(name.clone()),
-            new_setting(facts, &entry.mod_policy),
+            content,
+            &entry.mod_policy,
         );
     }
 
     for name in group.groups.keys() {
         add_group_settings(root, &[path, &[name.as_str()]].concat(), settings);
     }
-}
-
-/// The key fingerprints of an MSP's root CAs and TLS root CAs.
-fn root_ca_keys(msp: &FabricMspConfig) -> BTreeSet<String> {
-    // An MSP reads only the first certificate of each entry, and TLS reads all.
-    let roots = msp
-        .root_certs
-        .iter()
-        .filter_map(|pem| key_fingerprints(pem).into_iter().next());
-    let tls_roots = msp
-        .tls_root_certs
-        .iter()
-        .flat_map(|pem| key_fingerprints(pem));
-    roots.chain(tls_roots).collect()
 }
 
 /// The fingerprint of a consenter's TLS server key, or a digest of its certificate if that is
@@ -432,8 +366,37 @@ pub(super) fn tls_key_fingerprint(consenter: &Consenter) -> String {
 mod tests {
     use super::*;
     use crate::channel::AddressForm;
+    use crate::channel::config::orgs::{all_orgs, msp_of};
     use crate::channel::testing::group;
     use fabkube_model::network::sample::raft_two_orgs;
+    use fabric_proto::msp::{FabricMspConfig, MSP_FABRIC, MspConfig};
+    use prost::Message;
+
+    fn msp_digest(edit: impl Fn(&mut FabricMspConfig)) -> String {
+        let root = group(&raft_two_orgs(), AddressForm::AsWritten);
+        let mut msp = all_orgs(&root).find_map(msp_of).unwrap();
+        edit(&mut msp);
+        let value = MspConfig {
+            r#type: MSP_FABRIC,
+            config: msp.encode_to_vec(),
+        };
+        SettingContent::from_value(&["Application", "a"], "MSP", &value.encode_to_vec()).digest()
+    }
+
+    #[test]
+    fn the_digest_of_an_msp_follows_only_its_meaning() {
+        let original = msp_digest(|_| {});
+        assert_eq!(original, msp_digest(|msp| msp.root_certs[0].push(b'\n')));
+        assert_eq!(original, msp_digest(|msp| msp.crypto_config = None));
+        assert_ne!(
+            original,
+            msp_digest(|msp| msp.revocation_list.push(vec![1]))
+        );
+        assert_ne!(
+            original,
+            msp_digest(|msp| std::mem::swap(&mut msp.root_certs, &mut msp.tls_root_certs))
+        );
+    }
 
     #[test]
     fn adding_a_member_needs_a_majority_of_administrators() {

@@ -6,7 +6,7 @@ use fabkube_model::yaml::{Mapping, Value};
 use fabric_proto::configtx::ConfigGroup;
 
 /// Describes the group at this path below `/Channel` as YAML: its values, its `Policies`, and the
-/// groups in it. It has the same facts that a plan compares.
+/// groups in it. It has the same facts that a plan shows.
 pub(crate) fn describe_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
     let mut description = Mapping::new();
     for (key, value) in &group.values {

@@ -84,7 +84,7 @@ impl Revocations {
     }
 
     /// A name for each revoked certificate: its whole serial number in hex and its CA, as in `4f2a…
-    /// of ca.org1.example.com`.
+    /// of ca.org1.example.com`. Records store these names, so their form must not change.
     pub fn names(&self) -> impl Iterator<Item = String> {
         self.names_with_issuers().map(|(name, _)| name)
     }
@@ -92,11 +92,14 @@ impl Revocations {
     /// The name of each revoked certificate, as in [`Self::names`], with the CA that has revoked
     /// it.
     pub fn names_with_issuers(&self) -> impl Iterator<Item = (String, &Certificate)> {
+        self.serials_with_issuers()
+            .map(|(serial, ca)| (format!("{serial} of {}", ca.common_name), ca))
+    }
+
+    /// The serial number of each revoked certificate, in hex, with the CA that has revoked it.
+    pub(crate) fn serials_with_issuers(&self) -> impl Iterator<Item = (String, &Certificate)> {
         self.cas_by_serial.iter().flat_map(|(serial, authorities)| {
-            authorities.iter().map(move |authority| {
-                let name = format!("{} of {}", hex::encode(serial), authority.common_name);
-                (name, authority)
-            })
+            authorities.iter().map(move |ca| (hex::encode(serial), ca))
         })
     }
 }

@@ -58,8 +58,8 @@ pub(crate) fn find(
                     digest(format!("{combined_digest} {subject} {value}").as_bytes());
             }
         }
-        if let Some(fault) = &prepared_channel.faults.genesis_fault {
-            edits.insert(CORRECTED_FAULT.to_owned(), digest(fault.as_bytes()));
+        if prepared_channel.faults.genesis_fault.is_some() {
+            edits.insert(CORRECTED_FAULT.to_owned(), "corrected".to_owned());
         }
         if !edits.is_empty() {
             edits_by_channel.insert(channel.name.clone(), edits);

@@ -80,7 +80,7 @@ impl BackupIndex {
     fn membership(&self, channel: &str) -> Option<Membership> {
         let saved_channel = self.channels.get(channel)?;
         Some(Membership {
-            consensus: saved_channel.consensus.clone(),
+            consensus: saved_channel.consensus,
             consenter_keys: saved_channel.consenters.clone(),
             ..Membership::default()
         })

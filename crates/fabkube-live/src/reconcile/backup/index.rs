@@ -6,6 +6,7 @@ use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, PlanInput, RunScope};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
+use fabkube_generate::channel::OrdererType;
 use fabkube_generate::crypto::BackupKey;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
@@ -63,7 +64,7 @@ pub struct SavedChannel {
     /// The number of blocks in the channel.
     pub height: u64,
     /// The consensus type, as in `OrdererType` of configtx.yaml.
-    pub consensus: String,
+    pub consensus: OrdererType,
     /// The fingerprints of the consenters' TLS keys.
     pub consenters: Vec<String>,
 }
@@ -305,7 +306,7 @@ impl BackupIndex {
                 let membership = observed.membership(name)?;
                 let saved_channel = SavedChannel {
                     height: channel.height,
-                    consensus: membership.consensus.clone(),
+                    consensus: membership.consensus,
                     consenters: membership.consenter_keys.clone(),
                 };
                 Some((name.clone(), saved_channel))

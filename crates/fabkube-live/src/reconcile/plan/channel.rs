@@ -6,7 +6,7 @@ use super::view::ChannelView;
 use crate::reconcile::action::{Action, ActionKind, Effect, Step, Wait};
 use crate::reconcile::observed::{ObjectState, ObservedLedger};
 use crate::reconcile::record::Record;
-use fabkube_generate::desired::{DesiredNode, Key};
+use fabkube_generate::desired::{DIGEST_FORMAT, DesiredNode, Key};
 use fabkube_model::network::{CreatedBy, Role};
 use fabric_client::Error;
 use std::collections::{BTreeMap, BTreeSet};
@@ -154,6 +154,7 @@ impl<'a> Planner<'a> {
                 .or(old_record.fabric_version),
             backup_key: self.facts.backup_key.clone().or(old_record.backup_key),
             values: BTreeMap::new(),
+            digest_format: DIGEST_FORMAT,
             peers: couchdb_peers,
             removed_chaincodes: self.removed_chaincodes(view),
             ..old_record

@@ -290,8 +290,8 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) -> Option<Step> {
         let msp_id = difference.revoking_msp_id()?;
-        let running_msp = difference.running?;
-        let wanted_msp = difference.wanted?;
+        let running_msp = difference.running?.msp()?;
+        let wanted_msp = difference.wanted?.msp()?;
         let serials = self.input.project.revoked_users.get(msp_id)?;
         let revokes_more_users = serials
             .iter()

@@ -29,7 +29,8 @@ impl<'a> Difference<'a> {
     pub(super) fn consenter_address(&self) -> &'a str {
         self.running
             .or(self.wanted)
-            .map_or("", |setting| setting.fact("address"))
+            .and_then(Setting::consenter_address)
+            .unwrap_or_default()
     }
 
     /// The name of the setting for people.
@@ -54,17 +55,12 @@ impl<'a> Difference<'a> {
             _ => {}
         }
 
-        let fact_names: BTreeSet<_> = self
-            .running
-            .into_iter()
-            .chain(self.wanted)
-            .flat_map(|setting| setting.facts.keys())
-            .collect();
+        let old_facts = self.running.map(Setting::describe).unwrap_or_default();
+        let new_facts = self.wanted.map(Setting::describe).unwrap_or_default();
+        let fact_names: BTreeSet<_> = old_facts.keys().chain(new_facts.keys()).collect();
         let mut lines = Vec::new();
         for name in fact_names {
-            let old_value = self.running.and_then(|setting| setting.facts.get(name));
-            let new_value = self.wanted.and_then(|setting| setting.facts.get(name));
-            let (sign, value) = match (old_value, new_value) {
+            let (sign, value) = match (old_facts.get(name), new_facts.get(name)) {
                 (Some(old_value), Some(new_value)) if old_value != new_value => {
                     ("~", format!("{old_value} → {new_value}"))
                 }
@@ -76,23 +72,27 @@ impl<'a> Difference<'a> {
             words.retain(|word| !word.is_empty());
             lines.push(words.join(" "));
         }
+
+        // The descriptions omit rare details, but no difference may be invisible.
+        if lines.is_empty() {
+            lines.push(format!("~ {label}"));
+        }
         lines
     }
 
     /// The MSP ID, if the setting is an MSP that differs only in revocations and administrators.
     /// Otherwise `None`.
     pub(super) fn revoking_msp_id(&self) -> Option<&str> {
-        let (old, new) = self.running.zip(self.wanted)?;
-        (self.key.is_value("MSP") && new.only_revokes(old)).then(|| new.fact("ID"))
+        let old = self.running?.msp()?;
+        let new = self.wanted?.msp()?;
+        new.only_revokes(old).then_some(new.id.as_str())
     }
 
-    /// Whether the files keep all facts of the running setting, and so overwrite nothing.
+    /// Whether the files keep all parts of the running setting, and so overwrite nothing.
     pub(super) fn only_adds(&self) -> bool {
-        self.running.zip(self.wanted).is_some_and(|(old, new)| {
-            old.facts
-                .iter()
-                .all(|(name, fact)| new.facts.get(name) == Some(fact))
-        })
+        self.running
+            .zip(self.wanted)
+            .is_some_and(|(old, new)| new.content.includes(&old.content))
     }
 
     /// The project's org whose MSP this is, with the root CAs that it has and those that it gets.
@@ -100,11 +100,9 @@ impl<'a> Difference<'a> {
         &self,
         orgs: &'o [DesiredOrg],
     ) -> Option<(&'o DesiredOrg, [&BTreeSet<String>; 2])> {
-        let (old, new) = self.running.zip(self.wanted)?;
-        if !self.key.is_value("MSP") {
-            return None;
-        }
-        let org = orgs.iter().find(|org| org.msp_id == new.fact("ID"))?;
+        let old = self.running?.msp()?;
+        let new = self.wanted?.msp()?;
+        let org = orgs.iter().find(|org| org.msp_id == new.id)?;
         Some((org, [&old.root_ca_keys, &new.root_ca_keys]))
     }
 

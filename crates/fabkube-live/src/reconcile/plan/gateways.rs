@@ -5,18 +5,17 @@
 use super::draft::Draft;
 use super::planner::Planner;
 use super::view::ChannelView;
-use fabkube_generate::channel::ChannelSettings;
+use fabkube_generate::channel::{ChannelSettings, SettingContent};
 use std::collections::BTreeSet;
 
 /// The orderers' addresses, each with the value that lists it.
 fn orderer_endpoints(settings: &ChannelSettings) -> BTreeSet<String> {
     let mut endpoints = BTreeSet::new();
-    for (key, setting) in settings
-        .iter()
-        .filter(|(key, _)| key.is_orderer_addresses())
-    {
-        for address in setting.facts.keys() {
-            endpoints.insert(format!("{key} {address}"));
+    for (key, setting) in settings {
+        if key.is_orderer_addresses()
+            && let SettingContent::Addresses(addresses) = &setting.content
+        {
+            endpoints.extend(addresses.iter().map(|address| format!("{key} {address}")));
         }
     }
     endpoints

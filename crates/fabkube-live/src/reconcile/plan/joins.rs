@@ -7,7 +7,7 @@ use crate::reconcile::action::{Action, Effect, JoinSource, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::owner::recreate_network_help;
 use crate::reconcile::unrecorded::{is_unrecorded, unrecorded_channel_problem};
-use fabkube_generate::channel::{Comparison, SettingPart};
+use fabkube_generate::channel::{Comparison, Setting, SettingPart};
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{CreatedBy, JoinBy, Role};
@@ -149,7 +149,10 @@ impl<'a> Planner<'a> {
     /// Whether a configuration has a CA that its org no longer uses, and lacks the new one.
     fn has_retired_ca(&self, comparison: &Comparison) -> bool {
         let orgs = &self.desired.orgs;
-        comparison.running.iter().any(|(key, running_msp)| {
+        comparison.running.iter().any(|(key, running_setting)| {
+            let Some(running_msp) = running_setting.msp() else {
+                return false;
+            };
             let running_roots = &running_msp.root_ca_keys;
             let has_retired_root = running_roots
                 .iter()
@@ -157,6 +160,7 @@ impl<'a> Planner<'a> {
             let lacks_wanted_root = comparison
                 .wanted
                 .get(key)
+                .and_then(Setting::msp)
                 .is_some_and(|wanted_msp| !wanted_msp.root_ca_keys.is_subset(running_roots));
             has_retired_root && lacks_wanted_root
         })

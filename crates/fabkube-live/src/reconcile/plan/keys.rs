@@ -12,6 +12,7 @@ use crate::reconcile::action::{Action, Effect, Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::ObjectState;
 use crate::reconcile::record::{Record, Retirement, key_digest};
+use fabkube_generate::channel::Setting;
 use fabkube_generate::desired::{DesiredNode, ObjectKey};
 use fabkube_model::network::Role;
 use std::cmp::Reverse;
@@ -46,9 +47,11 @@ impl ChannelView<'_> {
     /// Whether the running configuration has a consenter with this name, or is unknown.
     fn may_have_consenter_named(&self, name: &str) -> bool {
         self.comparison.is_none_or(|comparison| {
-            comparison.running.iter().any(|(key, setting)| {
-                key.is_consenter() && workload_at(setting.fact("address")).name == name
-            })
+            comparison
+                .running
+                .values()
+                .filter_map(Setting::consenter_address)
+                .any(|address| workload_at(address).name == name)
         })
     }
 

@@ -8,6 +8,7 @@ use super::view::ChannelView;
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::record::Migration;
+use fabkube_generate::channel::OrdererType::{Bft, Kafka, Raft, Solo};
 use fabkube_generate::channel::{
     ChannelSettings, Comparison, ConsensusState, Edit, SettingKey, SettingPart,
 };
@@ -16,10 +17,6 @@ use std::collections::BTreeSet;
 
 fn consensus_type_key() -> SettingKey {
     SettingKey::new(&["Orderer"], SettingPart::Value("ConsensusType".to_owned()))
-}
-
-fn consensus_type(settings: &ChannelSettings) -> Option<&str> {
-    Some(settings.get(&consensus_type_key())?.fact("type"))
 }
 
 fn consenter_keys(settings: &ChannelSettings) -> Vec<&SettingKey> {
@@ -32,15 +29,15 @@ fn unsupported_migration_help(comparison: &Comparison) -> Option<String> {
     let old_consenters = consenter_keys(&comparison.running);
     let new_consenters = consenter_keys(&comparison.wanted);
     let help = match (old_type, new_type) {
-        ("solo", "etcdraft") if new_consenters.len() > 1 => {
+        (Solo, Raft) if new_consenters.len() > 1 => {
             "first change to Raft with only the running orderer, and add others later".to_owned()
         }
-        ("etcdraft", "BFT") if old_consenters != new_consenters => {
+        (Raft, Bft) if old_consenters != new_consenters => {
             "first add or remove consenters with Raft, and then change to BFT with the same ones"
                 .to_owned()
         }
-        ("solo" | "kafka", "etcdraft") | ("etcdraft", "BFT") => return None,
-        (_, "BFT") => "first change to Raft".to_owned(),
+        (Solo | Kafka, Raft) | (Raft, Bft) => return None,
+        (_, Bft) => "first change to Raft".to_owned(),
         _ => format!("write `OrdererType: {old_type}` in configtx.yaml again"),
     };
     Some(help)
@@ -74,7 +71,7 @@ impl<'a> Planner<'a> {
             let unmigrated_channel = comparisons
                 .clone()
                 .find(|(_, other_comparison)| {
-                    consensus_type(&other_comparison.wanted) == Some(old_type)
+                    other_comparison.wanted_orderer_type() == Some(old_type)
                 })
                 .map(|(other_view, _)| other_view.name());
             let drops_system_channel = view
@@ -85,7 +82,7 @@ impl<'a> Planner<'a> {
             let help = if drops_system_channel {
                 "first change the type with the system channel, and remove that afterwards"
                     .to_owned()
-            } else if matches!((old_type, new_type), ("solo" | "kafka", "etcdraft"))
+            } else if matches!((old_type, new_type), (Solo | Kafka, Raft))
                 && self.desired.has_system_channel()
                 && let Some(channel) = unmigrated_channel
             {
@@ -128,12 +125,13 @@ impl<'a> Planner<'a> {
             .deferred_if(start_maintenance.is_some());
         type_change.title = "change the consensus type".into();
         type_change.details.clear();
+        let mut change_identity = vec![view.name()];
         if let Some((old_type, new_type)) = view.comparison.and_then(Comparison::consensus_change) {
             type_change.details.push(format!("{old_type} → {new_type}"));
+            change_identity.extend([old_type.name(), new_type.name()]);
         }
         type_change.interrupts = true;
-        let hazard =
-            Harm::ChangesConsensus.into_hazard(&[view.name(), &type_change.details.concat()]);
+        let hazard = Harm::ChangesConsensus.into_hazard(&change_identity);
         type_change = type_change
             .with_reason("all orderers restart, and transactions stop until the end")
             .with_hazard(hazard);

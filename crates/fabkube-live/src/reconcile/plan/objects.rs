@@ -7,6 +7,7 @@ use super::view::ChannelView;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::hazard::Harm;
 use crate::reconcile::observed::{ObjectChange, ObjectState, PackageUse};
+use fabkube_generate::channel::Setting;
 use fabkube_generate::desired::{CouchDbLocation, Key, ObjectKey};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{JoinBy, Role, names, parse_quantity};
@@ -447,9 +448,11 @@ fn check_not_consenter(orderer: &Key, views: &[ChannelView<'_>], plan: &mut Plan
         let Some(comparison) = view.comparison else {
             continue;
         };
-        let stays_consenter = comparison.wanted.iter().any(|(key, setting)| {
-            key.is_consenter() && setting.fact("address").starts_with(&address_prefix)
-        });
+        let stays_consenter = comparison
+            .wanted
+            .values()
+            .filter_map(Setting::consenter_address)
+            .any(|address| address.starts_with(&address_prefix));
         if stays_consenter {
             let message = format!(
                 "`{orderer}` is no longer in crypto-config.yaml, but stays a consenter of `{}`",

@@ -5,7 +5,7 @@ use crate::reconcile::action::Wait;
 use crate::reconcile::observed::{self, ObservedLedger, PodState};
 use crate::reconcile::quorum::{Quorum, is_consenter};
 use crate::reconcile::record::{DifferenceOrigin, Record};
-use fabkube_generate::channel::{ChannelSettings, Comparison, Membership};
+use fabkube_generate::channel::{ChannelSettings, Comparison, Membership, Setting};
 use fabkube_generate::desired::{DesiredChannel, DesiredNode, Digests, GenesisFacts};
 use fabkube_model::network::{CreatedBy, Role};
 use std::collections::BTreeSet;
@@ -146,9 +146,9 @@ impl<'a> ChannelView<'a> {
         let msp_ids = self
             .comparison?
             .running
-            .iter()
-            .filter(|(key, _)| key.is_value("MSP"))
-            .map(|(_, msp)| msp.fact("ID"))
+            .values()
+            .filter_map(Setting::msp)
+            .map(|msp| msp.id.as_str())
             .collect();
         Some(msp_ids)
     }

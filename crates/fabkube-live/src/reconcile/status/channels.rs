@@ -81,7 +81,7 @@ impl Diagnosis<'_> {
 
         ChannelStatus {
             name: channel.name.clone(),
-            consensus: membership.map(|membership| membership.consensus.clone()),
+            consensus: membership.map(|membership| membership.consensus.to_string()),
             leader: leader.map(|node| node.key.name.clone()),
             quorum,
             height: observed_channel.map(|channel| channel.height),

@@ -10,7 +10,7 @@ use crate::reconcile::observed::{
 };
 use crate::reconcile::{PlanInput, RunLimits};
 use crate::simulation::files::{Files, key};
-use fabkube_generate::channel::Membership;
+use fabkube_generate::channel::{Membership, OrdererType};
 use fabkube_generate::crypto::EntryRole;
 use fabkube_generate::desired::{self, ChannelFacts, PlanFacts, ProjectFacts, SettingDigests};
 use fabkube_model::diag::Place;
@@ -114,7 +114,7 @@ fn healthy() -> Case {
     }
 
     let config = Membership {
-        consensus: "etcdraft".into(),
+        consensus: OrdererType::Raft,
         consenter_keys: ORDERERS.map(String::from).into(),
         anchor_peer_counts: [("a".into(), 1), ("b".into(), 1)].into(),
         revoked_certs: [("a".into(), ["01 of ca".into()].into())].into(),
@@ -268,7 +268,7 @@ fn quorum_counts_the_consenters_of_the_running_channel() {
         .consenter_keys
         .extend(["x".into(), "y".into()]);
     case.expect("Unhealthy; NoAnswer o1 o2");
-    case.config().consensus = "BFT".into();
+    case.config().consensus = OrdererType::Bft;
     case.expect("Unhealthy; NoQuorum trade; NoAnswer o1 o2");
 }
 

@@ -3,25 +3,54 @@
 
 use super::page::{display_name, fingerprint_and_checksum, json_bytes, short_digest};
 use super::{Facts, json_array, json_entries, json_str, policy};
-use crate::crypto::{Certificate, MspFolder, Revocations};
-use fabric_proto::msp::FabricMspConfig;
+use crate::channel::inspect::content::{ConsenterEntry, SettingContent, host_and_port};
+use crate::channel::inspect::json;
+use crate::channel::inspect::msp::{MspContent, MspPart, RoleUnit, Unit};
+use crate::crypto::Certificate;
+use fabric_proto::policies::Policy;
+use fabric_proto::schema::{Declared, MajorVersion};
 use serde_json::Value;
 use std::collections::BTreeMap;
-
-/// The prefix of the name of the fact for each certificate that an MSP has revoked.
-pub(crate) const REVOKED_PREFIX: &str = "revoked ";
-/// The prefix of the name of the fact for a revocation list whose signature is wrong or of an
-/// unknown type.
-const UNVERIFIED_CRL_PREFIX: &str = "crls ";
-
-/// Whether a fact of an MSP is, or can be, a revocation.
-pub(crate) fn is_revocation(name: &str) -> bool {
-    name.starts_with(REVOKED_PREFIX) || name.starts_with(UNVERIFIED_CRL_PREFIX)
-}
 
 /// Describes a configuration value, given its key, such as `BatchSize`, and its JSON. A value with
 /// an unknown key is shown by its digest.
 pub(crate) fn value_facts(key: &str, value: &Value) -> Facts {
+    match key {
+        "ConsensusType" => consensus_facts(value),
+        "Orderers" => bft_consenter_facts(value),
+        _ => content_facts(&SettingContent::from_json(key, value)),
+    }
+}
+
+/// Describes the content of a setting.
+pub(crate) fn content_facts(content: &SettingContent) -> Facts {
+    match content {
+        SettingContent::Group => Facts::new(),
+        SettingContent::Msp(msp) => msp_facts(msp),
+        SettingContent::Consensus {
+            orderer_type,
+            metadata,
+        } => consensus_option_facts(orderer_type.name(), metadata),
+        SettingContent::Consenter(consenter) => consenter_facts(consenter),
+        SettingContent::Addresses(items) | SettingContent::Capabilities(items) => items
+            .iter()
+            .map(|item| (item.clone(), String::new()))
+            .collect(),
+        SettingContent::Acls(policies) => policies.clone(),
+        SettingContent::Policy(None) => single_fact("nothing".to_owned()),
+        SettingContent::Policy(Some(bytes)) => single_fact(
+            match json::decode(bytes, Policy::schema(), MajorVersion::V3) {
+                Ok(decoded) => policy::format_policy(&decoded.value),
+                Err(_) => short_digest(bytes),
+            },
+        ),
+        SettingContent::ConsenterQuorum => single_fact("a quorum of the consenters".to_owned()),
+        SettingContent::Other { key, value } => other_value_facts(key, value),
+        SettingContent::Unreadable(bytes) => single_fact(short_digest(bytes)),
+    }
+}
+
+fn other_value_facts(key: &str, value: &Value) -> Facts {
     match key {
         "HashingAlgorithm" | "Consortium" => single_fact(scalar_text(&value["name"])),
         "BlockDataHashingStructure" => single_fact(scalar_text(&value["width"])),
@@ -31,21 +60,7 @@ pub(crate) fn value_facts(key: &str, value: &Value) -> Facts {
             count => format!("at most {count} channels"),
         }),
         "ChannelCreationPolicy" => single_fact(policy::format_policy(value)),
-        "OrdererAddresses" | "Endpoints" => {
-            list_facts(json_array(&value["addresses"]).iter().map(scalar_text))
-        }
-        "KafkaBrokers" => list_facts(json_array(&value["brokers"]).iter().map(scalar_text)),
-        "AnchorPeers" => list_facts(json_array(&value["anchor_peers"]).iter().map(host_and_port)),
-        "Capabilities" => {
-            list_facts(json_entries(&value["capabilities"]).map(|(name, _)| name.to_owned()))
-        }
-        "ACLs" => json_entries(&value["acls"])
-            .map(|(resource, acl)| (resource.to_owned(), scalar_text(&acl["policy_ref"])))
-            .collect(),
         "BatchSize" => setting_facts(value).collect(),
-        "ConsensusType" => consensus_facts(value),
-        "Orderers" => bft_consenter_facts(value),
-        "MSP" => msp_facts(value, describe_certificates),
         _ => single_fact(short_digest(&json_bytes(value))),
     }
 }
@@ -62,16 +77,19 @@ fn consensus_facts(value: &Value) -> Facts {
     });
     let state = scalar_text(&value["state"]);
 
-    let mut facts = Facts::from([
-        ("type".to_owned(), scalar_text(&value["type"])),
-        (
-            "state".to_owned(),
-            state.trim_start_matches("STATE_").to_owned(),
-        ),
-    ]);
+    let mut facts = consensus_option_facts(json_str(&value["type"]), metadata);
+    facts.insert(
+        "state".to_owned(),
+        state.trim_start_matches("STATE_").to_owned(),
+    );
+    facts.extend(with_numbered_duplicates(consenters));
+    facts
+}
+
+fn consensus_option_facts(orderer_type: &str, metadata: &Value) -> Facts {
+    let mut facts = Facts::from([("type".to_owned(), orderer_type.to_owned())]);
     facts.extend(setting_facts(metadata));
     facts.extend(setting_facts(&metadata["options"]));
-    facts.extend(with_numbered_duplicates(consenters));
     let is_metadata_undecoded = metadata.is_string();
     if is_metadata_undecoded {
         facts.insert("metadata".to_owned(), short_digest(&json_bytes(metadata)));
@@ -88,7 +106,7 @@ fn bft_consenter_facts(value: &Value) -> Facts {
                 "{}, {}, identity {}, TLS {}",
                 host_and_port(consenter),
                 json_str(&consenter["msp_id"]),
-                describe_certificates(&consenter["identity"]),
+                describe_certificates(&json_bytes(&consenter["identity"])),
                 describe_tls_certificates(consenter)
             );
             (format!("consenter {}", consenter["id"]), description)
@@ -111,127 +129,72 @@ fn with_numbered_duplicates(
     })
 }
 
-/// The facts from which the digest of an MSP's setting is computed. Running networks have these
-/// digests in their records, so other words would look like a change of the MSP.
-pub(crate) fn recorded_msp_facts(value: &Value) -> Facts {
-    msp_facts(value, describe_recorded_certificate)
-}
-
-fn describe_recorded_certificate(value: &Value) -> String {
-    let pem = json_bytes(value);
-    match Certificate::parse_all(&pem).as_slice() {
-        [] if pem.is_empty() => "no certificate".to_owned(),
-        [] => short_digest(&pem),
-        [certificate] => format!(
-            "{} (expires {}, {})",
-            certificate.common_name,
-            certificate.not_after.date(),
-            short_digest(&certificate.der)
+fn consenter_facts(consenter: &ConsenterEntry) -> Facts {
+    let ConsenterEntry {
+        address,
+        id,
+        msp_id,
+        certificates,
+    } = consenter;
+    let mut facts = Facts::from([
+        ("address".to_owned(), address.clone()),
+        (
+            "certificates".to_owned(),
+            short_digest(&certificates.concat()),
         ),
-        [first_certificate, ..] => format!(
-            "{} and more certificates ({})",
-            first_certificate.common_name,
-            short_digest(&pem)
-        ),
-    }
-}
-
-/// A function that describes a JSON field with certificates.
-type DescribeCertificate = fn(&Value) -> String;
-
-fn msp_facts(value: &Value, describe_cert: DescribeCertificate) -> Facts {
-    let config = &value["config"];
-    let mut facts = Facts::from([("ID".to_owned(), scalar_text(&config["name"]))]);
-    for (key, folder) in [
-        ("root_certs", "cacerts"),
-        ("intermediate_certs", "intermediatecerts"),
-        ("admins", "admincerts"),
-        ("tls_root_certs", "tlscacerts"),
-        ("tls_intermediate_certs", "tlsintermediatecerts"),
-    ] {
-        let names = json_array(&config[key])
-            .iter()
-            .map(|pem| format!("{folder} {}", describe_cert(pem)));
-        facts.extend(list_facts(names));
-    }
-    facts.extend(revocation_facts(config));
-    let ou_names = json_array(&config["organizational_unit_identifiers"])
-        .iter()
-        .map(|identifier| format!("OU {}", describe_ou(identifier, describe_cert)));
-    facts.extend(list_facts(ou_names));
-
-    let node_ous = &config["fabric_node_ous"];
-    if node_ous["enable"] == true {
-        facts.insert(
-            "NodeOUs".to_owned(),
-            describe_node_ous(node_ous, describe_cert),
-        );
-    } else if node_ous.is_object() {
-        facts.insert("NodeOUs".to_owned(), "off".to_owned());
-    }
-
-    let hashes = json_entries(&config["crypto_config"])
-        .map(|(_, hash)| scalar_text(hash))
-        .collect::<Vec<_>>()
-        .join(", ");
-    if !hashes.is_empty() && hashes != DEFAULT_HASHES {
-        facts.insert("hashes".to_owned(), hashes);
-    }
-
-    let idemix_keys = [
-        ("ipk", "IssuerPublicKey"),
-        ("revocation_pk", "RevocationPublicKey"),
-    ];
-    for (key, name) in idemix_keys {
-        if config[key].is_string() {
-            facts.insert(name.to_owned(), short_digest(&json_bytes(&config[key])));
-        }
-    }
-
-    let is_config_undecoded = config.is_string();
-    if is_config_undecoded {
-        facts.insert("type".to_owned(), scalar_text(&value["type"]));
-        facts.insert("config".to_owned(), short_digest(&json_bytes(config)));
+    ]);
+    let is_bft_consenter = !msp_id.is_empty();
+    if is_bft_consenter {
+        facts.insert("ID".to_owned(), format!("{id} of {msp_id}"));
     }
     facts
 }
 
-/// The certificates that an MSP has revoked, and its revocation lists that cannot be verified.
-fn revocation_facts(config: &Value) -> Facts {
-    let pem_files = |key| json_array(&config[key]).iter().map(json_bytes).collect();
-    let revocations = Revocations::from_msp(&MspFolder::from_channel_msp(&FabricMspConfig {
-        root_certs: pem_files("root_certs"),
-        intermediate_certs: pem_files("intermediate_certs"),
-        revocation_list: pem_files("revocation_list"),
-        ..FabricMspConfig::default()
-    }));
+fn msp_facts(msp: &MspContent) -> Facts {
+    let list_item = |name: String| (name, String::new());
+    let file_in =
+        |folder: &str, pem: &[u8]| list_item(format!("{folder} {}", describe_certificates(pem)));
 
-    let revoked_names = revocations
-        .names()
-        .map(|name| format!("{REVOKED_PREFIX}{name}"));
-    let unverified_crl_names = revocations
-        .unverified_crls
-        .iter()
-        .map(|crl| format!("{UNVERIFIED_CRL_PREFIX}{}", short_digest(crl)));
-    list_facts(revoked_names.chain(unverified_crl_names))
+    let mut facts = Facts::from([("ID".to_owned(), msp.id.clone())]);
+    for part in &msp.parts {
+        let (name, text) = match part {
+            MspPart::RootCa(pem) => file_in("cacerts", pem),
+            MspPart::IntermediateCa(pem) => file_in("intermediatecerts", pem),
+            MspPart::TlsRootCa(pem) => file_in("tlscacerts", pem),
+            MspPart::TlsIntermediateCa(pem) => file_in("tlsintermediatecerts", pem),
+            MspPart::Admin(pem) => file_in("admincerts", pem),
+            MspPart::Revocation {
+                serial, ca_name, ..
+            } => list_item(format!("revoked {serial} of {ca_name}")),
+            MspPart::UnverifiedCrl(crl) => list_item(format!("crls {}", short_digest(crl))),
+            MspPart::Unit(unit) => list_item(format!("OU {}{}", unit.name, issuer_suffix(unit))),
+            MspPart::NodeOus(units) => ("NodeOUs".to_owned(), describe_node_ous(units)),
+            MspPart::DisabledNodeOus => ("NodeOUs".to_owned(), "off".to_owned()),
+            MspPart::Hashes(hashes) => ("hashes".to_owned(), hashes.join(", ")),
+            MspPart::IdemixIssuerKey(key) => ("IssuerPublicKey".to_owned(), short_digest(key)),
+            MspPart::IdemixRevocationKey(key) => {
+                ("RevocationPublicKey".to_owned(), short_digest(key))
+            }
+            MspPart::Unreadable { msp_type, config } => {
+                facts.insert("type".to_owned(), msp_type.to_string());
+                ("config".to_owned(), short_digest(config))
+            }
+        };
+        facts.insert(name, text);
+    }
+    facts
 }
 
-/// The hash algorithms in every MSP that Fabric's tools create. They are not printed.
-const DEFAULT_HASHES: &str = "SHA256, SHA2";
-
 /// The units that define roles, and the CAs that must issue their certificates.
-fn describe_node_ous(node_ous: &Value, describe_cert: DescribeCertificate) -> String {
+fn describe_node_ous(role_units: &[RoleUnit]) -> String {
     let mut role_names = Vec::new();
     let mut issuer_suffixes = Vec::new();
-    for role in ["client", "peer", "admin", "orderer"] {
-        let ou = &node_ous[format!("{role}_ou_identifier")];
-        if ou.is_object() {
-            role_names.push(match json_str(&ou["organizational_unit_identifier"]) {
-                name if name == role => name.to_owned(),
-                name => format!("{role} as {name}"),
-            });
-            issuer_suffixes.push(issuer_suffix(&ou["certificate"], describe_cert));
-        }
+    for RoleUnit { role, unit } in role_units {
+        role_names.push(match &unit.name {
+            name if name == role => name.clone(),
+            name => format!("{role} as {name}"),
+        });
+        issuer_suffixes.push(issuer_suffix(unit));
     }
 
     if let Some(first_suffix) = issuer_suffixes.first()
@@ -247,23 +210,17 @@ fn describe_node_ous(node_ous: &Value, describe_cert: DescribeCertificate) -> St
         .join("; ")
 }
 
-/// An organizational unit, and the CA that must issue its certificates, if one is set.
-fn describe_ou(identifier: &Value, describe_cert: DescribeCertificate) -> String {
-    scalar_text(&identifier["organizational_unit_identifier"])
-        + &issuer_suffix(&identifier["certificate"], describe_cert)
-}
-
-fn issuer_suffix(authority: &Value, describe_cert: DescribeCertificate) -> String {
-    match json_str(authority) {
-        "" => String::new(),
-        _ => format!(" issued by {}", describe_cert(authority)),
+fn issuer_suffix(unit: &Unit) -> String {
+    match unit.issuer.as_slice() {
+        [] => String::new(),
+        issuer => format!(" issued by {}", describe_certificates(issuer)),
     }
 }
 
 /// The TLS certificates of a consenter. Server and client certificate are usually the same.
 fn describe_tls_certificates(consenter: &Value) -> String {
-    let server = &consenter["server_tls_cert"];
-    let client = &consenter["client_tls_cert"];
+    let server = &json_bytes(&consenter["server_tls_cert"]);
+    let client = &json_bytes(&consenter["client_tls_cert"]);
     if server == client {
         describe_certificates(server)
     } else {
@@ -277,14 +234,13 @@ fn describe_tls_certificates(consenter: &Value) -> String {
 
 /// Describes each certificate in a field by its name, expiry date, fingerprint and checksum. None
 /// is left out, because TLS trusts them all.
-fn describe_certificates(value: &Value) -> String {
-    let pem = json_bytes(value);
+fn describe_certificates(pem: &[u8]) -> String {
     if pem.is_empty() {
         return "no certificate".to_owned();
     }
 
     let mut descriptions = Vec::new();
-    for certificate in Certificate::parse_all(&pem) {
+    for certificate in Certificate::parse_all(pem) {
         let expiry = certificate.not_after.date();
         descriptions.push(format!(
             "{} (expires {expiry}, {})",
@@ -293,13 +249,9 @@ fn describe_certificates(value: &Value) -> String {
         ));
     }
     if descriptions.is_empty() {
-        return format!("unreadable certificate ({})", short_digest(&pem));
+        return format!("unreadable certificate ({})", short_digest(pem));
     }
     descriptions.join(", followed by ")
-}
-
-fn host_and_port(node: &Value) -> String {
-    format!("{}:{}", json_str(&node["host"]), node["port"])
 }
 
 /// Texts, numbers and booleans with their names from configtx.yaml: `max_message_count` is
@@ -328,8 +280,4 @@ fn scalar_text(value: &Value) -> String {
 /// The facts of a value with a single content.
 pub(crate) fn single_fact(text: String) -> Facts {
     Facts::from([(String::new(), text)])
-}
-
-fn list_facts(items: impl Iterator<Item = String>) -> Facts {
-    items.map(|item| (item, String::new())).collect()
 }

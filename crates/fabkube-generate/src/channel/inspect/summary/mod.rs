@@ -10,11 +10,9 @@ mod signers;
 mod tree;
 mod update;
 
-pub(crate) use facts::{
-    REVOKED_PREFIX, is_revocation, recorded_msp_facts, single_fact, value_facts,
-};
+pub(crate) use facts::{content_facts, single_fact, value_facts};
 pub(crate) use omitted::undescribed_fields;
-pub(crate) use page::short_digest;
+pub(crate) use page::{json_bytes, short_digest};
 pub(crate) use policy::{format_policy, format_policy_in_full};
 pub(crate) use tree::ADMINS;
 
@@ -72,15 +70,15 @@ fn write_block(block: &Value, page: &mut Page) {
 }
 
 /// The content of a JSON string; empty for other types. 64-bit numbers are strings too.
-fn json_str(value: &Value) -> &str {
+pub(super) fn json_str(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn json_array(value: &Value) -> &[Value] {
+pub(super) fn json_array(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-fn json_entries(value: &Value) -> impl Iterator<Item = (&str, &Value)> {
+pub(super) fn json_entries(value: &Value) -> impl Iterator<Item = (&str, &Value)> {
     value
         .as_object()
         .into_iter()

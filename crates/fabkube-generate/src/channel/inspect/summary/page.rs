@@ -52,7 +52,7 @@ impl Page {
 }
 
 /// Decodes base64 from the JSON. Empty if it is invalid.
-pub(super) fn json_bytes(value: &Value) -> Vec<u8> {
+pub(crate) fn json_bytes(value: &Value) -> Vec<u8> {
     value
         .as_str()
         .and_then(|text| STANDARD.decode(text).ok())

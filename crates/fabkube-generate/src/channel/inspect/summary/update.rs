@@ -2,9 +2,8 @@
 
 use super::omitted::non_default_fields;
 use super::page::{Level, Page, json_bytes};
-use super::{
-    is_revocation, json_entries, json_str, policy, short_digest, signers, tree, value_facts,
-};
+use super::{json_entries, json_str, policy, short_digest, signers, tree};
+use crate::channel::inspect::msp::MspContent;
 use fabkube_model::words::count;
 use serde_json::{Value, json};
 
@@ -126,9 +125,10 @@ fn write_group_changes(path: &str, read_set: &Value, write_set: &Value, page: &m
             page.add_item(&format!("{path}/{key} {change}"));
             tree::write_value_content(key, value, page);
             if key == "MSP" && !is_new_element(read_value, value) {
-                let revocation_count = value_facts(key, &value["value"])
-                    .keys()
-                    .filter(|fact| is_revocation(fact))
+                let revocation_count = MspContent::from_json(&value["value"])
+                    .parts
+                    .iter()
+                    .filter(|part| part.is_revocation())
                     .count();
                 let revocations = count(revocation_count, "revocation");
                 page.add_detail(&format!(

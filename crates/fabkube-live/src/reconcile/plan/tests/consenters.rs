@@ -3,6 +3,7 @@
 use super::*;
 use crate::reconcile::observed::PodState;
 use crate::reconcile::quorum::{Quorum, Vote};
+use fabkube_generate::channel::ConsenterEntry;
 use fabkube_model::network::CreatedBy;
 
 const NOTHING: [&str; 0] = [];
@@ -35,8 +36,8 @@ fn forget_orderers(world: &mut World) {
 }
 
 fn make_bft(world: &mut World) {
-    world.files.consensus = "BFT";
-    world.channels.get_mut("one").unwrap().config.consensus = "BFT";
+    world.files.consensus = OrdererType::Bft;
+    world.channels.get_mut("one").unwrap().config.consensus = OrdererType::Bft;
 }
 
 fn consenter(name: &str) -> SettingKey {
@@ -346,9 +347,10 @@ fn a_consenter_changes_its_address_only_while_all_work() {
 fn a_removed_orderer_is_named_after_its_stateful_set() {
     let mut case = Case::new(|world| world.files.orderers = 2);
     let removed = case.comparison().running.get_mut(&consenter("o2")).unwrap();
-    removed
-        .facts
-        .insert("address".into(), "o2.fabric.svc:7050".into());
+    removed.content = SettingContent::Consenter(ConsenterEntry {
+        address: "o2.fabric.svc:7050".into(),
+        ..ConsenterEntry::default()
+    });
     let step = case.step("remove").unwrap();
     assert!(
         step.title == "remove consenter o2" && step.interrupts,
@@ -365,7 +367,7 @@ fn a_consenter_stays_until_peers_know_another_orderer() {
 
     for (key, setting) in &mut case.comparison().wanted {
         if key.is_orderer_addresses() {
-            setting.facts = [("new".into(), String::new())].into();
+            setting.content = SettingContent::Addresses(["new".into()].into());
         }
     }
     assert!(case.step("remove consenter").unwrap().wait.is_some());

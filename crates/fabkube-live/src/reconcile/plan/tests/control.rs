@@ -15,7 +15,7 @@ impl Case {
         let mut running = self.comparison().running.iter_mut();
         let (key, setting) = running.find(|(key, _)| key.is_value("BatchSize")).unwrap();
         setting.digest = "theirs".into();
-        setting.facts = [("theirs".into(), String::new())].into();
+        setting.content = SettingContent::Unreadable(b"theirs".into());
         let setting = Some((key.clone(), setting.digest.clone()));
         self.add_right(ForeignRight {
             setting,

@@ -1,7 +1,7 @@
 //! The digests that the loop shares with the scripts of Jobs.
 
 use super::*;
-use fabkube_generate::desired::{Digests, digest};
+use fabkube_generate::desired::{DIGEST_FORMAT, Digests, digest};
 use fabkube_model::network::names;
 
 fn digests(version: &str) -> Digests {
@@ -88,7 +88,10 @@ fn is_updated(recorded: &str, values: &[&str], rest: &str) -> bool {
         .iter()
         .map(|value| digest(value.as_bytes()))
         .collect();
-    let found = Digests::parse(&format!("{} {size}\n{rest}", values.join(",")));
+    let found = Digests::parse(&format!(
+        "{DIGEST_FORMAT} format\n{} {size}\n{rest}",
+        values.join(",")
+    ));
     let mut case = Case::new(|world| world.files.batch_size = 1).with_digests(found);
     let record = case.observed.inventory.records.get_mut("one").unwrap();
     record
@@ -130,4 +133,22 @@ fn only_the_versions_of_chaincodes_outlast_their_digests() {
     let mut case = Case::running().with_digests(found.marked_unfinished());
     let expected = Digests::parse("new a setting\nran version abc of assets");
     assert_eq!(case.written_digests(), [expected]);
+}
+
+#[test]
+fn a_record_of_another_format_loses_only_the_digests_of_settings() {
+    let mut case = Case::running();
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    let current = record.clone();
+    assert_eq!(current.clone().without_unusable_digests(), current);
+
+    record.digest_format = 0;
+    *record = record.clone().without_unusable_digests();
+    assert!(record.values["/Channel/Orderer BatchSize"].is_empty());
+    assert!(record.values.values().any(|digests| !digests.is_empty()));
+
+    assert!(case.plan().is_empty());
+    let renewed = case.observed.inventory.records.get_mut("one").unwrap();
+    renewed.revision = current.revision;
+    assert_eq!(*renewed, current);
 }

@@ -15,18 +15,11 @@ impl Case {
     pub(super) fn revoke(&mut self, id: &str) {
         let key = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
         let comparison = self.comparison();
-        comparison
-            .running
-            .get_mut(&key)
-            .unwrap()
-            .facts
-            .insert("ID".into(), id.into());
-        let msp = comparison.wanted.get_mut(&key).unwrap();
-        msp.facts.extend([
-            ("ID".into(), id.into()),
-            ("revoked 1 of ca".into(), String::new()),
-        ]);
-        msp.digest = "revoked".into();
+        msp_at(&mut comparison.running, &key).id = id.into();
+        let msp = msp_at(&mut comparison.wanted, &key);
+        msp.id = id.into();
+        msp.parts.insert(revocation_of("1"));
+        comparison.wanted.get_mut(&key).unwrap().digest = "revoked".into();
     }
 }
 

@@ -22,7 +22,10 @@ use crate::reconcile::record::Migration;
 use crate::reconcile::{Observed, PlanInput, RunMode};
 use crate::simulation::files::{self, key};
 use crate::simulation::{Consent, World};
-use fabkube_generate::channel::{Comparison, ConsensusState, Edit, SettingKey, SettingPart};
+use fabkube_generate::channel::{
+    ChannelSettings, Comparison, ConsensusState, Edit, MspContent, MspPart, OrdererType,
+    SettingContent, SettingKey, SettingPart,
+};
 use fabkube_generate::desired::{DesiredVolume, ObjectKey};
 use fabkube_model::diag::Code;
 use fabkube_model::network::{FabricVersion, JoinBy, Storage};
@@ -400,6 +403,21 @@ fn update_lists_its_required_signers() {
     );
 }
 
+fn msp_at<'a>(settings: &'a mut ChannelSettings, key: &SettingKey) -> &'a mut MspContent {
+    match &mut settings.get_mut(key).unwrap().content {
+        SettingContent::Msp(msp) => msp,
+        other => panic!("expected an MSP, but found {other:?}"),
+    }
+}
+
+fn revocation_of(serial: &str) -> MspPart {
+    MspPart::Revocation {
+        serial: serial.into(),
+        ca_name: "ca".into(),
+        ca_key: "ca".into(),
+    }
+}
+
 #[test]
 fn new_roots_and_lost_revocations_need_consent() {
     let msp = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
@@ -412,19 +430,12 @@ fn new_roots_and_lost_revocations_need_consent() {
 
     let mut root = changed();
     let mut revocation = changed();
-    root.comparison()
-        .wanted
-        .get_mut(&msp)
-        .unwrap()
+    msp_at(&mut root.comparison().wanted, &msp)
         .root_ca_keys
         .insert("new".into());
-    revocation
-        .comparison()
-        .running
-        .get_mut(&msp)
-        .unwrap()
-        .facts
-        .insert("crls 1".into(), String::new());
+    msp_at(&mut revocation.comparison().running, &msp)
+        .parts
+        .insert(MspPart::UnverifiedCrl(vec![1]));
     assert_eq!(
         (
             root.plan().hazard_ids().len(),
@@ -436,18 +447,21 @@ fn new_roots_and_lost_revocations_need_consent() {
 
 #[test]
 fn only_a_value_that_is_lost_counts_as_overwritten() {
-    let hazards = |extend: bool| {
+    let hazards = |kept: &str| {
         let mut case = Case::running();
         case.lose_record_of_updated_channel();
-        let size = SettingKey::new(&["Orderer"], SettingPart::Value("BatchSize".into()));
-        let wanted = case.comparison().wanted.get_mut(&size).unwrap();
+        let endpoints = SettingKey::new(&["Orderer", "o"], SettingPart::Value("Endpoints".into()));
+        case.comparison()
+            .running
+            .get_mut(&endpoints)
+            .unwrap()
+            .content = SettingContent::Addresses(["old".into()].into());
+        let wanted = case.comparison().wanted.get_mut(&endpoints).unwrap();
         wanted.digest = "new".into();
-        wanted
-            .facts
-            .insert(if extend { "more" } else { "" }.into(), "new".into());
+        wanted.content = SettingContent::Addresses([kept.into(), "new".into()].into());
         plan(&case.input, &case.observed).hazard_ids().len()
     };
-    assert_eq!((hazards(true), hazards(false)), (0, 1));
+    assert_eq!((hazards("old"), hazards("other")), (0, 1));
 }
 
 #[test]
@@ -471,7 +485,7 @@ fn a_new_peer_can_start_from_a_snapshot() {
 
 #[test]
 fn a_migration_restarts_all_orderers_in_maintenance_mode() {
-    let mut case = Case::new(|world| world.files.consensus = "BFT");
+    let mut case = Case::new(|world| world.files.consensus = OrdererType::Bft);
     assert_eq!(case.ready(), ["start maintenance mode: one"]);
     case.comparison().state = ConsensusState::Maintenance;
     assert_eq!(case.ready(), ["change the consensus type: one"]);

@@ -91,11 +91,9 @@ fn a_stale_secret_does_not_delay_the_revocation_of_a_user() {
     assert_eq!(case.ready(), ["revoke users of a: one"]);
 
     let msp = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
-    let running = case.comparison().running.get_mut(&msp).unwrap();
-    running
-        .facts
-        .insert("revoked 1 of ca".into(), String::new());
-    running.digest = "only users".into();
+    let running = &mut case.comparison().running;
+    msp_at(running, &msp).parts.insert(revocation_of("1"));
+    running.get_mut(&msp).unwrap().digest = "only users".into();
     let plan = case.plan();
     assert!(plan.hazard_ids().is_empty() && plan.obstacles.len() == 1);
     assert!(plan.ready_steps().all(|step| step.subject != "one"));
