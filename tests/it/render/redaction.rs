@@ -150,7 +150,9 @@ fn input_of_plan(build: &Build) -> Result<String, Stop> {
         settings: SettingDigests::default(),
         certificates: std::collections::BTreeMap::new(),
     };
-    Ok(format!("{objects}{settings:?}{}", bundle.into_text()))
+    let text = bundle.into_text();
+    assert_eq!(AgentBundle::from_text(&text).unwrap().into_text(), text);
+    Ok(format!("{objects}{settings:?}{text}"))
 }
 
 /// The redacted manifests without and with Jobs.

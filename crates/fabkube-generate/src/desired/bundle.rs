@@ -1,7 +1,6 @@
 //! The bundle: everything that a pod that runs fabkube knows about the user's files. It is kept in
 //! ConfigMaps, and contains no secrets.
 
-use super::wire::WireNetwork;
 use super::{Desired, PlanFacts, SettingDigests};
 use crate::channel::WantedConfig;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
@@ -11,7 +10,7 @@ use std::collections::BTreeMap;
 
 /// The version of the bundle's JSON format. A change that an older or a newer fabkube would misread
 /// needs a new number.
-const FORMAT_VERSION: u64 = 1;
+const FORMAT_VERSION: u64 = 2;
 
 /// The channel configurations, genesis artifacts and chaincode packages that actions send to nodes.
 #[derive(Clone, Debug, Default)]
@@ -42,7 +41,8 @@ pub struct AgentBundle {
 }
 
 /// The certificates by which an agent recognizes the nodes and the administrator of an org.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct OrgCertificates {
     /// The certificates of the org's TLS CAs, as PEM.
     pub tls_roots: String,
@@ -50,13 +50,16 @@ pub struct OrgCertificates {
     pub admin_digest: String,
 }
 
-/// The JSON of a bundle. Its maps are those of [`Payload`], in base64.
+/// The JSON of a bundle. Its last three maps are those of [`Payload`], in base64.
 #[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Json {
     format: u64,
-    network: WireNetwork,
+    network: Desired,
+    facts: PlanFacts,
+    settings: SettingDigests,
+    certificates: BTreeMap<String, OrgCertificates>,
     configs: BTreeMap<String, String>,
-    #[serde(rename = "beginnings")]
     genesis_artifacts: BTreeMap<String, String>,
     packages: BTreeMap<String, String>,
 }
@@ -64,17 +67,21 @@ struct Json {
 impl AgentBundle {
     /// The JSON of everything except the payload, on one line.
     pub(crate) fn network_json(&self) -> Vec<u8> {
-        serde_json::to_vec(&WireNetwork::new(self)).unwrap_or_default()
+        let Bundle { desired, facts, .. } = &self.bundle;
+        serde_json::to_vec(&(desired, facts, &self.settings, &self.certificates))
+            .unwrap_or_default()
     }
 
     /// Serializes the bundle as JSON with a line for each value, so that reviewers can read its
     /// diffs.
     pub fn into_text(self) -> String {
-        let network = WireNetwork::new(&self);
         let payload = self.bundle.payload;
         let json = Json {
             format: FORMAT_VERSION,
-            network,
+            network: self.bundle.desired,
+            facts: self.bundle.facts,
+            settings: self.settings,
+            certificates: self.certificates,
             configs: encode_base64_values(
                 payload
                     .configs
@@ -103,7 +110,15 @@ impl AgentBundle {
             genesis_artifacts: decode_base64_values(json.genesis_artifacts)?,
             packages: decode_base64_values(json.packages)?,
         };
-        Some(json.network.into_bundle(payload))
+        Some(Self {
+            bundle: Bundle {
+                desired: json.network,
+                facts: json.facts,
+                payload,
+            },
+            settings: json.settings,
+            certificates: json.certificates,
+        })
     }
 }
 

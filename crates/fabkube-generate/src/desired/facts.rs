@@ -1,13 +1,15 @@
 //! The facts that only a plan needs. They come from a build of the project, or from a bundle.
 
 use super::{DesiredNode, DesiredOrg, Key};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The ID of each org's package of a chaincode, by MSP ID.
 pub type OrgPackages = BTreeMap<String, String>;
 
 /// The keys, revocations and packages that a plan needs in addition to [`super::Desired`].
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct PlanFacts {
     /// The names of the certificates that each org has revoked with its present and its retired
     /// CAs, by [`DesiredOrg::name`].
@@ -15,12 +17,15 @@ pub struct PlanFacts {
     /// The names of the orgs that have revoked their own administrator.
     pub locked_out_orgs: BTreeSet<String>,
     /// The fingerprint of each node's signing key, by [`DesiredNode::key`].
+    #[serde(with = "super::key::by_qualified_name")]
     pub signing_keys: BTreeMap<Key, String>,
     /// The nodes that have a revoked certificate, current or old.
     pub nodes_with_revoked_key: BTreeSet<Key>,
     /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
+    #[serde(with = "super::key::by_qualified_name")]
     pub secrets: BTreeMap<Key, BTreeMap<String, String>>,
     /// The IDs of the chaincode packages that each peer installs, by [`DesiredNode::key`].
+    #[serde(with = "super::key::by_qualified_name")]
     pub installs: BTreeMap<Key, Vec<String>>,
     /// The IDs of the orgs' chaincode packages, by channel name and then by chaincode name.
     pub packages: BTreeMap<String, BTreeMap<String, OrgPackages>>,

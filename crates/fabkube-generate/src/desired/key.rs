@@ -74,3 +74,30 @@ impl fmt::Display for Key {
         self.name.fmt(f)
     }
 }
+
+/// Serializes a map by [`Key::qualified`], because JSON has only strings as keys.
+pub(super) mod by_qualified_name {
+    use super::Key;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+    use std::collections::BTreeMap;
+
+    pub(crate) fn serialize<S: Serializer, V: Serialize>(
+        map: &BTreeMap<Key, V>,
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(map.iter().map(|(key, value)| (key.qualified(), value)))
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>, V: Deserialize<'de>>(
+        deserializer: D,
+    ) -> Result<BTreeMap<Key, V>, D::Error> {
+        let mut map = BTreeMap::new();
+        for (qualified, value) in BTreeMap::<String, V>::deserialize(deserializer)? {
+            let (namespace, name) = qualified
+                .split_once('/')
+                .unwrap_or(("", qualified.as_str()));
+            map.insert(Key::new(namespace, name), value);
+        }
+        Ok(map)
+    }
+}

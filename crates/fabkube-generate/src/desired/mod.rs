@@ -17,7 +17,6 @@ mod key;
 mod mark;
 mod project;
 mod settings;
-mod wire;
 
 pub use bundle::{AgentBundle, Bundle, OrgCertificates, Payload};
 pub use channel_facts::{ChannelFacts, GenesisFacts};
@@ -42,7 +41,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The network that the user's files describe, as far as every live command knows it. [`PlanFacts`]
 /// and [`ProjectFacts`] have the rest. Lists are in the user's order.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct Desired {
     pub name: String,
     /// The version of Fabric that the network runs.
@@ -66,7 +66,8 @@ pub struct Desired {
 }
 
 /// An organization of the project, with its administrator, its CAs and its revocations.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct DesiredOrg {
     /// The org's name as in labels, or `NAME.NAMESPACE` if another org has the same name.
     pub name: String,
@@ -98,7 +99,6 @@ pub struct RetiredCaFacts {
     /// Whether nodes still run with certificates from this retired CA.
     pub is_in_use: bool,
     /// The names of the certificates that this CA had revoked.
-    #[serde(default)]
     pub revoked: BTreeSet<String>,
 }
 
@@ -120,7 +120,8 @@ impl DesiredOrg {
 }
 
 /// A StatefulSet or a Deployment.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct DesiredWorkload {
     /// The namespace and name of the StatefulSet or Deployment.
     pub key: Key,
@@ -166,7 +167,8 @@ impl DesiredWorkload {
 }
 
 /// A peer or an orderer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct DesiredNode {
     /// The namespace and name of the node's StatefulSet.
     pub key: Key,
@@ -214,10 +216,8 @@ pub struct DesiredPort {
     /// The endpoint that listens on the port, such as gRPC or operations.
     pub listener: Listener,
     /// The port number on the pod.
-    #[serde(rename = "ofPod")]
     pub pod_port: u16,
     /// The port number on the node's Service; that of the pod if the Service lacks the port.
-    #[serde(rename = "ofService")]
     pub service_port: u16,
     pub security: Security,
 }
@@ -235,7 +235,8 @@ pub enum Security {
 }
 
 /// A channel as the user's files describe it, with its consenters and chaincodes.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct DesiredChannel {
     pub name: String,
     /// The project's orderers that the channel's profile lists as consenters. Empty for Solo and
@@ -252,14 +253,17 @@ pub struct DesiredChannel {
     /// The names of the application orgs that have no anchor peers in the files.
     pub orgs_without_anchors: Vec<String>,
     /// Where the user's files define the channel, for messages; empty if read from a bundle.
+    #[serde(skip)]
     pub place: Place,
 }
 
 /// A chaincode in one channel.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct DesiredChaincode {
     pub name: String,
     /// The chaincode definition in the files. Its sequence is 0 if fabkube chooses the number.
+    #[serde(with = "crate::channel::as_base64")]
     pub definition: Definition,
     pub lifecycle: Lifecycle,
     /// The language of the chaincode's sources; `None` unless peers build it.
@@ -273,6 +277,7 @@ pub struct DesiredChaincode {
     /// The workloads of the chaincode servers that run this version; empty if it has no servers.
     pub servers: BTreeSet<Key>,
     /// Where the user's files define the chaincode, for messages; empty if read from a bundle.
+    #[serde(skip)]
     pub place: Place,
 }
 

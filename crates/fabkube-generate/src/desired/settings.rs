@@ -4,14 +4,17 @@ use super::{Desired, Key};
 use crate::render::Manifest;
 use fabkube_model::network::names;
 use fabkube_model::yaml::Value;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The [`WorkloadSettings::digests`] that show whether others have applied the manifests.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub struct SettingDigests {
     /// The digests of the settings in each workload's manifest, by workload. A workload without an
     /// entry is not compared.
+    #[serde(with = "super::key::by_qualified_name")]
     pub by_workload: BTreeMap<Key, BTreeSet<String>>,
 }
 

@@ -108,7 +108,10 @@ pub async fn load_agent(
     let mut wallets = Vec::new();
     let mut administrators = Vec::new();
     for org in &agent_bundle.bundle.desired.orgs {
-        let certificates = &agent_bundle.certificates[&org.name];
+        let certificates = agent_bundle
+            .certificates
+            .get(&org.name)
+            .ok_or(version_mismatch)?;
         let mut wallet = Wallet {
             ca_fingerprints: org.authorities.clone(),
             tls_roots: certificates.tls_roots.clone().into_bytes(),
