@@ -207,6 +207,7 @@ fn import_rejects_a_different_genesis_block() {
     let mut lock: serde_json::Value = serde_yaml::from_str(&lock).unwrap();
     lock["channels"].as_object_mut().unwrap().remove("trade");
     mill.write("fabkube.lock", &serde_yaml::to_string(&lock).unwrap());
+    mill.append("fabkube.lock", "# The end.\n");
     mill.ok("import other.yaml");
 }
 

@@ -85,17 +85,6 @@ fn a_mistake_in_the_last_stage_leaves_no_keys() {
 }
 
 #[test]
-fn a_lock_file_from_before_the_first_release_gets_one_error() {
-    let project = Project::sample();
-    project.ok("render");
-    let old = "    volumes:\n      org2-peer0: data 10Gi\n# The end.";
-    project.replace("fabkube.lock", "# The end.", old);
-    let report = project.refusal("render");
-    assert_contains!(report, "delete each `volumes:`");
-    assert_contains!(report, "\n1 error\n");
-}
-
-#[test]
 fn an_encoded_placeholder_and_a_list_are_refused() {
     for fields in [
         "stringData: {auth: {{ ('u:' ~ couchdb.data.password) | b64encode }}}",

@@ -3,11 +3,9 @@
 use crate::support::Project;
 
 #[test]
-fn other_volumes_render_although_an_earlier_lock_file_has_the_old_ones() {
+fn other_volumes_render_after_the_first_render() {
     let project = Project::sample();
     project.ok("render");
-    let old = "immutable:\n  fabric/StatefulSet/org1-peer0: data 10Gi, couchdb 10Gi\n# The end.";
-    project.replace("fabkube.lock", "# The end.", old);
     project.append("values.yaml", "peer: {storage: {size: 90Gi}}\n");
     let run = project.fabkube("render").ok();
     assert_contains!(run.stdout, "storage: 90Gi");

@@ -280,7 +280,7 @@ fn ports_recorded_by_a_killed_run_are_reused() {
     let project = project("{gateway: {expose: {type: nodePort}}}");
     project.write(
         "fabkube.lock",
-        "nodePorts:\n  peerOrganizations/org2.example.com:\n    grpc: 30007\n",
+        "nodePorts:\n  peerOrganizations/org2.example.com:\n    grpc: 30007\n# The end.\n",
     );
     assert_eq!(
         node_ports(&project),

@@ -35,10 +35,6 @@ pub struct Lock {
     /// Whether this value was merged from a file that still has its merge conflicts on disk.
     #[serde(skip)]
     pub is_merged: bool,
-    /// An obsolete key. It is accepted because existing lock files have it, but never used or
-    /// written.
-    #[serde(rename = "jobsByDefault", skip_serializing)]
-    pub jobs_by_default: bool,
     /// The YAML files and templates that the project had at its last render, relative to its
     /// folder.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -94,10 +90,6 @@ pub struct Lock {
     /// Orgs with rendered nodes, by namespace and short name: `fabric/org1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub deployed: DeployedOrgs,
-    /// An obsolete key. It is accepted because existing lock files have it, but never used or
-    /// written.
-    #[serde(skip_serializing)]
-    pub immutable: BTreeMap<String, String>,
     /// Chaincode servers, by namespace and name: `fabric/org1-cc-basic-1-0`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub chaincodes: BTreeMap<String, ServerLock>,
@@ -311,10 +303,8 @@ pub fn place() -> Place {
 /// The comment at the top of the file.
 const HEADER: &str = "# Written by fabkube: public data about the keys and blocks of this \
                       network. Commit this file to git. It keeps fabkube\n\
-                      # from generating a second network in a copy of the project without keys.\n";
-
-/// The last line of the header. A file without it needs no [`END`].
-const END_MARKER_NOTICE: &str = "# The last line says that the file is whole.";
+                      # from generating a second network in a copy of the project without keys.\n\
+                      # The last line says that the file is whole.\n";
 
 /// The last line. It reveals a truncated file, which can still be valid YAML: lost node ports would
 /// change.
@@ -432,18 +422,7 @@ impl Lock {
             Problem::new(Code::InvalidLockFile, message).at(&place)
         };
 
-        let has_prerelease_format = text.lines().any(|line| line == "    volumes:");
-        if has_prerelease_format {
-            let message = "`fabkube.lock` was written by a fabkube from before the first release";
-            let help = "delete each `volumes:` in it, with the lines that are indented below that";
-            return Err(Problem::new(Code::InvalidLockFile, message)
-                .at(&place)
-                .help(help)
-                .into());
-        }
-
-        let has_end_marker = text.lines().any(|line| line.trim_end() == END_MARKER);
-        let is_truncated = text.contains(END_MARKER_NOTICE) && !has_end_marker;
+        let is_truncated = !text.lines().any(|line| line.trim_end() == END_MARKER);
         let lock = if is_truncated {
             let reason = format!("its last line is missing (`{END_MARKER}`)");
             problems.push(incomplete_file_problem(&reason));
@@ -517,10 +496,7 @@ impl Lock {
     /// Writes the lock file if it has changed.
     pub fn save(&self, file: &UserPath) -> Result<(), Stop> {
         let value = yaml::to_value(self).map_err(Stop::Internal)?;
-        let text = format!(
-            "{HEADER}{END_MARKER_NOTICE}\n{}{END_MARKER}\n",
-            yaml::to_text(&value)
-        );
+        let text = format!("{HEADER}{}{END_MARKER}\n", yaml::to_text(&value));
         fs::named::write(file, text.as_bytes(), FileMode::Public)?;
         Ok(Dir::from_user_path(&file.parent_dir())?.sync_to_disk()?)
     }
