@@ -1,95 +1,158 @@
-//! docs/migrate.md. The old network runs in a namespace of its own, and its nodes know each other
-//! only by the hosts in the files, as they would with Docker Compose.
+//! docs/migrate.md, from a network that Fabric's own programs have made and aged. The shell
+//! functions that these tests call are in `old-network/reader.sh`.
 
+use super::procedures::script;
 use super::sections::skip;
 use super::{Page, Project};
-use serde_json::json;
+use crate::page::Step;
+use crate::process::REPOSITORY;
+use serde_json::Value;
+use std::fs;
 
-pub fn long_move_a_running_network() {
+const COMPARE: &str = "Compare your files with the channels";
+const REPLACE: &str = "Replace the nodes";
+
+const KEPT_CHANGE_OF_OTHERS: &str = "FK0926";
+const PLAN_HAS_CHANGED: &str = "FK0928";
+
+pub fn long_copy_the_data_in_and_out() {
     let mut page = Page::open("migrate");
-    let reason = "it needs the files of another project";
-    skip(&page.section("Move from test-network"), reason);
+    skip_other_sections(&mut page);
+    let [fetch, compare] = page.steps(COMPARE);
+    let [settings, open, copy_in, close, start] = page.steps("Copy the data");
+    let [stop, copy_out] = page.steps("Leave fabkube");
+
+    let mut project = project_of_old_network("copy", "couchdb");
+    let config = project.json("admin config");
+    let definition = project.json("admin definition");
+    project.follow([&fetch]);
+    assert_files_are_outdated(&mut project, &compare);
+
+    // This reader overlooks two of the differences.
+    project.sh("correct_anchor_peers");
+    list_chaincode(&project, &page);
+    project.follow([&settings, &open]);
+    project.sh("stop_old_nodes; download ledgers");
+    project.follow([&copy_in, &close]);
+    assert_stops_with(&mut project, &start, PLAN_HAS_CHANGED);
+    assert_stops_with(&mut project, &start, KEPT_CHANGE_OF_OTHERS);
+
+    project.sh("correct_members_and_batch_size");
+    project.follow([&start]);
+    project.wait();
+    project.sh("use_new_nodes orderer0 peer0; admin write inside");
+    assert_ledger_is_intact(&mut project, &definition);
+    assert_eq!(project.json("admin config"), config);
+
+    project.follow([&stop, &open, &copy_out]);
+    project.sh("install_exported_data; start_old_nodes");
+    project.sh("admin with_second_definition approve; admin write outside");
+    assert_ledger_is_intact(&mut project, &definition);
+    assert_eq!(project.json("admin config"), config);
+}
+
+pub fn long_replace_the_nodes() {
+    let mut page = Page::only("migrate", REPLACE);
+    let [fetch, compare] = Page::only("migrate", COMPARE).steps(COMPARE);
+    let [add_nodes, approve, remove_nodes] = page.steps(REPLACE);
+
+    let mut project = project_of_old_network("replace", "leveldb");
+    let config = project.json("admin config");
+    let definition = project.json("admin definition");
+    project.follow([&fetch]);
+    assert_files_are_outdated(&mut project, &compare);
+    project.sh("correct_anchor_peers; correct_members_and_batch_size");
+
+    let machine = project.machine();
+    let exposure = project.sh(&format!("exposure {machine}"));
+    project.set(&exposure);
+    project.sh("list_new_nodes");
+    assert_stops_with(&mut project, &add_nodes, PLAN_HAS_CHANGED);
+    assert_eq!(project.json("admin config"), config);
+    project.follow([&add_nodes]);
+
+    // The old peers still endorse, also for applications that have moved.
+    list_chaincode(&project, &page);
+    project.sh("admin write during; call_new_gateway");
+    project.follow([&approve]);
+    project.sh("use_new_nodes orderer3 peer1; admin read_all");
+
+    project.sh("unlist_old_nodes");
+    project.follow([&remove_nodes]);
+    project.sh("stop_old_nodes; admin write after");
+    project.wait();
+    assert_ledger_is_intact(&mut project, &definition);
+    assert_eq!(
+        without_nodes(project.json("admin config")),
+        without_nodes(config)
+    );
+}
+
+fn skip_other_sections(page: &mut Page) {
+    skip(&page.section(REPLACE), "another test follows it");
+    skip(
+        &page.section("Move from test-network"),
+        "it needs the files of another project",
+    );
     for heading in ["Move from PIVT's Helm charts", "Keep using Argo Workflows"] {
         skip(&page.section(heading), "`seeds::pivt` follows it");
     }
-    let [fetch, add] = page.steps("Move a running network into the cluster");
-
-    let mut project = Project::init("migrate", "--orderers 1 --peers 1");
-    project.set("addressing: domain");
-    project.deploy();
-    project.write();
-
-    // The reader's `peer` is set up for the old network.
-    let block = "peer channel fetch 0 first.block -c mychannel $ORDERER";
-    project.as_admin("", block).unwrap();
-    skip(&[fetch], "the old hosts resolve only in the cluster");
-    project.add_namespace("e2e-moved");
-    project.sh("mkdir -p ../moved/channel-artifacts
-        cp -r crypto-config *.yaml ../moved
-        cp ../../first.block ../moved/channel-artifacts/mychannel.block
-        cd ../moved");
-    add_new_nodes(&mut project);
-    project.consenting(|project| project.follow([&add]));
-    project.sh("NS=e2e-moved");
-    project.read();
-    project.write();
-
-    remove_old_nodes(&project);
-    project.consenting(|project| drop(project.sh("fabkube apply")));
-    project.sh("fabkube destroy -C ../e2e-page-migrate");
-    project.check();
-    project.finish();
 }
 
-/// Steps 2 to 5. network.yaml already has the chaincode.
-fn add_new_nodes(project: &mut Project) {
-    project.edit("crypto-config.yaml", |file| {
-        file["OrdererOrgs"][0]["Specs"][0]["Hostname"] = "orderer1".into();
-        file["PeerOrgs"][0]["Template"]["Start"] = 1.into();
-    });
-    let certificate = "crypto-config/ordererOrganizations/example.com/orderers/orderer1.example.com/tls/server.crt";
-    project.replace(
-        "configtx.yaml",
-        "  BatchTimeout:",
-        &format!(
-            "      - {{Host: orderer1.example.com, Port: 7050, ClientTLSCert: {certificate}, \
-             ServerTLSCert: {certificate}}}\n  BatchTimeout:"
-        ),
-    );
-    project.replace(
-        "configtx.yaml",
-        "- orderer0.example.com:7050",
-        "- orderer0.example.com:7050\n      - orderer1.example.com:7050",
-    );
-
-    let old_nodes = [
-        ("orderer-orderer0", "orderer0.example.com"),
-        ("org1-peer0", "peer0.org1.example.com"),
-    ];
-    let aliases = old_nodes.map(|(service, host)| {
-        let address = project.sh(&format!(
-            "kubectl -n $NS get service {service} -o jsonpath={{.spec.clusterIP}}"
-        ));
-        json!({"ip": address, "hostnames": [host]})
-    });
-    let expose = json!({"type": "nodePort", "host": project.machine()});
-    project.edit("values.yaml", |values| {
-        values.as_object_mut().unwrap().remove("addressing");
-        values["network"]["name"] = "e2e-moved".into();
-        values["namespaces"]["name"] = "e2e-moved".into();
-        values["defaults"]["hostAliases"] = json!(aliases);
-        values["nodePorts"]["range"] = "30070-30079".into();
-        values["peer"]["expose"] = expose.clone();
-        values["orderer"]["expose"] = expose;
-    });
+/// Starts the old network, and returns a project with its keys and its outdated files.
+/// Its owner agrees to all destructive changes.
+fn project_of_old_network(name: &str, database: &str) -> Project {
+    let mut project = Project::empty(name);
+    project.add_namespace("$NS-old");
+    project.sh(&format!(
+        "DATABASE={database} CONSENT=--allow-destructive
+        source '{REPOSITORY}/tests/e2e/pages/old-network/reader.sh'
+        create_old_network
+        create_project"
+    ));
+    project
 }
 
-/// Step 8.
-fn remove_old_nodes(project: &Project) {
-    let text = std::fs::read_to_string(project.dir().join("configtx.yaml")).unwrap();
-    let start = text.find("      - Host: orderer0").unwrap();
-    let end = text.find("      - {Host: orderer1").unwrap();
-    project.replace("configtx.yaml", &text[start..end], "");
-    project.replace("configtx.yaml", "      - orderer0.example.com:7050\n", "");
-    project.replace("configtx.yaml", "Host: peer0.", "Host: peer1.");
+/// Adds the page's example to network.yaml.
+fn list_chaincode(project: &Project, page: &Page) {
+    let path = project.dir().join("network.yaml");
+    let channels = fs::read_to_string(&path).unwrap();
+    fs::write(path, channels + page.example("name: store")).unwrap();
+}
+
+#[track_caller]
+fn assert_files_are_outdated(project: &mut Project, compare: &Step) {
+    let differences = project.sh(script(compare));
+    for subject in ["Org3", "BatchSize", "AnchorPeers"] {
+        assert!(differences.contains(subject), "{differences}");
+    }
+}
+
+#[track_caller]
+fn assert_stops_with(project: &mut Project, step: &Step, code: &str) {
+    let output = project.try_sh(script(step)).unwrap_err();
+    assert!(output.contains(code), "{output}");
+}
+
+/// Fabric's `peer` must find all data, the old definition, and only the old call of `Init`.
+#[track_caller]
+fn assert_ledger_is_intact(project: &mut Project, definition: &Value) {
+    project.sh("admin read_all");
+    assert_eq!(&project.json("admin definition"), definition);
+    assert_eq!(project.json("admin count_inits"), 1);
+}
+
+/// The group `/Channel` of a configuration, without the values that list nodes.
+fn without_nodes(mut config: Value) -> Value {
+    let groups = &mut config["channel_group"]["groups"];
+    for path in [
+        "/Orderer/values/ConsensusType/value/metadata/consenters",
+        "/Orderer/values/ConsensusType/version",
+        "/Orderer/groups/Orderer/values/Endpoints",
+        "/Application/groups/Org1/values/AnchorPeers",
+        "/Application/groups/Org2/values/AnchorPeers",
+    ] {
+        *groups.pointer_mut(path).unwrap() = Value::Null;
+    }
+    config["channel_group"].take()
 }
