@@ -177,7 +177,10 @@ fn only_the_first_render_names_an_inferred_version() {
 
 #[test]
 fn parts_without_blocks_or_servers_are_reported_when_they_leave() {
-    for (sample, name) in [("solo", "mychannel"), ("k8s", "assets")] {
+    for (sample, name, limit) in [
+        ("solo", "mychannel", "peers of Fabric 1.4"),
+        ("k8s", "assets", "clients"),
+    ] {
         let project = Project::other_sample_with_stores(sample);
         assert_lacks!(project.stderr("render"), "FK1099");
 
@@ -189,6 +192,7 @@ fn parts_without_blocks_or_servers_are_reported_when_they_leave() {
         let said = project.stderr("render --quiet");
         assert_contains!(said, "FK1099");
         assert_contains!(said, name);
+        assert_contains!(said, limit);
         assert_lacks!(project.stderr("render"), "FK1099");
     }
 }

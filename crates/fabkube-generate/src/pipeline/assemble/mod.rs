@@ -192,8 +192,10 @@ impl Build {
 
         // The other notes already ask for `apply`, for example after an orderer was removed.
         if notes.is_empty() {
-            let stores = &self.generated.stores;
-            notes.extend(removals::note(&stores.old_lock, &stores.new_lock));
+            notes.extend(removals::note(
+                &self.generated.network,
+                &self.generated.stores,
+            ));
         }
         notes
     }

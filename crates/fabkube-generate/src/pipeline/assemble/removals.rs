@@ -1,6 +1,8 @@
 //! Notices the nodes, channels and chaincodes that have left the files since the last render.
 //! kubectl deletes nothing, so they keep running.
 
+use crate::pipeline::Stores;
+use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{Lock, folder_key};
 use fabkube_model::network::Network;
@@ -45,9 +47,10 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
 }
 
 /// The note about the parts of the network that only the old lock file has, if there are any.
-pub(super) fn note(old_lock: &Lock, new_lock: &Lock) -> Option<Problem> {
+pub(super) fn note(network: &Network, stores: &Stores) -> Option<Problem> {
+    let old_lock = &stores.old_lock;
     let is_first_render = old_lock.deployed.is_empty();
-    let removed_parts = &rendered_parts(old_lock) - &rendered_parts(new_lock);
+    let removed_parts = &rendered_parts(old_lock) - &rendered_parts(&stores.new_lock);
     if is_first_render || removed_parts.is_empty() {
         return None;
     }
@@ -56,11 +59,36 @@ pub(super) fn note(old_lock: &Lock, new_lock: &Lock) -> Option<Problem> {
         "`kubectl apply` does not stop what the manifests no longer have: {}",
         first_few(MAX_LISTED_PARTS, removed_parts.iter())
     );
-    let help = advice!(
+    let help = removal_help(&removed_parts, network, old_lock);
+    Some(Problem::new(Code::RemovalNeedsApply, message).help(help))
+}
+
+/// How to complete a removal, and what Fabric keeps despite it.
+fn removal_help(removed_parts: &BTreeSet<String>, network: &Network, old_lock: &Lock) -> Advice {
+    let version = &network.fabric_version;
+    let removes_peer_channel = rendered_channels(old_lock).any(|name| {
+        *name != old_lock.system_channel && removed_parts.contains(&channel_part(name))
+    });
+    if removes_peer_channel && !version.features().can_unjoin {
+        return advice!(
+            "peers of Fabric {version} cannot leave a channel, so if the network is running, put \
+             the channel back into network.yaml; other removals need {}",
+            command::apply()
+        );
+    }
+
+    let mut help = advice!(
         "if the network is running, complete the removal with {}",
         command::apply()
     );
-    Some(Problem::new(Code::RemovalNeedsApply, message).help(help))
+    if removes_peer_channel && network.system_channel().is_some() {
+        help += "; orderers with a system channel keep all their channels";
+    }
+    if serverless_chaincode_parts(old_lock).any(|name| removed_parts.contains(&name)) {
+        help += "; clients can still call a chaincode for which fabkube runs no server, because \
+                 Fabric keeps its definition and its package";
+    }
+    help
 }
 
 /// The nodes, channels and chaincodes of a render, as a message names them.
@@ -69,25 +97,40 @@ fn rendered_parts(lock: &Lock) -> BTreeSet<String> {
         .deployed
         .values()
         .flat_map(|org| org.nodes.keys())
-        .map(|name| format!("the node `{name}`"));
-    let channels = lock
-        .channels
-        .keys()
-        .filter(|name| !lock.removed_channels.contains(*name))
-        .chain(&lock.channels_without_blocks)
-        .map(|name| format!("the channel `{name}`"));
+        .map(|common_name| format!("the node `{common_name}`"));
     let servers = lock
         .chaincodes
         .values()
-        .map(|server| (&server.org_dir, &server.chaincode));
-    let chaincodes = lock
-        .chaincodes_without_servers
-        .iter()
-        .flat_map(|(org_dir, names)| names.iter().map(move |name| (org_dir, name)))
+        .map(|server| chaincode_part(&server.org_dir, &server.chaincode));
+    nodes
+        .chain(
+            rendered_channels(lock)
+                .map(String::as_str)
+                .map(channel_part),
+        )
         .chain(servers)
-        .map(|(org_dir, name)| {
-            let domain = org_dir.rsplit('/').next().unwrap_or_default();
-            format!("the chaincode `{name}` of `{domain}`")
-        });
-    nodes.chain(channels).chain(chaincodes).collect()
+        .chain(serverless_chaincode_parts(lock))
+        .collect()
+}
+
+fn rendered_channels(lock: &Lock) -> impl Iterator<Item = &String> {
+    lock.channels
+        .keys()
+        .filter(move |name| !lock.removed_channels.contains(*name))
+        .chain(&lock.channels_without_blocks)
+}
+
+fn channel_part(name: &str) -> String {
+    format!("the channel `{name}`")
+}
+
+fn serverless_chaincode_parts(lock: &Lock) -> impl Iterator<Item = String> {
+    lock.chaincodes_without_servers
+        .iter()
+        .flat_map(|(org_dir, names)| names.iter().map(move |name| chaincode_part(org_dir, name)))
+}
+
+fn chaincode_part(org_dir: &str, name: &str) -> String {
+    let domain = org_dir.rsplit('/').next().unwrap_or_default();
+    format!("the chaincode `{name}` of `{domain}`")
 }

@@ -94,6 +94,10 @@ impl Diagnosis<'_> {
             self.report(&node.key, finding);
         }
 
+        // An orderer cannot leave the channels that its system channel has created.
+        if node.role == Role::Orderer && self.desired.has_system_channel() {
+            return;
+        }
         for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
             let message = format!("in the channel `{channel}`, unlike in your files");
             let help = if is_unrecorded(channel, self.desired, &self.observed.inventory) {
