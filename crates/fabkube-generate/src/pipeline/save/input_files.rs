@@ -61,19 +61,13 @@ pub(crate) fn warn_of_missing(
     Ok(())
 }
 
-/// Lists the user's existing files in the new lock file. Call it after all other changes of the
-/// lock file.
+/// Lists the user's existing files in the new lock file.
 pub(crate) fn record(
     project: &Project,
     network: &Network,
     templates: &Templates,
     stores: &mut Stores,
 ) -> Result<(), Stop> {
-    // An older lock file has no list. It gets one only together with another change.
-    if stores.old_lock.files.is_empty() && stores.new_lock == stores.old_lock {
-        return Ok(());
-    }
-
     let mut files = paths(project, network, templates);
     // A file that an option names belongs to a single run.
     let files_from_options = project
