@@ -415,10 +415,15 @@ fn drift_problem(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Pro
 
     let name = view.name();
     let message = format!("somebody else has changed `{name}`, and fabkube keeps that");
-    let help = format!(
-        "make the same changes in configtx.yaml:\n{}",
-        lines.join("\n")
-    );
+    let changes_msp = differences
+        .iter()
+        .any(|difference| difference.key.is_value("MSP"));
+    let files = if changes_msp {
+        "configtx.yaml, and for an MSP in its folder (`fabkube explain FK0926`)"
+    } else {
+        "configtx.yaml"
+    };
+    let help = format!("make the same changes in {files}:\n{}", lines.join("\n"));
     Problem::new(Code::ChannelDrift, message)
         .at(&view.desired.place)
         .help(help)
