@@ -123,7 +123,7 @@ fn list_chaincode(project: &Project, page: &Page) {
 #[track_caller]
 fn assert_files_are_outdated(project: &mut Project, compare: &Step) {
     let differences = project.sh(script(compare));
-    for subject in ["Org3", "BatchSize", "AnchorPeers"] {
+    for subject in ["Org3", "BatchSize", "peer0.org2.example.com"] {
         assert!(differences.contains(subject), "{differences}");
     }
 }

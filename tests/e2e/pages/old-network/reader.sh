@@ -54,7 +54,8 @@ use_new_nodes() {
 
 create_project() {
     download crypto-config.yaml configtx.yaml collections.json crypto-config partner/peerOrganizations/org3.example.com/msp
-    printf '%s\n' "network: {name: $NS}" "namespaces: {name: $NS}" "peer: {stateDatabase: $DATABASE}" >values.yaml
+    printf '%s\n' "network: {name: $NS}" "namespaces: {name: $NS}" 'peer: {stateDatabase: leveldb}' \
+        "orgs: {org1.example.com: {peer: {stateDatabase: $DATABASE}}}" >values.yaml
     printf '%s\n' 'network:' '  channels: [{name: mychannel, profile: Trade}]' >network.yaml
 }
 
@@ -93,5 +94,5 @@ unlist_old_nodes() {
 # Replaces the data of the stopped old nodes with the copies in the folder `exported`.
 install_exported_data() {
     in_tools rm -r ledgers
-    upload exported --transform 's,^exported/orderer-[^/]*,&/orderer,; s,^exported,ledgers,'
+    upload exported --transform 's,^exported/orderer-[^/]*,&/orderer,;s,^exported,ledgers,'
 }
