@@ -25,8 +25,8 @@ pub enum Consent {
 }
 
 impl Consent {
-    /// Whether the steps of a plan may run. `created_channels` are those that the run has found to
-    /// be new, so that there was nothing to read.
+    /// Whether the steps of a plan may run. `created_channels` are those that the run has started
+    /// itself, so that there was nothing to read.
     pub(super) fn covers(&self, plan: &Plan, created_channels: &BTreeSet<String>) -> bool {
         let (shown_plan, allows_destructive) = match self {
             Self::All => return true,
@@ -39,7 +39,9 @@ impl Consent {
         };
         let shown_hazards = shown_plan.hazard_ids();
         let shown_members: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
-        let unread_channels = &shown_plan.unread_channels - created_channels;
+        // A channel can seem new and yet exist, because new claims can get old volumes.
+        let unread_channels =
+            &(&shown_plan.unread_channels | &shown_plan.new_channels) - created_channels;
 
         plan.steps.iter().all(|step| {
             let edits_read_channel =
@@ -56,17 +58,29 @@ impl Consent {
         })
     }
 
-    /// Whether the user has accepted a plan that could not read a channel, and `plan` still cannot.
+    /// Whether the user has accepted a plan without some ledgers, and `plan` still lacks any.
     pub(super) fn awaits_reading(&self, plan: &Plan) -> bool {
-        matches!(self, Self::Shown { plan: shown_plan, .. }
-            if !shown_plan.unread_channels.is_disjoint(&plan.unread_channels))
+        let lacks_ledgers = |plan: &Plan| plan.has_silent_nodes || !plan.unread_channels.is_empty();
+        matches!(self, Self::Shown { plan: shown_plan, .. } if lacks_ledgers(shown_plan))
+            && lacks_ledgers(plan)
     }
 }
 
-/// The channel whose configuration, chaincodes or record a step changes.
+/// The new channels that a plan starts now, at nodes that have shown that they lack them.
+pub(super) fn starting_channels(plan: &Plan) -> impl Iterator<Item = &String> {
+    plan.ready_steps().filter_map(|step| match &step.action {
+        Action::Join { channel, .. } | Action::CreateChannel { channel } => {
+            plan.new_channels.get(channel)
+        }
+        _ => None,
+    })
+}
+
+/// The channel whose configuration or record a step changes. Chaincodes do not count, because only
+/// an organization's own peers can show its approval.
 fn edited_channel(step: &Step) -> Option<&String> {
     match &step.action {
-        Action::Update { channel, .. } | Action::Chaincode { channel, .. } => Some(channel),
+        Action::Update { channel, .. } => Some(channel),
         Action::WriteRecord(record) => Some(&record.channel),
         _ => None,
     }

@@ -6,6 +6,7 @@
 pub use super::consent::Consent;
 
 use super::action::{Action, ActionKind, Effect, Step, StepId, Wait};
+use super::consent::starting_channels;
 use super::retry::RETRY_PERIOD;
 use super::status::{Cause, Finding};
 use super::{Observed, Plan};
@@ -78,7 +79,7 @@ pub(crate) struct RunState {
     pub plan: Plan,
     /// Whether `plan` needs new consent, and the run only continues to read the other channels.
     is_unconfirmed: bool,
-    /// The channels that a plan of this run has found to be new.
+    /// The channels that this run has started itself.
     created_channels: BTreeSet<String>,
     /// The status findings for the observation behind `plan`.
     findings: Vec<Finding>,
@@ -128,7 +129,7 @@ impl RunState {
         }
 
         self.created_channels
-            .extend(self.plan.new_channels.iter().cloned());
+            .extend(starting_channels(&self.plan).cloned());
         self.is_unconfirmed = !consent.covers(&self.plan, &self.created_channels);
         if self.is_unconfirmed {
             if !consent.awaits_reading(&self.plan) {

@@ -24,7 +24,9 @@ pub struct Plan {
     pub damage: Vec<Damage>,
     /// The channels whose configuration or chaincodes could not be read, so that steps are missing.
     pub unread_channels: BTreeSet<String>,
-    /// The channels that exist nowhere yet, and that this plan creates.
+    /// Whether a node that this run may change has not listed its ledgers.
+    pub has_silent_nodes: bool,
+    /// The channels that seem to exist nowhere yet, and that this plan creates.
     pub new_channels: BTreeSet<String>,
 }
 

@@ -110,6 +110,9 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
             plan.unread_channels.insert(view.name().to_owned());
         }
     }
+    plan.has_silent_nodes = planner
+        .managed_nodes()
+        .any(|node| observed.ledgers(node).is_none());
     plan.steps.sort_by_key(|step| step.action.kind().rank());
     plan
 }

@@ -46,7 +46,7 @@ impl<'a> Planner<'a> {
     /// become the base of steps, or of its first record. Partners' channels are exempt, because a
     /// peer is not ready until it is admitted to all of them.
     pub(super) fn is_moving_in(&self, view: &ChannelView<'_>) -> bool {
-        view.settled_record().is_none() && !view.is_shared() && self.may_show_old_blocks(view)
+        !view.has_record_or_digests() && !view.is_shared() && self.may_show_old_blocks(view)
     }
 
     /// Whether orderers outside the project may be far ahead of all its nodes. A new peer becomes

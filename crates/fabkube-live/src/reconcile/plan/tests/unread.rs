@@ -15,8 +15,12 @@ fn accept(plan: &Plan) -> Consent {
 }
 
 fn asks_again(shown_plan: &Plan, plan: &Plan) -> bool {
-    let ending = RunState::default().note_plan(plan.clone(), &accept(shown_plan));
-    matches!(ending, Some(Ending::Unconfirmed(_)))
+    let mut state = RunState::default();
+    let ending = state.note_plan(plan.clone(), &accept(shown_plan));
+    matches!(
+        ending.unwrap_or_else(|| state.timed_out()),
+        Ending::Unconfirmed(_)
+    )
 }
 
 /// The plan for volumes without pods.
@@ -52,14 +56,24 @@ fn only_unseen_hazards_and_members_need_a_second_consent() {
 }
 
 #[test]
-fn a_channel_that_turns_out_to_be_new_needs_no_second_consent() {
-    let creation = World::default().plan();
-    assert!(creation.unread_channels.is_empty());
+fn only_a_channel_that_the_run_starts_needs_no_second_consent() {
+    let without_volumes = World::default().plan();
+    assert!(without_volumes.unread_channels.is_empty());
+    assert!(asks_again(&without_volumes, &admission()));
 
+    let creation = Case::new(|world| {
+        world.channels.clear();
+        world.records.clear();
+        for volume in world.volumes.values_mut() {
+            volume.heights.clear();
+        }
+    })
+    .plan();
     let consent = accept(&blind_plan());
     let mut state = RunState::default();
     assert!(state.note_plan(creation, &consent).is_none());
     assert!(state.note_plan(admission(), &consent).is_none());
+    assert!(matches!(state.timed_out(), Ending::TimedOut(..)));
 }
 
 #[test]
