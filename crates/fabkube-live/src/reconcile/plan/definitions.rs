@@ -58,13 +58,7 @@ pub(super) fn check_definition(
 
     let past_versions = draft.record.versions.entry(name.clone()).or_default();
     past_versions.insert(committed.version.clone());
-    let has_run_before = past_versions.contains(&definition.version)
-        || view
-            .digests
-            .iter()
-            .any(|digests| digests.has_version(name, &definition.version));
-    let is_rollback = committed.version != definition.version
-        && is_older_version(&definition.version, &committed.version).unwrap_or(has_run_before);
+    let is_rollback = rolls_back(view, chaincode, committed, past_versions);
     let Some(origin) = origin else {
         return Some(Replacement::default());
     };
@@ -74,7 +68,9 @@ pub(super) fn check_definition(
         Some(&old_digest),
         Some(&new_digest),
     );
-    if origin == DifferenceOrigin::Unknown && !view.is_followed {
+    let is_unrecorded = origin == DifferenceOrigin::Unknown
+        || (origin == DifferenceOrigin::Both && !view.has_managed(chaincode));
+    if is_unrecorded && !view.is_followed {
         // No genesis block has a definition, so one without a record is somebody else's.
         origin = DifferenceOrigin::Channel;
     }
@@ -147,6 +143,24 @@ pub(super) fn check_definition(
         hazards,
         is_rollback,
     })
+}
+
+/// Whether the files have an earlier version than the committed definition. Of two versions without
+/// an order, the one in the files is earlier if it has run before.
+fn rolls_back(
+    view: &ChannelView<'_>,
+    chaincode: &DesiredChaincode,
+    committed: &Definition,
+    past_versions: &BTreeSet<String>,
+) -> bool {
+    let version = &chaincode.definition.version;
+    let has_run_before = past_versions.contains(version)
+        || view
+            .digests
+            .iter()
+            .any(|digests| digests.has_version(&chaincode.name, version));
+    committed.version != *version
+        && is_older_version(version, &committed.version).unwrap_or(has_run_before)
 }
 
 /// Whether Fabric calls `Init` for each new version.

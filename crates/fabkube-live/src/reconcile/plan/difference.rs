@@ -2,7 +2,9 @@
 
 use crate::reconcile::hazard::{Harm, Hazard};
 use crate::reconcile::record::DifferenceOrigin;
-use fabkube_generate::channel::{Operation, Setting, SettingHazard, SettingKey, SettingPart};
+use fabkube_generate::channel::{
+    MspPart, Operation, Setting, SettingHazard, SettingKey, SettingPart,
+};
 use fabkube_generate::desired::{DesiredNode, DesiredOrg, Key};
 use fabkube_model::network::Rule;
 use fabkube_model::words::first_few;
@@ -95,6 +97,20 @@ impl<'a> Difference<'a> {
             .is_some_and(|(old, new)| new.content.includes(&old.content))
     }
 
+    /// Whether the files give an MSP a further administrator or intermediate CA.
+    fn extends_trust(&self) -> bool {
+        let old = self.running.and_then(Setting::msp);
+        let new = self.wanted.and_then(Setting::msp);
+        old.zip(new).is_some_and(|(old, new)| {
+            new.parts.difference(&old.parts).any(|part| {
+                matches!(
+                    part,
+                    MspPart::Admin(_) | MspPart::IntermediateCa(_) | MspPart::TlsIntermediateCa(_)
+                )
+            })
+        })
+    }
+
     /// The project's org whose MSP this is, with the root CAs that it has and those that it gets.
     fn org_and_roots<'o>(
         &self,
@@ -143,8 +159,9 @@ impl<'a> Difference<'a> {
         if is_admission && self.origin == DifferenceOrigin::Unknown {
             harms.push(Harm::AdmitsUnknown { what: self.label() });
         }
+        let may_restore_trust = self.origin == DifferenceOrigin::Unknown && self.extends_trust();
         if harms.is_empty()
-            && !self.only_adds()
+            && (may_restore_trust || !self.only_adds())
             && let Some(harm) = overwrite_harm(self.origin, &self.label())
         {
             harms.push(harm);

@@ -1,9 +1,11 @@
 //! Decides who has changed a value that fabkube has no record of. The files of a network that has
 //! run for years are rarely up to date, so in doubt the running channel is right.
 
+use super::definitions::record_key;
 use super::view::ChannelView;
 use crate::reconcile::record::{DifferenceOrigin, Record};
 use fabkube_generate::channel::SettingKey;
+use fabkube_generate::desired::DesiredChaincode;
 use fabkube_model::network::CreatedBy;
 
 impl<'a> ChannelView<'a> {
@@ -15,6 +17,20 @@ impl<'a> ChannelView<'a> {
     /// Whether fabkube or its Job has managed the running channel before.
     pub(super) fn has_record_or_digests(&self) -> bool {
         self.settled_record().is_some() || !self.digests.is_empty()
+    }
+
+    /// Whether earlier files had a chaincode. A move adds it after the channel has got its record.
+    pub(super) fn has_managed(&self, chaincode: &DesiredChaincode) -> bool {
+        let is_in_record = self.stored_record.is_some_and(|record| {
+            record.values.contains_key(&record_key(chaincode))
+                || record.approvals.contains_key(&chaincode.name)
+        });
+        is_in_record
+            || self.digests.iter().any(|digests| {
+                digests
+                    .deployed_chaincodes()
+                    .any(|name| name == chaincode.name)
+            })
     }
 
     /// Whether the configuration is known to be the one in the genesis block.

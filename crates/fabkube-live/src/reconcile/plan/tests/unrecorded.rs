@@ -131,3 +131,30 @@ fn digests_tell_a_new_member_from_an_expelled_one() {
     assert_eq!(decide("a"), Decision::Change);
     assert_eq!(decide(files::PARTNER), Decision::Keep);
 }
+
+#[test]
+fn a_chaincode_that_moves_in_after_its_channel_keeps_its_definition() {
+    let mut case = Case::new(|world| world.files.version = 2);
+    case.observed.inventory.digests.clear();
+    for record in case.observed.inventory.records.values_mut() {
+        record.values.retain(|key, _| key.starts_with('/'));
+        record.approvals.clear();
+    }
+    assert_eq!(case.decision(), Decision::Keep);
+    case.plan();
+    assert_eq!(case.decision(), Decision::Keep, "with the new record");
+}
+
+#[test]
+fn a_further_administrator_needs_consent_unlike_a_further_revocation() {
+    let decide = |part: MspPart| {
+        let msp = SettingKey::new(&["Application", "a"], SettingPart::Value("MSP".into()));
+        let mut case = Case::unrecorded(|_| {});
+        let wanted = &mut case.comparison().wanted;
+        wanted.get_mut(&msp).unwrap().digest = "new".into();
+        msp_at(wanted, &msp).parts.insert(part);
+        case.decision()
+    };
+    assert_eq!(decide(MspPart::Admin(vec![1])), Decision::Ask);
+    assert_eq!(decide(revocation_of("01")), Decision::Change);
+}
