@@ -6,7 +6,7 @@ use crate::reconcile::Observed;
 use crate::reconcile::history::{HistoryEntry, RunOutcome};
 use crate::reconcile::observed::{JobState, ObservedJob};
 use crate::reconcile::owner::{VolumeOwner, recreate_network_help};
-use fabkube_generate::desired::{Desired, Digests, Key};
+use fabkube_generate::desired::{Desired, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::Code;
 use fabkube_model::network::names;
@@ -15,11 +15,15 @@ use std::slice;
 
 /// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
 pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
-    let has_unfinished_change = observed
-        .inventory
-        .digests
-        .values()
-        .any(Digests::is_unfinished);
+    // The digests of a removed channel stay unfinished, so that no Job creates it again.
+    let has_unfinished_change = desired.channels.iter().any(|channel| {
+        let name = names::digests_config_map(&desired.name, &channel.name);
+        observed
+            .inventory
+            .digests
+            .iter()
+            .any(|(key, digests)| key.name == name && digests.is_unfinished())
+    });
     if !has_unfinished_change {
         return false;
     }

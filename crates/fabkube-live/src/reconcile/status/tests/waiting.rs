@@ -103,3 +103,12 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
         "run `fabkube apply`"
     );
 }
+
+#[test]
+fn a_removed_channel_is_not_an_unfinished_change() {
+    let mut case = healthy();
+    let name = fabkube_model::network::names::digests_config_map("sample", "removed");
+    let digests = desired::Digests::default().marked_unfinished();
+    case.observed.inventory.digests = [(key(&name), digests)].into();
+    case.expect("Healthy");
+}
