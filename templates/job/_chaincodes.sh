@@ -2,29 +2,36 @@
 
 # Installs each package of `org` on each of its peers.
 install_packages() {
-  local address id file chaincode=''
-  get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
+  local address index id file chaincode=''
+  for index in $(fact org.packages); do
+    id=$(fact "org.packages.$index.id")
+    file=$files/$(fact "org.packages.$index.file")
     chaincode=${id%%:*}
-    await "the peer at $address did not install $id" install_package "$address" "$id" "$files/$file"
+    for address in $(fact org.peers); do
+      await "the peer at $address did not install $id" install_package "$address" "$id" "$file"
+    done
   done
 }
 
 # Installs a package on a peer, unless the peer has it. Usage: install_package ADDRESS ID FILE
 install_package() {
   local installed
-  if holds .instantiates; then
-    installed=$(peer_at "$1" chaincode list --installed)
-    [[ $installed == *"Name: ${2/:/, Version: },"* ]] || peer_at "$1" chaincode install "$3"
+  if has instantiates; then
+    installed=$(reuse_list "$1" packages peer_at "$1" chaincode list --installed)
+    [[ $installed != *"Name: ${2/:/, Version: },"* ]] || return 0
+    peer_at "$1" chaincode install "$3"
   else
-    installed=$(peer_at "$1" lifecycle chaincode queryinstalled)
-    [[ $installed == *"Package ID: $2,"* ]] || peer_at "$1" lifecycle chaincode install "$3"
+    installed=$(reuse_list "$1" packages peer_at "$1" lifecycle chaincode queryinstalled)
+    [[ $installed != *"Package ID: $2,"* ]] || return 0
+    peer_at "$1" lifecycle chaincode install "$3"
   fi
+  forget_lists "$1"
 }
 
 # Prints the channel's definition as JSON; `{}` if it has none. Usage: query_committed ADDRESS
 query_committed() {
   local answer
-  if holds .instantiates; then
+  if has instantiates; then
     query_instantiated "$1"
   elif answer=$(peer_at "$1" lifecycle chaincode querycommitted --channelID "$channel" \
     --name "$chaincode" --output json 2>&1); then
@@ -44,28 +51,39 @@ query_instantiated() {
   jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
 }
 
-# Sets its caller's `committed` to the channel's definition, and stops if the files must not replace it.
-# Sets `instantiated` to what Fabric 1.4 has left, if that matters for `Init`.
+# Reads the channel's definition, and stops if the files must not replace it. Sets its caller's variables:
+#   committed     the definition
+#   current       its sequence, or 0
+#   is_wanted     whether it is that of the files
+#   unapproved    its `lacking_approvals`
+#   instantiated  what Fabric 1.4 has left, if that matters for `Init`
 compare_definition() {
-  local org='' address found obstacle
-  for org in $(get 'chaincode.orgs[]'); do
-    for address in $(get 'org.peers[]'); do
+  local org='' address findings calls_init found obstacle
+  for org in $(fact chaincode.orgs); do
+    for address in $(fact org.peers); do
       if committed=$(query_committed "$address"); then break 2; fi
     done
   done
   [[ -n $committed ]] || return
 
   instantiated='{}'
-  if holds '.lists_instantiated and chaincode.definition.init_required'; then
+  if has lists_instantiated && has chaincode.definition.init_required; then
     instantiated=$(query_instantiated "$address")
   fi
-  if holds 'chaincode | calls_init_again($committed; $instantiated; $network.instantiates)' \
-    --argjson committed "$committed" --argjson instantiated "$instantiated"; then
-    upgrade_arguments >/dev/null
-  fi
+  findings=$(get 'chaincode | ($committed | definition) as $found
+    | ($committed.sequence | numbers) // 0, .definition == $found, line(lacking_approvals($committed)),
+      calls_init_again($committed; $instantiated; $network.instantiates), $found' \
+    --argjson committed "$committed" --argjson instantiated "$instantiated")
+  {
+    read -r current
+    read -r is_wanted
+    IFS= read -r unapproved
+    read -r calls_init
+    read -r found
+  } <<<"$findings"
+  [[ $calls_init == false ]] || upgrade_arguments >/dev/null
 
-  found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
-  [[ -n $found ]] || return 0
+  [[ $is_wanted == false && $found != null ]] || return 0
   check_origin "chaincode $chaincode" "$found"
   # Fabric 1.4 always calls Init.
   obstacle=$(with_record 'chaincode | .definition.init_required |= (. or $network.instantiates)
@@ -75,16 +93,16 @@ compare_definition() {
 
 # Prints the input of `Init` for an upgrade. Stops if the files have no `upgradeArguments`.
 upgrade_arguments() {
-  holds 'chaincode.upgrade != null' || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
+  has chaincode.upgrade || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
 \`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
-  get chaincode.upgrade
+  fact chaincode.upgrade
 }
 
 # Stops if an edited chaincode must not replace the channel's definition. Peers are asked this early
 # only about an edit, because they may need a restart before they answer.
 check_chaincode() {
-  local committed='' instantiated
-  holds 'chaincode.orgs != []' || return 0
+  local committed='' current is_wanted unapproved instantiated
+  has chaincode.orgs || return 0
   if [[ $(with_record '"chaincode \($chaincode)" as $it | $record[$it] and is_changed($record; $it)') == true ]]; then
     await "no peer returned the definition" compare_definition
   fi
@@ -93,18 +111,18 @@ check_chaincode() {
 # Waits for the servers of `chaincode`, and then until it is committed and initialized in `channel`.
 set_up_chaincode() {
   local org=''
-  org=$(get 'chaincode.orgs[0] // empty')
+  org=$(fact chaincode.orgs.0)
   [[ -n $org ]] || return 0
   await "the server did not start" reach_servers
   await "the definition was not committed or initialized" define
-  say "$channel: $chaincode $(get chaincode.definition.version) is ready"
+  say "$channel: $chaincode $(fact chaincode.definition.version) is ready"
 }
 
 # Fails unless each server of the chaincode accepts connections. This comes first, because peers no
 # longer call the old server after an approval or a commit.
 reach_servers() {
   local address
-  for address in $(get 'chaincode.servers[]'); do
+  for address in $(fact chaincode.servers); do
     timeout 5 bash -c ': <"/dev/tcp/$0"' "${address/://}" ||
       fail "no chaincode server accepts connections at $address yet"
   done
@@ -112,33 +130,33 @@ reach_servers() {
 
 # Takes the next step towards the definition in the files. Succeeds once none is left.
 define() {
-  local committed='' instantiated current sequence options approvals lacking
+  local committed='' current is_wanted unapproved instantiated sequence options=() readiness lacking
   compare_definition
-  current=$(jq '.sequence // 0' <<<"$committed")
   # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
   sequence=$((current + 1))
-  if holds 'chaincode.definition == ($committed | definition)' --argjson committed "$committed"; then
-    ((current < $(get chaincode.sequence))) || sequence=$current
+  if [[ $is_wanted == true ]]; then
+    ((current < $(fact chaincode.sequence))) || sequence=$current
     # After a further commit, a first version would look like an upgrade.
     if ((current == 1 && sequence == 2)); then initialize; fi
   fi
-  mapfile -t options < <(get 'chaincode | .options[], "--collections-config=\($files)/\(.collections // empty)"')
-  if holds .instantiates; then
+  append_facts options chaincode.options
+  if has chaincode.collections; then options+=("--collections-config=$files/$(fact chaincode.collections)"); fi
+  if has instantiates; then
     ((sequence == current)) || instantiate
     return
   fi
 
   options+=(--sequence "$sequence")
-  approvals=$committed
   if ((sequence > current)); then
-    approvals=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
+    readiness=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
+    unapproved=$(get 'chaincode | lacking_approvals($readiness)' --argjson readiness "$readiness")
   fi
-  lacking=$(for_each_org 'chaincode.orgs[]' print_unless_approved | jq -Rn '[inputs]')
-  if [[ $lacking != '[]' ]] || ((current > 0 && sequence > current)) || holds chaincode.needs_new_version; then
-    for_each_org 'chaincode.orgs[]' check_approvals
+  lacking=$(for_each_org chaincode.orgs print_unless_approved)
+  if [[ -n $lacking ]] || ((current > 0 && sequence > current)) || has chaincode.needs_new_version; then
+    for_each_org chaincode.orgs check_approvals
   fi
-  if [[ $lacking != '[]' ]]; then
-    exclusively change_chaincode for_each_org "$lacking | .[]" approve
+  if [[ -n $lacking ]]; then
+    exclusively change_chaincode for_each_org chaincode.orgs approve
     fail "the approvals are not confirmed yet"
   fi
   ((sequence == current)) || commit
@@ -159,12 +177,12 @@ change_chaincode() {
 # Prints the name of `org`, unless it has approved the definition with the right package.
 print_unless_approved() {
   local approved
-  if ! holds '$found.approvals[org.msp_id]' --argjson found "$approvals"; then
+  if [[ ", $unapproved, " == *", $(fact org.msp_id), "* ]]; then
     echo "$org"
   # Fabric 2.0 and 2.1 cannot say which package an org has approved.
-  elif ! holds chaincode.needs_new_version; then
+  elif ! has chaincode.needs_new_version; then
     approved=$(approved_package "$sequence")
-    [[ $approved == "$(get 'chaincode.packages[$org] // ""')" ]] || echo "$org"
+    [[ $approved == "$(fact "chaincode.packages.$org")" ]] || echo "$org"
   fi
 }
 
@@ -173,7 +191,7 @@ approved_package() {
   local answer
   if answer=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
     --name "$chaincode" --sequence "$1" --output json 2>&1); then
-    jq -r '.source.Type.LocalPackage.package_id // empty' <<<"$answer"
+    if [[ $answer =~ \"package_id\":\ *\"([^\"]+) ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; fi
   elif [[ $answer != *"could not fetch approved"* ]]; then
     ((waited < 60)) || [[ $answer != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
     fail "$answer"
@@ -185,7 +203,7 @@ approved_package() {
 check_approvals() {
   local recorded approved
   recorded=$(with_record 'recorded($record; package_subject($chaincode; org.msp_id))[]')
-  if holds chaincode.needs_new_version; then
+  if has chaincode.needs_new_version; then
     if [[ $recorded == none ]] && holds '$found.approvals[org.msp_id]' --argjson found "$committed"; then
       refuse "no record says which package $org has approved"
     fi
@@ -206,16 +224,17 @@ check_approvals() {
 
 # Stops unless a package ID is empty, that of the files, or among its caller's `recorded` digests.
 check_package() {
-  [[ -z $1 || $1 == "$(get 'chaincode.packages[$org]')" || $recorded == *"$(digest "$1")"* ]] ||
+  [[ -z $1 || $1 == "$(fact "chaincode.packages.$org")" || $recorded == *"$(digest "$1")"* ]] ||
     refuse "$org has approved the package $1, which fabkube has no record of, and other peers may still run it"
 }
 
-# Approves the definition for `org`. All peers of the org endorse, so that each has the approval's
-# private data without gossip.
+# Approves the definition for `org`, if that is `lacking`. All peers of the org endorse, so that each has
+# the approval's private data without gossip.
 approve() {
   local error=''
-  if ! transact 'org | [{address: .peers[], root}]' lifecycle chaincode approveformyorg \
-    --package-id "$(get 'chaincode.packages[$org] // ""')" "${options[@]}"; then
+  has_line "$lacking" "$org" || return 0
+  if ! transact org.endorsers lifecycle chaincode approveformyorg \
+    --package-id "$(fact "chaincode.packages.$org")" "${options[@]}"; then
     [[ $error != *"different parameters"* ]] || refuse "the channel has another definition"
     return 1
   fi
@@ -225,14 +244,13 @@ approve() {
 # Commits the definition, and then fails, so that the next attempt reads it back. An org approves when
 # its peers and its server are ready, so the commit waits for the whole project.
 commit() {
-  local lacking
-  if holds channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
-  holds 'chaincode.committers != []' || refuse "only other companies can commit it"
-  lacking=$(get '[chaincode.approvers[] | select($found.approvals[.] | not)] | join(", ")' --argjson found "$approvals")
-  [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
-  if holds chaincode.is_sent_here; then
-    exclusively change_chaincode transact 'chaincode.committers[]' lifecycle chaincode commit "${options[@]}"
-    if [[ $(with_record 'chaincode | is_rollback($record; $committed)' --argjson committed "$committed") == true ]]; then
+  if has channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
+  has chaincode.committers || refuse "only other companies can commit it"
+  [[ -z $unapproved ]] || fail "$chaincode lacks the approval of $unapproved"
+  if has chaincode.is_sent_here; then
+    exclusively change_chaincode transact chaincode.committers lifecycle chaincode commit "${options[@]}"
+    if ((current > 0)) &&
+      [[ $(with_record 'chaincode | is_rollback($record; $committed)' --argjson committed "$committed") == true ]]; then
       say "$channel: $chaincode is committed as a rollback from version $(jq -r .version <<<"$committed")"
     fi
   fi
@@ -243,12 +261,12 @@ commit() {
 # it back.
 instantiate() {
   local verb=instantiate input
-  input=$(get chaincode.init)
+  input=$(fact chaincode.init)
   if [[ $committed != '{}' ]]; then
     verb=upgrade
     input=$(upgrade_arguments)
   fi
-  if holds chaincode.is_sent_here; then
+  if has chaincode.is_sent_here; then
     exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$input" "${options[@]}"
     # This command cannot wait for its transaction.
     sleep 5
@@ -260,8 +278,8 @@ instantiate() {
 # peer passes a query on to it, whatever it then answers.
 initialize() {
   local org='' input error
-  holds 'chaincode | .definition.init_required and .runner != null' || return 0
-  org=$(get chaincode.runner)
+  has chaincode.definition.init_required && has chaincode.runner || return 0
+  org=$(fact chaincode.runner)
   if error=$(own_peer chaincode query --channelID "$channel" --name "$chaincode" --ctor '{"Args": [""]}' 2>&1) ||
     [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]] ||
     [[ $error == *"chaincode stream terminated"* ]]; then
@@ -269,10 +287,10 @@ initialize() {
   fi
   # For example, the chaincode's server may not answer yet.
   [[ $error == *"has not been initialized"* ]] || fail "$error"
-  if holds channel.is_followed; then refuse "no member has initialized it"; fi
+  if has channel.is_followed; then refuse "no member has initialized it"; fi
 
   if ((current == 1)) && [[ $instantiated == '{}' ]]; then
-    input=$(get chaincode.init)
+    input=$(fact chaincode.init)
   else
     input=$(upgrade_arguments)
   fi
@@ -282,5 +300,5 @@ initialize() {
 
 # Sends the `Init` transaction, and also succeeds if another came first. Usage: send_init OPTION...
 send_init() {
-  transact 'chaincode.initializers[]' chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
+  transact chaincode.initializers chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
 }

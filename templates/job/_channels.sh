@@ -1,9 +1,20 @@
 # Creates and updates channels, and joins nodes to them.
 
+# Runs a command unless `channel` is untouched: its record and its configuration match the files, and no
+# peer was found without its newest block.
+if_touched() {
+  [[ -e $work/$channel.untouched ]] || "$@"
+}
+
 # Stops for whatever a running channel does not allow. It changes nothing.
 check_channel() {
   await "could not read the configuration" check_configuration
-  for_each_chaincode check_chaincode
+  if ! is_finished; then
+    for_each_chaincode check_chaincode
+  # Only an attempt to set them shows whether a BFT channel has its first anchor peers.
+  elif [[ ! -s $work/parts.json ]] && ! has channel.first_anchors; then
+    touch "$work/$channel.untouched"
+  fi
 }
 
 check_configuration() {
@@ -14,17 +25,22 @@ check_configuration() {
 # Stops if an orderer lacks a channel that is in use. Orderers that do not answer are ignored: one may
 # be down, or know only the administrator's old certificate until it restarts.
 check_orderers() {
-  for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
+  for_each_org channel.ordering_orgs ask_orderers 2>/dev/null || true
   check_empty_orderers
 }
 
 # Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
-# The height is 0 without the channel. It must be a number, because bash executes text in arithmetic.
+# The height is 0 without the channel.
 ask_orderers() {
-  local address status=0
-  for address in $(get 'own_nodes.admin // empty'); do
-    ask_orderer "$address" "/$channel" |
-      jq -r --arg address "$address" '"\($address) \(if . then [(.height | numbers), 1] | max else 0 end)"' || status=1
+  local address answer status=0
+  for address in $(fact org.admin_endpoints); do
+    if ! answer=$(ask_orderer "$address" "/$channel"); then
+      status=1
+    elif [[ $answer == null ]]; then
+      echo "$address 0"
+    else
+      echo "$address $(height_in "$answer" || echo 1)"
+    fi
   done >"$work/$channel@$org.heights"
   return "$status"
 }
@@ -35,7 +51,7 @@ check_empty_orderers() {
   local heights empty url
   heights=$(cat /dev/null "$work/$channel"@*.heights)
   empty=$(grep --max-count 1 ' 0$' <<<"$heights") || return 0
-  is_recorded || for url in $(get '.metrics[]'); do
+  is_recorded || for url in $(fact metrics); do
     heights+=$'\n'$(http "$url" | sed -n "/^ledger_blockchain_height{channel=\"$channel\"}/p")
   done
   if is_recorded || grep --quiet --invert-match -e ' [01]$' -e '^$' <<<"$heights"; then
@@ -47,11 +63,11 @@ check_empty_orderers() {
 join_orderers() {
   await "an orderer did not respond" ask_all_orderers
   await "the nodes did not say whether they have the channel" check_empty_orderers
-  for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+  for_each_org channel.ordering_orgs await "an orderer did not join" join_own_orderers
 }
 
 ask_all_orderers() {
-  for_each_org 'channel.ordering_orgs[]' ask_orderers || fail_for_missing orderer
+  for_each_org channel.ordering_orgs ask_orderers || fail_for_missing orderer
 }
 
 # Sends the genesis block to each orderer of `org` that lacks the channel.
@@ -71,30 +87,55 @@ join_own_orderers() {
 # Creates and configures `channel` if it is new, sets its first anchor peers, and joins its peers.
 set_up_channel() {
   local is_new=true
-  if is_recorded; then is_new=false; else join_orderers; fi
+  if [[ -e $work/$channel.untouched ]] && peers_have_newest_block 2>/dev/null; then return; fi
+  rm -f "$work/$channel.untouched"
+
+  if is_recorded; then is_new=false; fi
   await "the channel was not created" create_channel
   if $is_new; then
     await "could not read the configuration" compare_unrecorded
     await "the record could not be written" exclusively announce_configuration
-    await "the configuration was not updated" update_configuration
+    [[ ! -s $work/parts.json ]] || await "the configuration was not updated" update_configuration
   fi
-  for_each_org 'channel.first_anchors[]' await "the anchor peers were not set" send_anchor_peers
-  for_each_org 'channel.peer_orgs[]' join_peers
+  for_each_org channel.first_anchors await "the anchor peers were not set" send_anchor_peers
+  for_each_org channel.peer_orgs join_peers
+}
+
+# Succeeds if each peer's ledger ends where that of the orderers does. A ledger of another channel with
+# this name could have the same height, so this compares the hash with which the last block names the one
+# before it. A genesis block has none.
+peers_have_newest_block() {
+  local block=$work/newest.block length hash
+  fetch_block newest "$block" || return
+  # The second byte is the length of the header, which ends with this hash and 34 more bytes.
+  printf -v length %d "'$(head --bytes 2 "$block" | tail --bytes 1)"
+  ((length > 34)) || return
+  hash=$(head --bytes $((2 + length - 34)) "$block" | tail --bytes 32 | base64)
+  for_each_org channel.peer_orgs own_peers_report "\"previousBlockHash\":\"$hash\""
+}
+
+# Succeeds if each peer of `org` describes its ledger with a text. Usage: own_peers_report TEXT
+own_peers_report() {
+  local address
+  for address in $(fact org.peers); do
+    [[ $(peer_at "$address" channel getinfo --channelID "$channel") == *"$1"* ]] || return
+  done
 }
 
 # Writes the genesis block to $work/CHANNEL.first. The channel must stay unused until all of its
 # consenters have it, which matters if they are in several namespaces.
 create_channel() {
   local org='' index
-  org=$(get 'channel.creator // channel.orgs[0]')
+  if has channel.creator; then org=$(fact channel.creator); else org=$(fact channel.orgs.0); fi
   if [[ -e $files/$channel.block ]]; then
     cat "$files/$channel.block" >"$work/$channel.first"
     $is_new || return 0
-    for index in $(get 'channel.orderers | to_entries[] | select(.value.is_awaited).key'); do
+    for index in $(fact channel.orderers); do
+      has "channel.orderers.$index.is_awaited" || continue
       at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
     done
   elif ! fetch_block 0 "$work/$channel.first"; then
-    holds 'channel.creator != null' || return
+    has channel.creator || return
     submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.first"
   fi
 }
@@ -113,7 +154,7 @@ submit() {
 compare_configuration() {
   local subject found
   : >"$work/parts.json"
-  if holds channel.is_bft; then return; fi
+  if has channel.is_bft; then return; fi
 
   fetch_block config "$work/config.block"
   decode_configuration "$work/config.block" >"$work/config.json"
@@ -139,9 +180,9 @@ decode_configuration() {
 # record, with which the next Job would take the channel for its own.
 compare_unrecorded() {
   local newest conflict
-  if holds channel.is_followed; then
+  if has channel.is_followed; then
     compare_configuration
-  elif holds channel.is_bft; then
+  elif has channel.is_bft; then
     # This Job cannot read an update, which may only have the first anchor peers of others.
     holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)' || return 0
     fetch_block config "$work/config.block"
@@ -172,6 +213,7 @@ refuse_unrecorded() {
 # Stops if $work/config.json defines one of our members of a followed channel differently from the files.
 check_own_definitions() {
   local difference
+  has channel.definitions || return 0
   difference=$(with_record 'first(differing_definitions($config[0]; $copy[0] != null))' \
     --slurpfile config "$work/config.json")
   [[ -z $difference ]] || refuse "the channel differs from your files in $difference"
@@ -206,8 +248,8 @@ send_update() {
     jq '{payload: {header: {channel_header: {channel_id, type: 2}}, data: {config_update: .}}}' |
     configtxlator proto_encode --type common.Envelope >update.tx
 
-  for org in $(get 'channel.signers[]'); do own_peer channel signconfigtx --file update.tx; done
-  for org in $(get 'channel.signers[]'); do
+  for org in $(fact channel.signers); do own_peer channel signconfigtx --file update.tx; done
+  for org in $(fact channel.signers); do
     if submit update --file update.tx; then return; fi
     [[ $error == *FORBIDDEN* ]] || return
   done
@@ -226,16 +268,17 @@ send_anchor_peers() {
 
 join_peers() {
   local address
-  for address in $(get 'org.peers[]'); do await "the peer at $address did not join" join_peer "$address"; done
+  for address in $(fact org.peers); do await "the peer at $address did not join" join_peer "$address"; done
 }
 
 # Joins a peer to the channel. If it has joined, stops if its genesis block differs. Usage: join_peer
 # ADDRESS
 join_peer() {
   local channels error block=$work/block.$BASHPID
-  channels=$(peer_at "$1" channel list) || fail_for_missing peer
-  if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+  channels=$(joined_channels "$1") || fail_for_missing peer
+  if ! has_line "$channels" "$channel"; then
     $is_new || check_no_snapshot "$1"
+    forget_lists "$1"
     peer_at "$1" channel join --blockpath "$work/$channel.first"
     say "$channel: the peer at $1 has joined the channel"
   elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
@@ -244,8 +287,9 @@ join_peer() {
     [[ ! -e $files/$channel.block ]] || stop_for_other_block "the peer at $1"
     stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
   else
-    # A peer that joined from a snapshot has no genesis block.
+    # A peer that joined from a snapshot has no genesis block. Nor has one that has just lost its volume.
     [[ $error == *"can't read the block"* ]] || fail "$error"
+    has_line "$(peer_at "$1" channel list)" "$channel" || fail "$error"
   fi
 }
 
@@ -253,10 +297,10 @@ join_peer() {
 # would have to start with that one's state. Usage: check_no_snapshot ADDRESS
 check_no_snapshot() {
   local address channels
-  holds 'any(own_nodes; .address == $peer and .joins_by_snapshot)' --arg peer "$1" || return 0
-  for address in $(get 'org.peers[]'); do
-    channels=$(peer_at "$address" channel list)
-    if grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+  has_line "$(fact org.snapshot_peers)" "$1" || return 0
+  for address in $(fact org.peers); do
+    channels=$(joined_channels "$address")
+    if has_line "$channels" "$channel"; then
       refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
     fi
   done
@@ -276,13 +320,13 @@ newest_block() {
 await_blocks() {
   local newest
   newest=$(await "no orderer returned its newest block" newest_block)
-  for_each_org 'channel.peer_orgs[]' await_own_peers "$newest"
+  for_each_org channel.peer_orgs await_own_peers "$newest"
 }
 
 # Waits until each peer of `org` has a block. Usage: await_own_peers BLOCK_NUMBER
 await_own_peers() {
   local address height
-  for address in $(get 'org.peers[]'); do
+  for address in $(fact org.peers); do
     height=0
     while ((height <= $1)); do
       height=$(await "the peer at $address got no block" height_above "$height" "$address")
@@ -292,7 +336,9 @@ await_own_peers() {
 
 # Prints a peer's ledger height, or fails unless it is above HEIGHT. Usage: height_above HEIGHT ADDRESS
 height_above() {
-  local info
+  local info height
   info=$(peer_at "$2" channel getinfo --channelID "$channel")
-  jq --exit-status ".height | select(. > $1)" <<<"${info#*: }" || fail "the peer at $2 is fetching blocks"
+  height=$(height_in "$info") || height=0
+  ((height > $1)) || fail "the peer at $2 is fetching blocks"
+  echo "$height"
 }

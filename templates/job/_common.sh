@@ -1,4 +1,4 @@
-# Errors, retries, and access to network.json.
+# Errors, retries, and answers that are reused.
 #
 # The variables `channel`, `org` and `chaincode` name what a function works on. The `for_each_…`
 # functions set them. Upper-case variables come from the Job's manifest.
@@ -57,12 +57,14 @@ files after \`kubectl -n $NAMESPACE delete job $JOB\`"
 # Repeats a command until it succeeds. It can read in `waited` for how many seconds it has failed.
 # Usage: await PROBLEM COMMAND...
 await() {
-  local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 limit=$TIMEOUT reported=0 hopeful=$SECONDS reason
+  local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 limit=$TIMEOUT reported=0 hopeful=$SECONDS
+  local attempts=0 reason
   while true; do
     # In a condition, bash would ignore `set -e` for the whole command.
     "${@:2}" 2>"$errors" &
     if wait $!; then return; fi
     [[ ! -e $work/failed ]] || exit 3
+    forget_lists
 
     waited=$((SECONDS - ${since:=$SECONDS}))
     if ((waited >= limit)); then
@@ -78,68 +80,29 @@ await() {
       say "waiting: ${channel:+$channel: }$(tail -n 1 "$errors")"
       reported=$waited
     fi
-    sleep "$PAUSE"
+    # The first repetitions usually just read a change back.
+    if ((++attempts <= 2)); then sleep 0.1; else sleep "$PAUSE"; fi
   done
 }
 
-# Splits network.json into $work/network.json and a file $work/CHANNEL.entry for each channel, because
-# most lookups need only one channel.
-split_document() {
-  local channel='' index=0 name
-  jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
-    split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
-  mv "$work/line.00000" "$work/network.json"
-  for name in $(get '.channels[].name'); do
-    index=$((index + 1))
-    mv "$work/line.$(printf %05d "$index")" "$work/$name.entry"
-  done
+# Prints a node's list of channels or packages, and runs the command only if no earlier answer is left.
+# Usage: reuse_list ADDRESS channels|packages COMMAND...
+reuse_list() {
+  local file=$work/$1.$2.list draft=$work/draft.$BASHPID
+  if cat "$file" 2>/dev/null; then return; fi
+  "${@:3}" >"$draft" || return
+  cat "$draft"
+  mv "$draft" "$file"
 }
 
-# Runs a jq filter on network.json. The filter can use `channel`, `org` and `chaincode` for their
-# entries, and the functions of the jq files. Usage: get FILTER [JQ_OPTION...]
-get() {
-  local entry=${channel:+$work/$channel.entry}
-  jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
-    --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
-    include "_nodes"; include "_record"; include "_compare"; include "_volumes";
-    . as $network
-    | def org: $network.orgs[$org];
-      def channel: $entry[0];
-      def chaincode: channel.chaincodes[] | select(.name == $chaincode);
-      def own_nodes: $network.nodes[] | select(.namespace == env.NAMESPACE and .org == $org);
-    '"$1" "$work/network.json"
+# Discards the answers of `reuse_list`, for one node or for all. Usage: forget_lists [ADDRESS]
+forget_lists() {
+  rm -f "$work/${1:-}"*.list
 }
 
-# Succeeds if a filter for `get` gives `true`. Exits if jq fails, because that does not mean "no".
-# Usage: holds FILTER [JQ_OPTION...]
-holds() {
-  local answer
-  answer=$(get "$@") || exit
-  [[ $answer == true ]]
-}
-
-for_each_channel() {
-  local channel='' names
-  names=$(get '.channels[].name')
-  for channel in $names; do "$@"; done
-}
-
-for_each_chaincode() {
-  local chaincode='' names
-  names=$(get 'channel.chaincodes[].name')
-  for chaincode in $names; do "$@"; done
-}
-
-# Runs a command for some orgs at the same time. Usage: for_each_org FILTER COMMAND...
-for_each_org() {
-  local org='' names worker workers=() status=0
-  names=$(get "$1")
-  for org in $names; do
-    "${@:2}" &
-    workers+=($!)
-  done
-  for worker in "${workers[@]}"; do wait "$worker" || status=$?; done
-  return "$status"
+# Usage: has_line TEXT LINE
+has_line() {
+  [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]
 }
 
 # Prints one SHA-256 for the names and contents of the files in a folder. Usage: checksum FOLDER

@@ -97,6 +97,9 @@ def definition:
     | with_entries(select(.value and .value != []))
   end;
 
+# The MSP IDs of a chaincode's approvers that an answer of `peer` lacks, with commas between them.
+def lacking_approvals($answer): [.approvers[] | select($answer.approvals[.] | not)] | join(", ");
+
 # Whether a list of versions can be ordered, as `1.10` and `v2` can, and commit hashes cannot.
 def have_order:
   all(test("^v*[0-9]+(\\.[0-9]+)*$"));

@@ -2,10 +2,10 @@
 
 # Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
 peer_at() {
-  local variables output log=${peer_log:-$work/log.$BASHPID} program=(peer)
+  local variables=() output log=${peer_log:-$work/log.$BASHPID} program=(peer)
   # It would wait for a block without any limit.
   [[ $3 != fetch ]] || program=(timeout 60 peer)
-  mapfile -t variables < <(get 'org.environment[]')
+  append_facts variables org.environment
   env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} ${peer_root:+CORE_PEER_TLS_ROOTCERT_FILE="$peer_root"} \
     "${program[@]}" "${@:2}" 2>"$log" </dev/null && return
   # The error of a build quotes Docker's output, with its binary headers.
@@ -24,9 +24,8 @@ own_peer() {
 # Like `own_peer`, with the options for one of the channel's orderers. Usage: at_orderer INDEX
 # ARGUMENT...
 at_orderer() {
-  local options
-  mapfile -t options < <(get 'channel.orderers[$index]
-    | "--orderer=\(.address)", "--cafile=\($files)/\(.root)", org.tls_options[]' --argjson index "$1")
+  local options=("--orderer=$(fact "channel.orderers.$1.address")" "--cafile=$files/$(fact "channel.orderers.$1.root")")
+  append_facts options org.tls_options
   own_peer "${@:2}" --channelID "$channel" "${options[@]}"
 }
 
@@ -34,7 +33,7 @@ at_orderer() {
 at_any_orderer() {
   local index
   error="the files name no orderer"
-  for index in ${only_orderer:-$(get 'channel.orderers | keys[]')}; do
+  for index in ${only_orderer:-$(fact channel.orderers)}; do
     error=$(at_orderer "$index" "$@" 2>&1) && return
     # The others would say the same about a transaction, but may still deliver a block.
     [[ $error != *@(status: BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
@@ -44,19 +43,32 @@ at_any_orderer() {
 }
 
 # Sends a chaincode's transaction with the first group of peers that endorses it.
-# Usage: transact FILTER_FOR_GROUPS ARGUMENT...
+# Usage: transact PATH_OF_GROUPS ARGUMENT...
 transact() {
-  local group
-  while read -r -a group; do
+  local index group
+  for index in $(fact "$1"); do
+    group=()
+    append_facts group "$1.$index"
     if at_any_orderer "${@:2}" --waitForEvent "${group[@]}"; then return; fi
-  done < <(get "$1"' | map("--peerAddresses=\(.address) --tlsRootCertFiles=\($files)/\(.root)") | join(" ")')
+  done
   return 1
+}
+
+# Prints a heading, and a line for each channel of a peer. Usage: joined_channels ADDRESS
+joined_channels() {
+  reuse_list "$1" channels peer_at "$1" channel list
+}
+
+# Prints the height in a node's answer, or fails. It must be a number, because bash executes text in
+# arithmetic. Usage: height_in JSON
+height_in() {
+  [[ $1 =~ \"height\":\ *([1-9][0-9]*) ]] && echo "${BASH_REMATCH[1]}"
 }
 
 # Calls the channel participation API. Usage: ask_orderer ADDRESS PATH [CURL_OPTION...]
 ask_orderer() {
   local tls
-  tls=$(get org.folder)/tls
+  tls=$(fact org.folder)/tls
   http "https://$1/participation/v1/channels$2" \
     --cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key" "${@:3}"
 }
@@ -64,7 +76,7 @@ ask_orderer() {
 # Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE [INDEX_OF_ORDERER]
 fetch_block() {
   local org='' error only_orderer=${3:-}
-  for org in $(get 'channel.orgs[]'); do
+  for org in $(fact channel.orgs); do
     if at_any_orderer channel fetch "$1" "$2"; then return; fi
     [[ $error == *FORBIDDEN* ]] || return
   done

@@ -36,7 +36,7 @@ check_domain() {
   local wanted found pattern='[[:space:]]svc\.([^[:space:]]+)'
   [[ -r $1 && $(<"$1") =~ $pattern ]] || return 0
   found=${BASH_REMATCH[1]%.}
-  wanted=$(get .cluster_domain)
+  wanted=$(fact cluster_domain)
   if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
     stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
 network has never run, delete all its ledgers with \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
@@ -73,7 +73,7 @@ exclusively() (
   local -A versions=()
   local lease leases restore worker renewed=$SECONDS
   trap release_leases EXIT
-  leases=$(get '.leases[] | "/apis/coordination.k8s.io/v1/namespaces/\(.)/leases"')
+  leases=$(fact leases | sed 's|.*|/apis/coordination.k8s.io/v1/namespaces/&/leases|')
   for lease in $leases; do take_lease "$lease"; done
 
   restore=$(api GET "$config_maps/$NETWORK-restore")
@@ -99,7 +99,8 @@ exclusively() (
 take_lease() {
   local found version holder seen='' since
   while true; do
-    found=$(api GET "$1/fabkube" | jq -r '[.metadata.resourceVersion, .spec.holderIdentity] | join(" ")')
+    found=$(api GET "$1/fabkube")
+    found=$([[ $found == null ]] || jq -r '[.metadata.resourceVersion, .spec.holderIdentity] | join(" ")' <<<"$found")
     read -r version holder <<<"$found"
     [[ $version == "$seen" ]] || since=$SECONDS
     if [[ -z $holder ]] || ((SECONDS - since > 15)); then break; fi

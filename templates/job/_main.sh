@@ -4,6 +4,7 @@
 # shellcheck source-path=SCRIPTDIR
 scripts=$(dirname "${BASH_SOURCE[0]}")
 source "$scripts/_common.sh"
+source "$scripts/_document.sh"
 source "$scripts/_kubernetes.sh"
 source "$scripts/_volumes.sh"
 source "$scripts/_nodes.sh"
@@ -19,6 +20,7 @@ main() {
   trap 'exit 143' TERM
   await "the earlier Jobs were not replaced" replace_jobs
   await "the ConfigMaps did not get the right files" copy_files
+  load_facts
   check_domain /etc/resolv.conf
   await "the volumes could not be listed" check_owner
   correct_notes
@@ -36,19 +38,23 @@ main() {
 }
 
 # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
-# before the steps that need each node.
+# before the steps that need each node. Packages, definitions and approvals are read even for untouched
+# channels, because neither the record nor the configuration shows a change of them by hand.
 set_up() {
   for_each_channel if_recorded check_channel
-  for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_volumes unmarked
+  for_each_org orgs await "the volumes were not compared" compare_volumes unmarked
   await "the volumes were not marked" mark_volumes
   await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
   touch "$work/may-restart"
 
-  for_each_channel if_recorded await "the configuration was not updated" update_configuration
-  for_each_channel set_up_channel
-  for_each_org '.orgs | keys[]' install_packages
-  for_each_channel await_blocks
-  if holds .lacks_package; then
+  for_each_channel if_recorded if_touched await "the configuration was not updated" update_configuration
+  for_each_channel if_recorded set_up_channel
+  # The orderers get all new channels first, so that these elect their leaders at the same time.
+  for_each_channel unless_recorded join_orderers
+  for_each_channel unless_recorded set_up_channel
+  for_each_org orgs install_packages
+  for_each_channel if_touched await_blocks
+  if has lacks_package; then
     stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
   fi
   for_each_channel for_each_chaincode set_up_chaincode

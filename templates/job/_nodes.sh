@@ -4,7 +4,7 @@ is_set_up=false
 # Writes the states of all nodes (see _nodes.jq) to $work/nodes.
 list_nodes() {
   local namespace file=$work/nodes.$BASHPID selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
-  for namespace in $(get '.namespaces[]'); do
+  for namespace in $(fact namespaces); do
     api GET "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector"
     api GET "/api/v1/namespaces/$namespace/pods?$selector"
   done | get '.nodes | with_states($lists)' --slurpfile lists /dev/stdin >"$file"
@@ -22,6 +22,8 @@ next_node() {
   list_nodes
   : >"$work/answers"
   if $is_set_up || [[ $(with_nodes 'any(.namespace == env.NAMESPACE and .state == "outdated")') == true ]]; then
+    with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current")
+      | "\(.org) \(.name) \(.address) \(.uid)"' >"$work/current"
     for_each_channel if_recorded ask_for_blocks >"$work/answers"
   fi
   with_nodes 'next_node(env.NAMESPACE; $answers) // empty | "\(.state) \(.namespace) \(.name) \(.uid)"' \
@@ -32,19 +34,19 @@ next_node() {
 ask_for_blocks() {
   local index answer org='' name address uid
   {
-    for index in $(get 'channel.orderers | keys[]'); do
+    for index in $(fact channel.orderers); do
       answer=$(waited=0 newest_block "$index" 2>&1) || true
       echo "${answer##*$'\n'}"
     done
-    with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
-      | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
+    while read -r org name address uid; do
       [[ ! -e $work/$uid.delivers ]] || continue
+      has_line "$(fact channel.peer_orgs)" "$org" || continue
       # A peer from a snapshot says that it lacks the genesis block, but would wait for the newest.
       case $(peer_at "$address" channel fetch 0 /dev/null --channelID "$channel" 2>&1 && echo yes) in
         yes) touch "$work/$uid.delivers" ;;
         *BAD_REQUEST*) echo "$name" ;;
       esac
-    done
+    done <"$work/current"
   } | get 'channel | with_answers($lines | split("\n"))' --rawfile lines /dev/stdin
 }
 
@@ -57,7 +59,7 @@ has_manifests() {
   [[ -z $name ]] || ((waited < 20)) ||
     stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
   [[ -z $name ]] || fail "the StatefulSet $name differs from the manifests of this Job"
-  [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
+  [[ $(checksum "$CERTIFICATES") == "$(fact certificates)" ]] ||
     fail "the Secrets of the nodes have other certificates than your files"
 }
 
@@ -81,7 +83,7 @@ peers_catch_up() {
 # Prints the ledger height in `channel` of each peer that is still starting.
 ask_new_peers() {
   local org='' address root
-  org=$(get 'channel.orgs[0]')
+  org=$(fact channel.orgs.0)
   with_nodes '.[] | select(.role == "peer" and .state == "starting") | "\(.address) \(.root)"' |
     while read -r address root; do
       peer_root=$files/$root peer_at "$address" channel getinfo --channelID "$channel"
@@ -117,9 +119,14 @@ roll_out() {
       peers_catch_up || give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
       progress=$SECONDS
     fi
-    # Unlike a plain `sleep`, this lets a deleted Job end at once.
-    sleep 2 &
-    wait $!
+    # While no node needs this loop, it leaves the CPU to the set-up, but wakes when that ends. Unlike a
+    # command in the foreground, `wait` lets a deleted Job end at once.
+    if ! $is_set_up && [[ -z $state || $state == starting ]]; then
+      timeout 10 tail --pid "$1" --sleep-interval 0.1 --follow /dev/null &
+    else
+      sleep 2 &
+    fi
+    wait $! || true
   done
 }
 
@@ -158,4 +165,5 @@ restart_node() {
   read -r _ _ name uid <<<"$next"
   say "restarting $name, which has old settings or certificates"
   delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+  forget_lists
 }

@@ -12,7 +12,7 @@
 
 # Turns the lines `DIGEST,DIGEST SUBJECT` of a ConfigMap into a record. `print_record` is the reverse.
 def parse_record:
-  [splits("\n") | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
+  [split("\n")[] | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
 
 def print_record: [to_entries[] | "\(.value | join(",")) \(.key)\n"] | add;
 

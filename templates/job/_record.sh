@@ -3,8 +3,9 @@
 
 # Prints the channel's record from the cluster as JSON, or `null` if it has none.
 fetch_record() {
-  fetch_note "$(get channel.record)" |
-    get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
+  local record
+  record=$(with_note channel.record '$note.data.digests | values | parse_record')
+  echo "${record:-null}"
 }
 
 # Like `get`, with the channel as input, and with $record.
@@ -20,34 +21,48 @@ if_recorded() {
   if is_recorded; then "$@"; fi
 }
 
+unless_recorded() {
+  is_recorded || "$@"
+}
+
+# Succeeds if the record says that exactly these files were carried out, and no change has begun since.
+is_finished() {
+  cmp --silent "$work/$channel.record" "$work/$channel.finished"
+}
+
 # Stops if the files differ from the record in anything but everyday edits.
 check_record() {
-  local newer obstacle of_apply removed edits
+  local findings newer is_unfinished has_other_format of_apply removed edits
   fetch_record >"$work/$channel.record"
+  findings=$(with_record 'line(newer_keys($record)), $record.unfinished != null, is_changed($record; "format"),
+    line(removed_collections($record)), line(refused_edits($record)), finished($record)')
+  {
+    read -r newer
+    read -r is_unfinished
+    read -r has_other_format
+    IFS= read -r removed
+    IFS= read -r edits
+    cat >"$work/$channel.finished"
+  } <<<"$findings"
 
   # Files that lack a revocation or a new CA must not be carried out, not even by `apply`.
-  newer=$(with_record 'first(newer_keys($record))')
   [[ -z $newer ]] || stop "these files are older than the network, which has revoked or replaced keys \
 of $newer since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
 
-  obstacle=$(with_record '$network.obstacle // (select($record.unfinished)
-    | "an earlier change is unfinished: run `fabkube apply` with the newest files")')
-  [[ -z $obstacle ]] || stop "$obstacle"
-  [[ $(with_record 'is_changed($record; "format")') == false ]] ||
-    refuse "another version of fabkube has written the record"
+  if has obstacle; then stop "$(fact obstacle)"; fi
+  [[ $is_unfinished == false ]] || stop "an earlier change is unfinished: run \`fabkube apply\` with the newest files"
+  [[ $has_other_format == false ]] || refuse "another version of fabkube has written the record"
   if ! is_recorded; then
-    of_apply=$(fetch_note "$(get channel.record_of_apply)")
-    [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
-    if holds 'channel | .is_followed and .is_bft'; then
+    of_apply=$(with_note channel.record_of_apply true)
+    [[ -z $of_apply ]] || refuse "no record says that your files were carried out"
+    if has channel.is_followed && has channel.is_bft; then
       refuse "this Job cannot read how a BFT channel defines your organization"
     fi
   fi
 
-  removed=$(with_record 'first(removed_collections($record))')
   [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
-  edits=$(with_record 'refused_edits($record)')
   [[ -n $edits ]] || return 0
-  is_recorded || holds channel.is_followed || stop_for_genesis_block "$edits"
+  is_recorded || has channel.is_followed || stop_for_genesis_block "$edits"
   refuse "your files change $edits, which this Job cannot do"
 }
 
@@ -55,7 +70,7 @@ of $newer since: get the newest files, or undo the \`git revert\`, and run \`fab
 stop_for_genesis_block() {
   local remedy="deploy \`fabkube render --new-network\`"
   # Orderers read the genesis block of a system channel when they start, so their volumes have it.
-  if holds 'channel.first_bytes != null' && [[ ! -e $files/$channel.block ]]; then
+  if has channel.first_bytes && [[ ! -e $files/$channel.block ]]; then
     remedy="run \`fabkube destroy --delete-volumes\`, and $remedy"
   fi
   stop "your files change $1 since the genesis block, which this Job cannot do: if the network has \
@@ -84,17 +99,24 @@ write_record() {
   get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels, annotations: .record_annotations},
     data: {format: "1", "first-blocks": (.first_blocks | join(" ")), digests: ($new[0] | print_record)}}' \
     --slurpfile new "$work/$channel.sent" |
-    api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
+    api PATCH "$config_maps/$(fact channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
   cp "$work/$channel.sent" "$work/$channel.record"
+}
+
+# Like `write_record`, for a filter that would leave a finished record as it is.
+write_unless_finished() {
+  if is_finished; then check_no_other_writer; fi
+  # The check has refreshed the copy.
+  is_finished || write_record "$1"
 }
 
 # Records both sides of a configuration change before the change is made. So if this Job is killed, the
 # next one knows the value that it finds, even with other files.
 announce_configuration() {
-  write_record 'announced($record; null)'
+  write_unless_finished 'announced($record; null)'
 }
 
 # Records that the files have been carried out completely in `channel`.
 record_end() {
-  write_record 'finished($record)'
+  write_unless_finished 'finished($record)'
 }

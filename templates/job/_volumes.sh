@@ -50,10 +50,13 @@ check_sizes() {
   [[ -z $unfit ]] || stop_for_other_volumes "the volume $unfit has another size or class than your files say"
 }
 
-# Prints a ConfigMap with a record, or `null` if it does not count. Usage: fetch_note NAME
-fetch_note() {
-  api GET "$config_maps/$1" |
-    with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
+# Like `get`, with a record's ConfigMap as $note. Prints nothing if that is missing or does not count.
+# Usage: with_note PATH_OF_NAME FILTER
+with_note() {
+  local map
+  map=$(api GET "$config_maps/$(fact "$1")") || return
+  [[ $map == null ]] ||
+    with_claims '$map[0] as $note | select(is_abandoned($note; $claims) | not) | '"$2" --slurpfile map /dev/stdin <<<"$map"
 }
 
 # If marks or records have other genesis blocks than the files, asks the ledgers who is right. Then it
@@ -66,7 +69,7 @@ correct_notes() {
 
   # No node answers during a restore, for which `exclusively` stops.
   await "the Lease was not free" exclusively true
-  TIMEOUT=$((TIMEOUT / 3)) for_each_org '.orgs | keys[]' \
+  TIMEOUT=$((TIMEOUT / 3)) for_each_org orgs \
     await "the volumes may have another network (FK0920), and were not compared" compare_volumes all
   if ! compgen -G "$work/*.confirmed" >/dev/null; then
     [[ -z $doubtful ]] || stop_for_other_network "the volume $doubtful has the ledgers"
@@ -83,7 +86,7 @@ correct_notes() {
 # Prints the patch for a record of `channel` that has other genesis blocks, or nothing.
 # Usage: correction_of record|record_of_apply IS_CONFIRMED
 correction_of() {
-  fetch_note "$(get "channel.$1")" | get "corrected_note(\$map[0]; channel; $2)" --slurpfile map /dev/stdin
+  with_note "channel.$1" "corrected_note(\$note; channel; $2)"
 }
 
 # Corrects the genesis blocks in both records of `channel`. With a field manager of its own, a patch
@@ -93,7 +96,7 @@ correct_records() {
   [[ ! -e $work/$channel.confirmed ]] || is_confirmed=true
   for record in record record_of_apply; do
     patch=$(correction_of "$record" "$is_confirmed")
-    [[ -z $patch ]] || api PATCH "$config_maps/$(get "channel.$record")?fieldManager=fabkube-blocks&force=true" \
+    [[ -z $patch ]] || api PATCH "$config_maps/$(fact "channel.$record")?fieldManager=fabkube-blocks&force=true" \
       --data @- <<<"$patch" >/dev/null
   done
 }
@@ -107,9 +110,9 @@ compare_volumes() {
     | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' --arg which "$1" |
     while read -r name address admin; do
       case $admin in
-        peer) channels=$(peer_at "$address" channel list | sed 1d) ;;
+        peer) channels=$(joined_channels "$address" | sed 1d) ;;
         # Without an admin endpoint, it has a system channel, which comes first.
-        none) channels=$(get '.channels[0].name') ;;
+        none) channels=$(fact channels.0) ;;
         *) channels=$(ask_orderer "$admin" '' | jq -r '(.systemChannel, .channels[]?).name // empty') ;;
       esac
       [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels"
@@ -123,8 +126,8 @@ compare_ledgers() {
   local channel='' wanted index error is_compared=false block=$work/block.$BASHPID
   for channel in $4; do
     [[ -e $work/$channel.entry ]] || continue
-    wanted=$(get 'channel.first_bytes // empty')
-    index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
+    wanted=$(fact channel.first_bytes)
+    index=$(orderer_index "$2")
     [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
     if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
       [[ $error != *SERVICE_UNAVAILABLE* ]] || ((waited < 60)) ||
@@ -139,6 +142,17 @@ compare_ledgers() {
   channel=''
   $is_compared ||
     refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files, maybe of another network (FK0920)"
+}
+
+# Prints the index of a node among the orderers of `channel`, or nothing. Usage: orderer_index ADDRESS
+orderer_index() {
+  local index
+  for index in $(fact channel.orderers); do
+    if [[ $(fact "channel.orderers.$index.address") == "$1" ]]; then
+      echo "$index"
+      return
+    fi
+  done
 }
 
 # Writes a node's genesis block of `channel` to a file.
@@ -181,6 +195,7 @@ restart_foreign_nodes() {
       stop_for_other_network "$name runs with the keys"
     say "restarting $name, which runs with the keys of another network"
     exclusively delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+    forget_lists
   done <"$work/running"
 }
 
@@ -188,7 +203,7 @@ restart_foreign_nodes() {
 # Usage: has_foreign_key NODE URL ROOT_FILE
 has_foreign_key() {
   local key status=0 probe=(curl --silent --globoff --noproxy '*' --max-time 3 --output /dev/null "$2")
-  key=$(get '.consenter_keys[$node] // empty' --arg node "$1")
+  key=$(fact "consenter_keys.$1")
   if [[ -n $key ]]; then
     # The records have shown that the channels know this consenter by the key in the files.
     "${probe[@]}" --insecure --pinnedpubkey "$key" || status=$?

@@ -19,7 +19,7 @@ pub const ALL: &[&str] = &["records=$RECORDS; main"];
 pub const ORDERERS: &str = "for_each_channel join_orderers";
 pub const PEERS: &str = "for_each_channel set_up_channel";
 pub const CHANNELS: &[&str] = &[ORDERERS, PEERS];
-pub const CHAINCODES: &[&str] = &["for_each_org '.orgs | keys[]' install_packages
+pub const CHAINCODES: &[&str] = &["for_each_org orgs install_packages
     for_each_channel await_blocks
     for_each_channel for_each_chaincode set_up_chaincode"];
 
@@ -78,7 +78,8 @@ echo '{"items": []}' >"$work/claims"
 copy_files
 copy_files() { :; }
 sed -i "s|$KEYS|$TMPDIR&|g" "$work/network.json"
-for name in $(get '.channels[].name'); do echo null >"$work/$name.record"; done
+load_facts
+for name in $(fact channels); do echo null >"$work/$name.record"; done
 trap finish EXIT
 "#;
 

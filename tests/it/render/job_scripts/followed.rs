@@ -58,7 +58,7 @@ fn a_followed_bft_channel_is_left_to_apply_with_jq() {
     let job = following(&Admission::new());
     let as_bft = "sed -i 's/\"is_bft\":false/\"is_bft\":true/' $work/trade.entry";
     job.stops(
-        &format!("channel=trade; {as_bft}; check_record"),
+        &format!("channel=trade; {as_bft}; load_facts; check_record"),
         "defines your organization: run `fabkube apply`",
     );
 }

@@ -3,8 +3,10 @@
 
 mod followed;
 mod genesis;
+mod hostile;
 mod moved;
 mod nodes;
+mod untouched;
 
 use crate::support::cluster::{Cluster, entries, environment};
 use crate::support::{Project, Ran, root, write_program};
@@ -118,6 +120,7 @@ impl Job {
             source $PWD/scripts/_main.sh
             trap finish EXIT
             copy_files
+            load_facts
             check_owner
             channel=mychannel";
         self.bash(&["-c", &format!("{beginning}\n{commands}")])
@@ -255,8 +258,7 @@ fn a_definition_is_replaced_only_if_it_is_recorded_and_needs_no_old_init_with_jq
     let job = Job::deployed();
     let compare = "check_record; chaincode=assets; compare_definition";
     // The recorded approval is that of Org1's package.
-    let unapproved =
-        "approvals=$committed sequence=2; for_each_org 'chaincode.orgs[]' print_unless_approved";
+    let unapproved = "sequence=2; for_each_org chaincode.orgs print_unless_approved";
     assert_eq!(job.prints(&format!("{compare}; {unapproved}")), "org2");
 
     job.edit("network.yaml", "\"1.0\"", "\"0.9\"");

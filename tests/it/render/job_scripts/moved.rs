@@ -47,10 +47,11 @@ impl Past {
             get 'channel | .start["value of /Channel/Application/Org1MSP AnchorPeers"] = "none"
                 | {entry}' >entry
             mv entry $work/$channel.entry
+            load_facts
 
             decode_configuration() {{ cat ${{1##*/}}; }}
             newest_block() {{ echo {newest_block}; }}
-            for_each_org() {{ :; }}; join_orderers() {{ :; }}; update_configuration() {{ :; }}
+            for_each_org() {{ :; }}; update_configuration() {{ :; }}
             check_record; set_up_channel
         "#}
     }
@@ -167,7 +168,10 @@ fn a_foreign_approval_is_kept_with_jq() {
     job.refuses(DEFINE, "has approved the package old:");
 
     let on_fabric_2_1 = r#"sed -i 's/\("needs_new_version":\)false/\1true/' $work/$channel.entry"#;
-    job.refuses(&format!("{on_fabric_2_1}; {DEFINE}"), "which package");
+    job.refuses(
+        &format!("{on_fabric_2_1}; load_facts; {DEFINE}"),
+        "which package",
+    );
 
     job.0.write("answers/querycommitted.json", "{}");
     job.0.write("answers/checkcommitreadiness.json", "{}");
