@@ -5,6 +5,7 @@
 use super::genesis::BlockContent;
 use crate::channel::config::orgs::msp_of;
 use crate::channel::encode::groups::default_mod_policy;
+use crate::channel::inspect::summary::ConsensusFact;
 use crate::channel::update::wanted::WantedConfig;
 use crate::channel::update::{changes, words};
 use fabkube_model::yaml::Mapping;
@@ -156,7 +157,7 @@ fn decides_rights(key: &str, fact: &str) -> bool {
         "ACLs" | "Capabilities" | "ChannelCreationPolicy" | "KafkaBrokers" | "MSP" | "Orderers" => {
             true
         }
-        "ConsensusType" => matches!(fact, "type" | "state") || fact.starts_with("consenter "),
+        "ConsensusType" => ConsensusFact::from_name(fact).is_some(),
         _ => false,
     }
 }

@@ -3,6 +3,7 @@
 use super::genesis::{BlockContent, StoredGenesis, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::orgs::{all_orgs, msp_of};
+use crate::channel::inspect::summary::ConsensusFact;
 use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use crate::channel::update::control::{ForeignRight, OwnOrg, foreign_rights};
 use crate::channel::update::normalize::normalize;
@@ -142,9 +143,8 @@ fn shifts_control(change: &ConfigChange) -> bool {
         ChangedElement::Group => true,
         ChangedElement::Value { key, part } if key == "ConsensusType" => {
             let is_whole_value = part.is_none();
-            let is_type_or_consenter =
-                |part: &str| part == "type" || part.starts_with("consenter ");
-            is_whole_value || part.as_deref().is_some_and(is_type_or_consenter)
+            let fact = part.as_deref().and_then(ConsensusFact::from_name);
+            is_whole_value || matches!(fact, Some(ConsensusFact::Type | ConsensusFact::Consenter))
         }
         ChangedElement::Value { key, .. } => key == "Orderers",
         ChangedElement::Policy(_) => false,

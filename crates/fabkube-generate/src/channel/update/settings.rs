@@ -12,13 +12,14 @@ use crate::channel::config::policy::{
 };
 use crate::channel::inspect::content::SettingContent;
 use crate::channel::inspect::msp::MspContent;
-use crate::channel::inspect::summary::{Facts, content_facts, short_digest};
+use crate::channel::inspect::summary::{Facts, content_facts};
 use crate::crypto::key_fingerprint;
 use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::network::Rule;
 use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::smartbft::Consenter;
+use sha2::{Digest, Sha256};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -359,7 +360,7 @@ fn add_group_settings(root: &ConfigGroup, path: &[&str], settings: &mut ChannelS
 /// unreadable.
 pub(super) fn tls_key_fingerprint(consenter: &Consenter) -> String {
     let certificate = &consenter.server_tls_cert;
-    key_fingerprint(certificate).unwrap_or_else(|| short_digest(certificate))
+    key_fingerprint(certificate).unwrap_or_else(|| hex::encode(Sha256::digest(certificate)))
 }
 
 #[cfg(test)]

@@ -12,6 +12,34 @@ use fabric_proto::schema::{Declared, MajorVersion};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
+/// The facts of `ConsensusType` that are not options. Callers match on these, and not on names.
+#[derive(Clone, Copy)]
+pub(crate) enum ConsensusFact {
+    Type,
+    State,
+    Consenter,
+}
+
+impl ConsensusFact {
+    /// The kind of the fact with this name; `None` for an option.
+    pub(crate) fn from_name(name: &str) -> Option<Self> {
+        [Self::Type, Self::State, Self::Consenter]
+            .into_iter()
+            .find(|fact| {
+                name.strip_prefix(fact.label())
+                    .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+            })
+    }
+
+    fn label(self) -> &'static str {
+        match self {
+            Self::Type => "type",
+            Self::State => "state",
+            Self::Consenter => "consenter",
+        }
+    }
+}
+
 /// Describes a configuration value, given its key, such as `BatchSize`, and its JSON. A value with
 /// an unknown key is shown by its digest.
 pub(crate) fn value_facts(key: &str, value: &Value) -> Facts {
@@ -70,8 +98,9 @@ fn other_value_facts(key: &str, value: &Value) -> Facts {
 fn consensus_facts(value: &Value) -> Facts {
     let metadata = &value["metadata"];
     let consenters = json_array(&metadata["consenters"]).iter().map(|consenter| {
+        let label = ConsensusFact::Consenter.label();
         (
-            format!("consenter {}", host_and_port(consenter)),
+            format!("{label} {}", host_and_port(consenter)),
             describe_tls_certificates(consenter),
         )
     });
@@ -79,7 +108,7 @@ fn consensus_facts(value: &Value) -> Facts {
 
     let mut facts = consensus_option_facts(json_str(&value["type"]), metadata);
     facts.insert(
-        "state".to_owned(),
+        ConsensusFact::State.label().to_owned(),
         state.trim_start_matches("STATE_").to_owned(),
     );
     facts.extend(with_numbered_duplicates(consenters));
@@ -87,7 +116,10 @@ fn consensus_facts(value: &Value) -> Facts {
 }
 
 fn consensus_option_facts(orderer_type: &str, metadata: &Value) -> Facts {
-    let mut facts = Facts::from([("type".to_owned(), orderer_type.to_owned())]);
+    let mut facts = Facts::from([(
+        ConsensusFact::Type.label().to_owned(),
+        orderer_type.to_owned(),
+    )]);
     facts.extend(setting_facts(metadata));
     facts.extend(setting_facts(&metadata["options"]));
     let is_metadata_undecoded = metadata.is_string();

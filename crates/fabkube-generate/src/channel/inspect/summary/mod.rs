@@ -10,7 +10,7 @@ mod signers;
 mod tree;
 mod update;
 
-pub(crate) use facts::{content_facts, single_fact, value_facts};
+pub(crate) use facts::{ConsensusFact, content_facts, single_fact, value_facts};
 pub(crate) use omitted::undescribed_fields;
 pub(crate) use page::{json_bytes, short_digest};
 pub(crate) use policy::{format_policy, format_policy_in_full};
