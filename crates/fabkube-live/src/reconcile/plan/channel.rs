@@ -148,7 +148,8 @@ impl<'a> Planner<'a> {
             namespaces,
             nodes: node_names,
             is_shared: view.is_shared(),
-            is_provisional: view.settled_record().is_none() && !view.accepts_transactions(),
+            is_provisional: view.settled_record().is_none()
+                && (!view.accepts_transactions() || self.may_show_old_blocks(view)),
             fabric_version: oldest_version
                 .map(|version| version.to_string())
                 .or(old_record.fabric_version),
@@ -302,7 +303,10 @@ impl<'a> Planner<'a> {
         let mut step = Step::waiting(&view.name(), reason);
         let has_unmanaged_consenters =
             self.managed_among(&quorum.own_consenters).count() < quorum.size;
-        if has_unmanaged_consenters {
+        // Fetching blocks takes time, but needs nothing from other companies.
+        let is_only_fetching =
+            self.is_moving_in(view) && matches!(channel.config, Some(Ok(_))) && quorum.can_order();
+        if has_unmanaged_consenters && !is_only_fetching {
             step.awaited_orgs = self.unmanaged_msp_ids(view).into_iter().collect();
         }
         draft.plan.add(step);

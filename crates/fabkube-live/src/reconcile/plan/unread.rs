@@ -2,6 +2,8 @@
 
 use super::planner::Planner;
 use super::view::ChannelView;
+use fabkube_generate::desired::DesiredNode;
+use fabric_client::Error;
 
 impl ChannelView<'_> {
     /// Whether only the project's orderers order the channel. Otherwise, it may have run for years,
@@ -43,15 +45,38 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether new nodes are still fetching a channel that moves into the cluster. Its past must not
-    /// become the base of steps, or of its first record. Partners' channels are exempt, because a
-    /// peer is not ready until it is admitted to all of them.
+    /// become the base of steps, or of its first record.
     pub(super) fn is_moving_in(&self, view: &ChannelView<'_>) -> bool {
-        !view.has_record_or_digests() && !view.is_shared() && self.may_show_old_blocks(view)
+        // The orderers of a founder may have to join before any peer can catch up.
+        let is_among_consenters = !view.quorum.own_consenters.is_empty();
+        let may_all_stay_unready = view
+            .peers
+            .iter()
+            .all(|peer| self.may_stay_unready(peer, view));
+        let would_wait_in_vain = view.is_shared() && (is_among_consenters || may_all_stay_unready);
+        !view.has_record_or_digests() && !would_wait_in_vain && self.may_show_old_blocks(view)
+    }
+
+    /// Whether a peer may not become ready even with all blocks of this channel, because it also
+    /// needs a chaincode, and admission to its other channels.
+    fn may_stay_unready(&self, peer: &DesiredNode, view: &ChannelView<'_>) -> bool {
+        let is_excluded_elsewhere = self
+            .observed
+            .ledgers(peer)
+            .into_iter()
+            .flatten()
+            .filter(|(channel, _)| channel.as_str() != view.name())
+            .any(|(_, ledger)| match ledger {
+                Ok(ledger) => ledger.is_refused_by_orderers,
+                Err(error) => matches!(error, Error::Denied(_)),
+            });
+        let skips_chaincodes = self.scope.limits.chaincodes.is_some();
+        is_excluded_elsewhere || skips_chaincodes
     }
 
     /// Whether orderers outside the project may be far ahead of all its nodes. A new peer becomes
     /// ready only when it has their newest block.
-    fn may_show_old_blocks(&self, view: &ChannelView<'_>) -> bool {
+    pub(super) fn may_show_old_blocks(&self, view: &ChannelView<'_>) -> bool {
         view.desired.has_other_consenters
             && !view.peers.iter().chain(&view.orderers).any(|node| {
                 self.is_ready(node)

@@ -152,3 +152,29 @@ fn the_record_notes_a_removed_chaincode_until_it_returns() {
             .is_empty()
     );
 }
+
+#[test]
+fn old_blocks_of_a_shared_channel_settle_no_record() {
+    let mut case = Case::new(|world| {
+        world.records.clear();
+        world.files.batch_size = 1;
+    });
+    let channel = &mut case.input.desired.channels[0];
+    channel.has_other_consenters = true;
+    channel.external_msp_ids.insert("x".into());
+    case.comparison().membership.consenter_keys = ["old".to_owned()].into();
+    for workload in case.observed.workloads.values_mut() {
+        workload.pods[0].state = observed::PodState::NotReady;
+    }
+    let has_update = |plan: Plan| {
+        plan.changes()
+            .any(|step| step.label().starts_with("update channel"))
+    };
+    assert!(!has_update(case.plan()));
+    assert!(case.observed.inventory.records.is_empty());
+
+    // Without chaincodes, the peers may never become ready.
+    case.input.limits.chaincodes = Some(BTreeSet::new());
+    assert!(has_update(case.plan()));
+    assert!(case.observed.inventory.records["one"].is_provisional);
+}
