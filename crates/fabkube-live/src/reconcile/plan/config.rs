@@ -222,8 +222,12 @@ impl<'a> Planner<'a> {
             // Other companies add a member without its anchor peers, also for a second time.
             let lacks_anchors =
                 running_setting.is_none() && key.is_value("AnchorPeers") && view.is_shared();
-            let is_own_consenter_change =
-                (has_new_tls_key || is_added_again) && view.has_record_or_digests();
+            // The Job cannot read a BFT channel, so its digests can have a key that was replaced.
+            let restores_old_key =
+                has_new_tls_key && old_record.is_none() && origin == DifferenceOrigin::Channel;
+            let is_own_consenter_change = (has_new_tls_key || is_added_again)
+                && view.has_record_or_digests()
+                && !restores_old_key;
             if view.is_new || is_lost_consenter || is_own_consenter_change || lacks_anchors {
                 origin = DifferenceOrigin::Files;
             } else if has_new_tls_key && origin == DifferenceOrigin::Channel {

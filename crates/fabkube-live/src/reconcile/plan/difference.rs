@@ -97,11 +97,12 @@ impl<'a> Difference<'a> {
             .is_some_and(|(old, new)| new.content.includes(&old.content))
     }
 
-    /// Whether the files give an MSP a further administrator or intermediate CA.
-    fn extends_trust(&self) -> bool {
+    /// Whether an addition may bring back what the channel has dropped on purpose: an ACL, an
+    /// address, or in an MSP, an administrator or an intermediate CA.
+    fn may_undo_removal(&self) -> bool {
         let old = self.running.and_then(Setting::msp);
         let new = self.wanted.and_then(Setting::msp);
-        old.zip(new).is_some_and(|(old, new)| {
+        old.zip(new).is_none_or(|(old, new)| {
             new.parts.difference(&old.parts).any(|part| {
                 matches!(
                     part,
@@ -159,9 +160,9 @@ impl<'a> Difference<'a> {
         if is_admission && self.origin == DifferenceOrigin::Unknown {
             harms.push(Harm::AdmitsUnknown { what: self.label() });
         }
-        let may_restore_trust = self.origin == DifferenceOrigin::Unknown && self.extends_trust();
+        let is_doubtful = self.origin == DifferenceOrigin::Unknown && self.may_undo_removal();
         if harms.is_empty()
-            && (may_restore_trust || !self.only_adds())
+            && (is_doubtful || !self.only_adds())
             && let Some(harm) = overwrite_harm(self.origin, &self.label())
         {
             harms.push(harm);

@@ -53,7 +53,7 @@ impl<'a> ChannelView<'a> {
         let is_addition = running_digest.is_none();
         // Other companies wrote the genesis block, so it says nothing about our earlier files.
         if self.is_followed {
-            return if is_addition {
+            return if is_addition || self.only_adds_anchor_peers(key) {
                 DifferenceOrigin::Files
             } else {
                 DifferenceOrigin::Unknown
@@ -89,7 +89,12 @@ impl<'a> ChannelView<'a> {
             || (!is_addition && self.wants_default_anchor_peers(key));
 
         // A member that the genesis block lacks may have come and gone since.
-        let is_new_value = is_addition && genesis_digest.is_none() && !key.is_member_or_consenter();
+        // Without that block, only anchor peers are known to be absent at first.
+        let was_absent_at_first = match self.genesis_settings {
+            Some(_) => genesis_digest.is_none(),
+            None => key.is_value("AnchorPeers"),
+        };
+        let is_new_value = is_addition && was_absent_at_first && !key.is_member_or_consenter();
         if are_files_unchanged {
             DifferenceOrigin::Channel
         } else if is_new_value {
@@ -97,6 +102,15 @@ impl<'a> ChannelView<'a> {
         } else {
             DifferenceOrigin::Unknown
         }
+    }
+
+    /// Whether a setting has anchor peers, and the files keep all that the channel has.
+    fn only_adds_anchor_peers(&self, key: &SettingKey) -> bool {
+        key.is_value("AnchorPeers")
+            && self
+                .comparison
+                .and_then(|comparison| comparison.running.get(key).zip(comparison.wanted.get(key)))
+                .is_some_and(|(running, wanted)| wanted.content.includes(&running.content))
     }
 
     /// Whether a setting has the anchor peers of an org for which the files name none.

@@ -449,13 +449,10 @@ fn new_roots_and_lost_revocations_need_consent() {
 fn only_a_value_that_is_lost_counts_as_overwritten() {
     let hazards = |kept: &str| {
         let mut case = Case::running();
-        case.lose_record_of_updated_channel();
         let endpoints = SettingKey::new(&["Orderer", "o"], SettingPart::Value("Endpoints".into()));
-        case.comparison()
-            .running
-            .get_mut(&endpoints)
-            .unwrap()
-            .content = SettingContent::Addresses(["old".into()].into());
+        let running = case.comparison().running.get_mut(&endpoints).unwrap();
+        running.digest = "of somebody else".into();
+        running.content = SettingContent::Addresses(["old".into()].into());
         let wanted = case.comparison().wanted.get_mut(&endpoints).unwrap();
         wanted.digest = "new".into();
         wanted.content = SettingContent::Addresses([kept.into(), "new".into()].into());

@@ -158,3 +158,32 @@ fn a_further_administrator_needs_consent_unlike_a_further_revocation() {
     assert_eq!(decide(MspPart::Admin(vec![1])), Decision::Ask);
     assert_eq!(decide(revocation_of("01")), Decision::Change);
 }
+
+#[test]
+fn an_endpoint_that_the_channel_may_have_dropped_needs_consent() {
+    let endpoints = SettingKey::new(&["Orderer", "o"], SettingPart::Value("Endpoints".into()));
+    let mut case = Case::unrecorded(|_| {});
+    case.input.channels.genesis.clear();
+    let running = case.comparison().running.get_mut(&endpoints).unwrap();
+    running.content = SettingContent::Addresses(BTreeSet::new());
+    running.digest = "fewer".into();
+    assert_eq!(case.decision(), Decision::Ask);
+
+    case.comparison().running.remove(&endpoints);
+    assert_eq!(case.decision(), Decision::Ask, "without the whole value");
+}
+
+#[test]
+fn digests_give_no_consent_to_restore_the_first_key_of_a_consenter() {
+    let mut case = Case::unrecorded(|_| {}).with_digests(Digests::default());
+    let comparison = case.comparison();
+    let tls_key = comparison.membership.consenter_keys[0].clone();
+    let consenter = SettingKey::new(&["Orderer"], SettingPart::Consenter(tls_key.clone()));
+    comparison.new_tls_keys.insert(tls_key);
+    let running = comparison.running.get_mut(&consenter).unwrap();
+    running.digest = "replaced".into();
+    if let SettingContent::Consenter(entry) = &mut running.content {
+        entry.certificates[0].push(1);
+    }
+    assert_eq!(case.decision(), Decision::Ask);
+}
