@@ -171,7 +171,14 @@ impl<'a> Planner<'a> {
             .unwrap_or_default();
         if !self.scope.is_agent() && self.has_synced_peer(view) {
             if let Some(record) = view.stored_record {
-                removed.extend(record.versions.keys().cloned());
+                // A chaincode that kept its foreign approvals was listed, but never deployed.
+                let was_deployed = |name: &&String| {
+                    record
+                        .approvals
+                        .get(*name)
+                        .is_none_or(|by_org| by_org.values().any(|own| own.is_adopted))
+                };
+                removed.extend(record.versions.keys().filter(was_deployed).cloned());
             }
             for digests in &view.digests {
                 removed.extend(digests.deployed_chaincodes().map(str::to_owned));

@@ -104,8 +104,8 @@ impl Diagnosis<'_> {
                 channel.name
             );
             let help = advice!(
-                "to run this chaincode, add it to network.yaml, and run {}; if you have removed it \
-                 from that file, the same command confirms the removal",
+                "to run this chaincode, add it to network.yaml, and run {}; if fabkube has \
+                 deployed it and you have removed it, the same command confirms the removal",
                 command::apply()
             );
             self.report(name, Cause::UnlistedChaincode.finding(message, help));

@@ -178,3 +178,16 @@ fn old_blocks_of_a_shared_channel_settle_no_record() {
     assert!(has_update(case.plan()));
     assert!(case.observed.inventory.records["one"].is_provisional);
 }
+
+#[test]
+fn a_chaincode_that_fabkube_never_approved_does_not_count_as_removed() {
+    let mut case = Case::running();
+    case.input.desired.channels[0].chaincodes.clear();
+    let record = case.observed.inventory.records.get_mut("one").unwrap();
+    for own in record.approvals.get_mut("cc").unwrap().values_mut() {
+        own.is_adopted = false;
+    }
+    case.plan();
+    let record = &case.observed.inventory.records["one"];
+    assert!(record.removed_chaincodes.is_empty());
+}
