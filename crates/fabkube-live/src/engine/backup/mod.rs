@@ -9,7 +9,6 @@
 mod catalog;
 mod claim;
 mod create;
-mod format_2;
 mod missing;
 mod parts;
 mod pool;

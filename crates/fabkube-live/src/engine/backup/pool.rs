@@ -189,7 +189,7 @@ impl BackupStore {
                 continue;
             };
             let may_use_pool = index_file.pool == Some(pool) || index_file.names_as_recipient(key);
-            if may_use_pool {
+            if may_use_pool && !index_file.has_tar_format() {
                 index_file.authenticate(&name, Some(key))?;
                 unused_files
                     .parts

@@ -334,7 +334,7 @@ impl<'a> VolumeRun<'a> {
         &self,
         pod: &Key,
         index: &BackupIndex,
-        archive: &Archive<'_>,
+        archive: &Archive,
     ) -> Result<(), Error> {
         let arguments = ["/volume", &archive.size().to_string()];
         let script = helper_script(pod, UNPACK_SCRIPT, &arguments);

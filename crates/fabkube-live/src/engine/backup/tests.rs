@@ -4,14 +4,11 @@ use super::pool::{Pool, part_path};
 use super::*;
 use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, KeyedHash};
 use crate::reconcile::backup::{SavedVolume, VolumeContent};
-use base64::prelude::{BASE64_STANDARD, Engine};
 use fabkube_generate::crypto::BackupKey;
 use fabkube_model::fs::testing::{self, plain_path};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use futures_util::TryStreamExt;
 use serde_json::json;
-use sha2::{Digest, Sha256};
 use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
@@ -69,7 +66,7 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
     }
     let list = vec![pool.add(lines.into()).await.unwrap()];
     pool.mark_needed(list.iter());
-    VolumeContent::Files { size: 0, list }
+    VolumeContent { size: 0, list }
 }
 
 async fn save(store: &BackupStore, name: &str, texts: &[&str]) -> Result<BackupIndex, Error> {
@@ -308,33 +305,27 @@ async fn retention_counts_only_complete_backups_with_the_prefix() {
 }
 
 #[tokio::test]
-async fn a_backup_of_format_2_can_be_read() {
+async fn a_backup_of_format_2_is_refused_but_kept_and_hinders_nothing() {
     let fixture = Fixture::new();
-    let (store, key) = (&fixture.store, fixture.key());
-    let file = key.encrypt(&gzip("archive"), Vec::new()).unwrap();
-    let part = json!({"size": 7, "sha256": hex::encode(Sha256::digest(&file))});
-    store.put("old/peer/000000.gz.age", file).await.unwrap();
-    let mut index = serde_json::to_value(BackupIndex::default()).unwrap();
-    index["volumes"] = json!([{"owner": "a", "name": "data", "folder": "peer", "parts": [part]}]);
-    let index = key.encrypt(index.to_string().as_bytes(), Vec::new());
-    let index = BASE64_STANDARD.encode(index.unwrap());
-    let checksum = key.tag(json!([2, "old", index]).to_string().as_bytes());
+    let store = &fixture.store;
     let file = json!({
-        "format": 2, "key": key.recipient(), "name": "old", "checksum": checksum, "index": index,
+        "format": 2, "key": fixture.key().recipient(), "name": "daily-0", "checksum": "", "index": "",
     });
-    testing::write(&fixture.index("old"), file.to_string().as_bytes()).unwrap();
+    store
+        .put("daily-0/index.json", file.to_string().into())
+        .await
+        .unwrap();
+    assert!(
+        fixture
+            .verify("daily-0")
+            .await
+            .unwrap_err()
+            .ends_with("d78a0ea9")
+    );
 
+    fixture.save("daily-1", &["old"]).await;
+    fixture.save("daily-2", &["new"]).await;
+    assert_eq!(store.prune("daily-", 1).await.unwrap(), ["daily-1"]);
     store.free_unused_parts("fabric").await.unwrap();
-    assert_eq!(fixture.verify("old").await, Ok(()));
-    let index = store.open_index("old").await.unwrap();
-    let archives = store.archives(&index, &index.volumes[0].content).await;
-    let bytes = archives.unwrap()[0].read(store, &index).try_concat().await;
-    assert_eq!(bytes.unwrap(), b"archive");
-
-    for (number, defect) in [(1, "does not belong to it"), (0, "has a wrong checksum")] {
-        let path = format!("old/peer/00000{number}.gz.age");
-        store.put(&path, "other".into()).await.unwrap();
-        assert!(fixture.verify("old").await.unwrap_err().ends_with(defect));
-        store.delete_files(&[path]).await.unwrap();
-    }
+    assert!(!fixture.part("old").exists());
 }

@@ -3,7 +3,7 @@
 
 use super::parts::CONCURRENT_PARTS;
 use super::{BackupStore, Error};
-use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, TarArchive, VolumeContent};
+use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, VolumeContent};
 use futures_util::stream::LocalBoxStream;
 use futures_util::{FutureExt, StreamExt, future, stream};
 use std::iter::once;
@@ -25,38 +25,32 @@ const TAR_BLOCK_BYTES: usize = 512;
 /// The two empty blocks at the end of a tar archive.
 const END_OF_ARCHIVE: [u8; 2 * TAR_BLOCK_BYTES] = [0; 2 * TAR_BLOCK_BYTES];
 
-/// A tar archive with a part of a saved volume.
-pub(super) enum Archive<'a> {
-    /// An archive that is built from these entries while it is sent.
-    Entries(Vec<Entry>),
-    /// The only archive of a volume in a backup of format 2.
-    Stored(&'a TarArchive),
+/// A tar archive with some entries of a saved volume. It is built while it is sent.
+pub(super) struct Archive {
+    entries: Vec<Entry>,
 }
 
 impl BackupStore {
     /// The archives that together have a saved volume, in the order in which to unpack them.
-    pub(super) async fn archives<'a>(
+    pub(super) async fn archives(
         &self,
         index: &BackupIndex,
-        content: &'a VolumeContent,
-    ) -> Result<Vec<Archive<'a>>, Error> {
-        let list = match content {
-            VolumeContent::Files { list, .. } => list,
-            VolumeContent::Tar(archive) => return Ok(vec![Archive::Stored(archive)]),
-        };
-
+        content: &VolumeContent,
+    ) -> Result<Vec<Archive>, Error> {
         let mut archives = Vec::new();
         let mut archive_size = 0;
-        for entry in self.read_file_list(index, list).await? {
+        for entry in self.read_file_list(index, &content.list).await? {
             let has_room = archive_size + entry.size <= MAX_ARCHIVE_BYTES;
             match archives.last_mut() {
-                Some(Archive::Entries(entries)) if has_room => {
+                Some(Archive { entries }) if has_room => {
                     archive_size += entry.size;
                     entries.push(entry);
                 }
                 _ => {
                     archive_size = entry.size;
-                    archives.push(Archive::Entries(vec![entry]));
+                    archives.push(Archive {
+                        entries: vec![entry],
+                    });
                 }
             }
         }
@@ -64,18 +58,13 @@ impl BackupStore {
     }
 }
 
-impl Archive<'_> {
+impl Archive {
     /// The size of the archive in bytes.
     pub(super) fn size(&self) -> u64 {
-        match self {
-            Self::Entries(entries) => {
-                let entry_size = |entry: &Entry| {
-                    (tar_headers(entry).len() + padding(entry.size).len()) as u64 + entry.size
-                };
-                entries.iter().map(entry_size).sum::<u64>() + END_OF_ARCHIVE.len() as u64
-            }
-            Self::Stored(archive) => archive.size(),
-        }
+        let entry_size = |entry: &Entry| {
+            (tar_headers(entry).len() + padding(entry.size).len()) as u64 + entry.size
+        };
+        self.entries.iter().map(entry_size).sum::<u64>() + END_OF_ARCHIVE.len() as u64
     }
 
     /// The bytes of the archive, in pieces. Each part is checked again when it is read.
@@ -84,13 +73,8 @@ impl Archive<'_> {
         store: &'a BackupStore,
         index: &'a BackupIndex,
     ) -> LocalBoxStream<'a, Result<Vec<u8>, Error>> {
-        let entries = match self {
-            Self::Entries(entries) => entries,
-            Self::Stored(archive) => return store.read_archive(index, archive).boxed_local(),
-        };
-
         let ready_piece = |bytes: Vec<u8>| future::ok(bytes).boxed_local();
-        let pieces = entries.iter().flat_map(move |entry| {
+        let pieces = self.entries.iter().flat_map(move |entry| {
             let contents = entry
                 .parts()
                 .iter()

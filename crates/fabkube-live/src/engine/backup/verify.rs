@@ -3,7 +3,7 @@
 use super::parts::CONCURRENT_PARTS;
 use super::pool::{StoredPart, part_path, pool_folder};
 use super::{BackupStore, Error, ProgressRef};
-use crate::reconcile::backup::{BackupIndex, Entry, KeyedHash, VolumeContent};
+use crate::reconcile::backup::{BackupIndex, Entry, KeyedHash};
 use fabkube_model::diag::Problem;
 use fabkube_model::words::count;
 use fabkube_model::{advice, command};
@@ -11,13 +11,13 @@ use futures_util::{StreamExt, stream};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The defect of a part that the store does not have, for [`damaged_backup_problem`].
-pub(super) const MISSING_PART: &str = "is missing";
+const MISSING_PART: &str = "is missing";
 
 /// The defect of a part that was changed or replaced, for [`damaged_backup_problem`].
-pub(super) const WRONG_CHECKSUM: &str = "has a wrong checksum";
+const WRONG_CHECKSUM: &str = "has a wrong checksum";
 
 /// The refusal of a backup in which the file at `path` is missing or damaged, as `defect` says.
-pub(super) fn damaged_backup_problem(index: &BackupIndex, path: &str, defect: &str) -> Problem {
+fn damaged_backup_problem(index: &BackupIndex, path: &str, defect: &str) -> Problem {
     BackupIndex::unusable_problem(&index.name, &format!("is damaged: `{path}` {defect}"))
 }
 
@@ -73,19 +73,14 @@ impl BackupStore {
         let part_sizes = self.verify_parts(index, progress).await?;
 
         for volume in &index.volumes {
-            match &volume.content {
-                VolumeContent::Files { list, .. } => {
-                    for entry in self.read_file_list(index, list).await? {
-                        let sizes_match = entry.parts().iter().enumerate().all(|(number, id)| {
-                            part_sizes.get(id) == Some(&entry.part_size(number))
-                        });
-                        if !sizes_match {
-                            return Err(invalid_file_list_error(index));
-                        }
-                    }
-                }
-                VolumeContent::Tar(archive) => {
-                    self.verify_archive(index, archive, progress).await?;
+            for entry in self.read_file_list(index, &volume.content.list).await? {
+                let sizes_match = entry
+                    .parts()
+                    .iter()
+                    .enumerate()
+                    .all(|(number, id)| part_sizes.get(id) == Some(&entry.part_size(number)));
+                if !sizes_match {
+                    return Err(invalid_file_list_error(index));
                 }
             }
         }

@@ -149,7 +149,7 @@ impl VolumeCopy {
             .entries()
             .map(|entry| entry.size)
             .fold(0, u64::saturating_add);
-        Ok(VolumeContent::Files {
+        Ok(VolumeContent {
             size,
             list: list_part_ids,
         })

@@ -12,14 +12,19 @@ use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::io::{self, Read};
 use time::OffsetDateTime;
 
 /// The version of the index format. Raise it for a change that another fabkube would misread.
 const CURRENT_FORMAT: u32 = 3;
 
-/// The format of backups that have a [`TarArchive`] of each volume, and no pool.
+/// The format of backups that have a tar archive of each volume, and no pool. They can only be
+/// listed and deleted.
 const TAR_FORMAT: u32 = 2;
+
+/// The last published commit of fabkube that reads [`TAR_FORMAT`].
+const LAST_TAR_READER: &str = "d78a0ea9";
 
 /// The table of contents of a backup: its network, channels, records and volumes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -56,6 +61,36 @@ pub struct BackupIndex {
     #[serde(default)]
     pub digests: Vec<SavedDigests>,
     pub volumes: Vec<SavedVolume>,
+    /// The reasons why the backup is marked. Empty if it is whole.
+    #[serde(default)]
+    pub flaws: Vec<Flaw>,
+}
+
+/// A node for which a backup cannot be relied on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Flaw {
+    /// The name of the node's StatefulSet.
+    pub node: String,
+    pub kind: FlawKind,
+}
+
+/// What went wrong with a node during a backup.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum FlawKind {
+    /// The backup lacks the node's volumes.
+    Skipped,
+    /// The node did not work again after its volumes were saved, so they may be damaged.
+    NotBack,
+}
+
+impl fmt::Display for Flaw {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.kind {
+            FlawKind::Skipped => write!(f, "`{}` was skipped", self.node),
+            FlawKind::NotBack => write!(f, "`{}` did not come back after its copy", self.node),
+        }
+    }
 }
 
 /// The height, consensus type and consenters that a channel had at the saved orderer.
@@ -81,46 +116,13 @@ pub struct SavedVolume {
     pub content: VolumeContent,
 }
 
-/// Where a backup has the files of a volume.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(untagged)]
-pub enum VolumeContent {
-    /// The files are parts in the pool.
-    Files {
-        /// The sum of the files' sizes, in bytes.
-        size: u64,
-        /// The parts of the text that has a line for each [`super::Entry`].
-        list: Vec<KeyedHash>,
-    },
-    /// The files are in an archive of format 2, which fabkube no longer writes.
-    Tar(TarArchive),
-}
-
-impl Default for VolumeContent {
-    fn default() -> Self {
-        Self::Files {
-            size: 0,
-            list: Vec::new(),
-        }
-    }
-}
-
-/// A tar archive of one volume, in parts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TarArchive {
-    /// The folder with the archive's parts, relative to the backup's folder.
-    pub folder: String,
-    pub parts: Vec<TarPart>,
-}
-
-/// One part of a [`TarArchive`]: a gzip file, encrypted with age. The decrypted parts of a volume
-/// together are a gzip file, too.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TarPart {
-    /// The size of the part's content in bytes, before compression.
+/// Where the pool has the files of a volume.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VolumeContent {
+    /// The sum of the files' sizes, in bytes.
     pub size: u64,
-    /// The SHA-256 hash of the stored file, in hex.
-    pub sha256: String,
+    /// The parts of the text that has a line for each [`super::Entry`].
+    pub list: Vec<KeyedHash>,
 }
 
 /// The stored form of a [`BackupIndex`]: encrypted, and authenticated with an HMAC.
@@ -151,13 +153,7 @@ impl IndexFile {
     /// not an index file, or have an unknown format.
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         match serde_json::from_slice::<Self>(bytes) {
-            Ok(file) if file.format == CURRENT_FORMAT => Ok(file),
-            // The HMAC of this format does not cover the fields of the pool.
-            Ok(file) if file.format == TAR_FORMAT => Ok(Self {
-                pool: None,
-                parts: BTreeSet::new(),
-                ..file
-            }),
+            Ok(file) if file.format == CURRENT_FORMAT || file.has_tar_format() => Ok(file),
             Ok(_) => Err(BackupIndex::unusable_problem(
                 name,
                 "is from another version of fabkube",
@@ -166,12 +162,14 @@ impl IndexFile {
         }
     }
 
+    /// Whether the backup has format 2, and so needs no part of any pool.
+    pub(crate) fn has_tar_format(&self) -> bool {
+        self.format == TAR_FORMAT && self.pool.is_none()
+    }
+
     fn authenticated_bytes(&self) -> Vec<u8> {
         let (format, name, index) = (self.format, &self.name, &self.encrypted_index);
-        let json = match format {
-            TAR_FORMAT => serde_json::to_vec(&(format, name, index)),
-            _ => serde_json::to_vec(&(format, name, index, self.pool, &self.parts)),
-        };
+        let json = serde_json::to_vec(&(format, name, index, self.pool, &self.parts));
         // Numbers and strings can always be serialized.
         json.unwrap_or_default()
     }
@@ -182,8 +180,17 @@ impl IndexFile {
     }
 
     /// Checks that a holder of `key` has written this file for the backup `name`. Fails otherwise,
-    /// or if `key` is `None`.
+    /// if `key` is `None`, or if the file has format 2.
     pub fn authenticate(&self, name: &str, key: Option<&BackupKey>) -> Result<(), Problem> {
+        if self.has_tar_format() {
+            let reason = format!(
+                "has format 2; the last commit of fabkube that reads it is {LAST_TAR_READER}"
+            );
+            return Err(BackupIndex::unusable_problem(name, &reason).help(format!(
+                "to use it, build that version in fabkube's repository: `git checkout \
+                 {LAST_TAR_READER} && cargo build --release --locked`"
+            )));
+        }
         let Some(key) = key.filter(|key| self.names_as_recipient(key)) else {
             let problem =
                 BackupIndex::unusable_problem(name, "is not encrypted for the key of this project");
@@ -234,19 +241,7 @@ impl IndexFile {
 impl SavedVolume {
     /// The size of the volume's content in bytes, before compression.
     pub fn size(&self) -> u64 {
-        match &self.content {
-            VolumeContent::Files { size, .. } => *size,
-            VolumeContent::Tar(archive) => archive.size(),
-        }
-    }
-}
-
-impl TarArchive {
-    /// The size of the whole archive in bytes, before compression.
-    pub fn size(&self) -> u64 {
-        self.parts
-            .iter()
-            .fold(0, |sum, part| part.size.saturating_add(sum))
+        self.content.size
     }
 }
 

@@ -14,7 +14,7 @@ mod list;
 mod tests;
 
 pub use digests::SavedDigests;
-pub use index::{BackupIndex, IndexFile, SavedVolume, TarArchive, TarPart, VolumeContent};
+pub use index::{BackupIndex, Flaw, FlawKind, IndexFile, SavedVolume, VolumeContent};
 pub use keyed_hash::KeyedHash;
 pub(crate) use list::PART_SIZE;
 pub use list::{Entry, EntryKind};

@@ -5,6 +5,7 @@ use super::super::unpack::UNPACK_SCRIPT;
 use super::super::volume::VolumeCopy;
 use super::*;
 use crate::reconcile::backup::PART_SIZE;
+use futures_util::TryStreamExt;
 use std::io::Read;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
