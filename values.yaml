@@ -608,7 +608,7 @@ backup:
     secret: ""
   # When a CronJob makes backups, in cron format: `0 3 * * *`. It needs `fabkube.image`, and a store other than `folder`.
   schedule: ""
-  # How many scheduled backups to keep. Older ones are deleted.
+  # How many scheduled backups to keep. Older ones are deleted, unless a volume was replaced, emptied or restored since.
   keep: 7
 
 # Changes to fields that have no setting, as in Kustomize: each has a `target`, and a strategic merge or a JSON patch. They can change pod

@@ -7,11 +7,13 @@ use crate::cli::project_args::ProjectArgs;
 use crate::cli::table::Table;
 use crate::cli::template_args::TemplateArgs;
 use crate::cli::{duration, print, report};
-use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Error};
-use fabkube_live::engine::backup::{self, BackupStore};
+use fabkube_live::deploy::{AppliedBy, BackupAccess, BackupSession, Error, Message, UserInterface};
+use fabkube_live::engine::backup;
 use fabkube_live::reconcile::PlanInput;
+use fabkube_live::reconcile::backup::{BackupIndex, SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
 use fabkube_model::diag::Problem;
 use fabkube_model::words::timestamp;
+use fabkube_model::{advice, command};
 use std::time::Duration;
 
 #[derive(Debug, clap::Subcommand)]
@@ -166,7 +168,7 @@ impl Command {
                 let name = name.clone().unwrap_or_else(timestamp);
                 Box::pin(session.create(&name, terminal)).await?;
             }
-            Self::List(_) => list_backups(&session.input, &session.store).await?,
+            Self::List(_) => list_backups(session, terminal).await?,
             Self::Verify { name, .. } => session.verify(name, terminal).await?,
             Self::Restore(restore) => {
                 let applied_by = if restore.skip_manifests {
@@ -185,39 +187,117 @@ impl Command {
     }
 }
 
-async fn list_backups(input: &PlanInput, store: &BackupStore) -> anyhow::Result<()> {
-    // Only the rows are kept, because each index of a large network has megabytes.
+/// A backup in the list. Only this is kept, because each index of a large network has megabytes.
+#[derive(Default)]
+struct Row {
+    name: String,
+    /// When the backup began, in seconds since 1970; `None` if its index is unusable.
+    created: Option<i64>,
+    created_text: String,
+    volume_ids: VolumeIds,
+    /// The backup's series, where 0 is the newest; `None` if `keep` never counts the backup.
+    series: Option<usize>,
+    heights: Vec<String>,
+    content: String,
+}
+
+impl Row {
+    fn new(index: BackupIndex, input: &PlanInput) -> Self {
+        let mut content = match index.check_network(input) {
+            Ok(()) => describe_backup(&index),
+            Err(problem) => describe_problem(&index.name, &problem),
+        };
+        for flaw in &index.flaws {
+            content += &format!("; warning: {flaw}");
+        }
+        Self {
+            created: Some(index.created),
+            created_text: index.formatted_time(),
+            heights: index
+                .channels
+                .iter()
+                .map(|(name, channel)| format!("{name}={}", channel.height))
+                .collect(),
+            name: index.name,
+            volume_ids: index.volume_ids,
+            series: None,
+            content,
+        }
+    }
+
+    fn is_scheduled(&self) -> bool {
+        self.name.starts_with(SCHEDULED_PREFIX)
+    }
+}
+
+fn describe_problem(name: &str, problem: &Problem) -> String {
+    problem
+        .message
+        .replace(&format!("the backup `{name}` "), "")
+}
+
+async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyhow::Result<()> {
     let mut rows = Vec::new();
-    for name in store.backup_names().await.map_err(Error::from)? {
-        let describe_problem = |problem: &Problem| {
-            let subject = format!("the backup `{name}` ");
-            problem.message.replace(&subject, "")
-        };
-        let (created_at, created_text, description) = match store.open_index(&name).await {
-            Ok(index) => {
-                let description = match index.check_network(input) {
-                    Ok(()) => describe_backup(&index),
-                    Err(problem) => describe_problem(&problem),
-                };
-                (Some(index.created), index.formatted_time(), description)
-            }
-            Err(backup::Error::Refused(problem)) => {
-                // The list still shows a backup whose index is unusable, without a time.
-                (None, String::new(), describe_problem(&problem))
-            }
+    for name in session.store.backup_names().await.map_err(Error::from)? {
+        rows.push(match session.store.open_index(&name).await {
+            Ok(index) => Row::new(index, &session.input),
+            Err(backup::Error::Refused(problem)) => Row {
+                content: describe_problem(&name, &problem),
+                name,
+                ..Row::default()
+            },
             Err(error) => return Err(Error::from(error).into()),
-        };
-        rows.push((created_at, [name, created_text, description]));
+        });
     }
     if rows.is_empty() {
         report::line("the store has no backups; `backup` in values.yaml says where it is");
         return Ok(());
     }
 
-    rows.sort();
-    let mut table = Table::new(&["NAME", "CREATED", "CONTENT"]);
-    for (_, row) in &rows {
-        table.add_row(row);
+    rows.sort_by_key(|row| row.created);
+    let mut series_finder = SeriesFinder::default();
+    for row in rows.iter_mut().rev() {
+        if row.is_scheduled() && !row.volume_ids.is_empty() {
+            row.series = Some(series_finder.assign(&row.volume_ids));
+        }
     }
-    print(table.text())
+    let has_earlier_series = rows
+        .iter()
+        .any(|row| row.is_scheduled() && row.created.is_some() && row.series != Some(0));
+
+    print(backup_table(rows).text())?;
+    if has_earlier_series {
+        terminal.show(Message::Advice(&advice!(
+            "note: a new series begins when a volume is replaced, emptied or restored; `keep` \
+             counts only the current one, and other backups stay until you run {}",
+            command::on_cluster("backup delete NAME")
+        )));
+    }
+    Ok(())
+}
+
+/// The table of backups, in which the oldest series has the number 1.
+fn backup_table(rows: Vec<Row>) -> Table {
+    let series_count = rows
+        .iter()
+        .filter_map(|row| row.series)
+        .max()
+        .map_or(0, |oldest| oldest + 1);
+    let mut table = Table::new(&["NAME", "CREATED", "SERIES", "HEIGHTS", "CONTENT"]);
+    for row in rows {
+        let series = row
+            .series
+            .map_or("-".to_owned(), |age| (series_count - age).to_string());
+        table.add_row(&[
+            row.name,
+            row.created_text,
+            series,
+            row.heights.join(","),
+            row.content,
+        ]);
+    }
+    if series_count == 0 {
+        table.remove_column("SERIES");
+    }
+    table
 }

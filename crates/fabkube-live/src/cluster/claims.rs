@@ -65,6 +65,20 @@ impl Cluster {
         self.send::<IgnoredAny>(request).await.map(drop)
     }
 
+    /// The UID of each volume claim in a namespace, by the claim's name.
+    pub(crate) async fn claim_uids(
+        &self,
+        namespace: &str,
+    ) -> Result<BTreeMap<String, String>, Error> {
+        let path = resource_api("v1", "PersistentVolumeClaim", namespace).url_path;
+        Ok(self
+            .list::<objects::PersistentVolumeClaim>(path, &ListParams::default())
+            .await?
+            .into_iter()
+            .map(|claim| (claim.metadata.name, claim.metadata.uid))
+            .collect())
+    }
+
     /// All volume claims in a namespace. For those that are smaller than in `volumes`, a dry run
     /// finds out whether the cluster would refuse to enlarge them.
     pub async fn claims(

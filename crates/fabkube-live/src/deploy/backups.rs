@@ -6,15 +6,16 @@ use crate::cluster::{self, Cluster};
 use crate::engine::Live;
 use crate::engine::LoadedAgent;
 use crate::engine::backup::{self, BackupStore, VolumeRun, pool_folder};
-use crate::reconcile::backup::{BackupIndex, IndexFile, KeyedHash};
+use crate::reconcile::backup::{BackupIndex, IndexFile, KeyedHash, SCHEDULED_PREFIX};
 use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Key, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Network, backup as settings};
-use fabkube_model::words::timestamp;
+use fabkube_model::words::{first_few, timestamp};
 use fabkube_model::{advice, command};
+use rand_core::{OsRng, RngCore};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
@@ -161,6 +162,9 @@ impl BackupSession {
         let index = self.store.open_index(name).await?;
         self.store.verify(&index, &user.copy_progress()).await?;
         user.show(Message::BackupIntact(&index));
+        for flaw in &index.flaws {
+            user.note(&format!("warning: the backup is marked, because {flaw}"));
+        }
 
         let adjustments = index.restore_adjustments(&self.input, &retired_keys)?;
         if adjustments.accepts_old_keys {
@@ -196,6 +200,9 @@ impl BackupSession {
                 .into());
         }
 
+        if may_be_under_way {
+            user.note("note: if another cluster is still writing this backup, deleting it can make it fail");
+        }
         user.confirm(Question::DataLoss(&format!("delete the backup `{name}`")))
             .await?;
         let deletion = Box::pin(self.store.delete_backup(name));
@@ -262,7 +269,8 @@ impl BackupSession {
     async fn free_parts_under_lease(&self, user: &impl UserInterface) -> Result<(), backup::Error> {
         let namespaces = self.input.scope().managed_namespaces();
         let on_wait = |holder: &str| user.show(Message::WaitingForLease(holder));
-        let free_parts = Box::pin(self.store.free_unused_parts(&self.input.desired.name));
+        let origin = self.store.origin(self.live()?).await?;
+        let free_parts = Box::pin(self.store.free_unused_parts(&origin));
         self.live()?
             .cluster
             .with_leases(&namespaces, user.timeout(), on_wait, free_parts)
@@ -332,7 +340,7 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
 }
 
 /// Does the work of the backup CronJob: saves a backup with the keys in `secret`, and deletes the
-/// scheduled backups for that key except the newest `keep_count`.
+/// scheduled backups of its series except the newest `keep_count`.
 pub async fn run_scheduled_backup(
     loaded: &LoadedAgent,
     secret: &Key,
@@ -353,23 +361,24 @@ pub async fn run_scheduled_backup(
     check_backup_key(live, &store).await?;
 
     // Networks can share a store, and even a name.
-    let prefix = format!("scheduled-{:.6}-", digest(&recipient));
-    let name = format!("{prefix}{}", timestamp());
+    let prefix = format!("{SCHEDULED_PREFIX}{:.6}-", digest(&recipient));
+    // The CronJob of a drill in another cluster can start in the same second.
+    let name = format!("{prefix}{}-{:04x}", timestamp(), OsRng.next_u32() & 0xffff);
     match create_backup(live, input, &store, &name, user).await {
         Ok(()) => prune_backups(live, &store, &prefix, keep_count, user).await,
         // The store may be full of what failed runs have left. After any other failure, the next
         // run is better off reusing that.
         Err(error @ Error::Backup(backup::Error::Store(_))) => {
-            let _ = prune_backups(live, &store, &prefix, keep_count, user).await;
+            // Only a new backup shows which series is current, so all complete ones stay.
+            let _ = prune_backups(live, &store, &prefix, usize::MAX, user).await;
             Err(error)
         }
         Err(error) => Err(error),
     }
 }
 
-/// Deletes the backups whose names begin with `prefix`, except the newest `keep_count` complete
-/// ones, and frees their parts, while it holds the Leases. Backups with an index that it cannot
-/// authenticate stay.
+/// Deletes the expired backups whose names begin with `prefix`, and frees their parts, while it
+/// holds the Leases. Tells the user which backups `keep` does not count.
 async fn prune_backups(
     live: &Live,
     store: &BackupStore,
@@ -379,22 +388,31 @@ async fn prune_backups(
 ) -> Result<(), Error> {
     let namespaces = live.scope().managed_namespaces();
     let prune_and_free = async {
-        let deleted_names = store.prune(prefix, keep_count).await?;
-        if !deleted_names.is_empty() {
+        let origin = store.origin(live).await?;
+        let pruned = store.prune(prefix, keep_count, &origin).await?;
+        if !pruned.deleted.is_empty() {
             VolumeRun::new(live, store, user.timeout(), &user.copy_progress())
                 .free_parts()
                 .await;
         }
-        Ok::<_, backup::Error>(deleted_names)
+        Ok::<_, backup::Error>(pruned)
     };
 
     let ignore_wait = |_holder: &str| {};
-    let deleted_names = live
+    let pruned = live
         .cluster
         .with_leases(&namespaces, user.timeout(), ignore_wait, prune_and_free)
         .await??;
-    for name in deleted_names {
+    for name in pruned.deleted {
         user.note(&format!("deleted `{name}`"));
+    }
+    if !pruned.uncounted.is_empty() {
+        user.show(Message::Advice(&advice!(
+            "note: `keep` counts only the current series of backups; the others ({}) stay until you \
+             run {}",
+            first_few(3, pruned.uncounted.iter()),
+            command::on_cluster("backup delete NAME")
+        )));
     }
     Ok(())
 }

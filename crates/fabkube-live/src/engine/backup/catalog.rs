@@ -61,41 +61,4 @@ impl BackupStore {
         self.delete_files(&[format!("{name}/{INDEX_FILE}")]).await?;
         self.delete_folder(name).await
     }
-
-    /// Deletes the backups whose names begin with `prefix`, except the last `keep_count` complete
-    /// ones in the order of their names, and any whose index exists but cannot be authenticated.
-    /// Returns the deleted names. The caller must hold the Lease, because a running backup is
-    /// incomplete too.
-    pub(crate) async fn prune(
-        &self,
-        prefix: &str,
-        keep_count: usize,
-    ) -> Result<Vec<String>, Error> {
-        let mut names = self.backup_names().await?;
-        names.retain(|name| name.starts_with(prefix));
-
-        let mut complete_count = 0;
-        let mut deleted_names = Vec::new();
-        let newest_first = names.into_iter().rev();
-        for name in newest_first {
-            let should_delete = match self.find_index(&name).await {
-                Ok(Some(index_file))
-                    if index_file.authenticate(&name, self.key.as_ref()).is_ok() =>
-                {
-                    complete_count += 1;
-                    complete_count > keep_count
-                }
-                // Another version of fabkube may be able to read it.
-                Ok(Some(_)) | Err(Error::Refused(_)) => false,
-                // A backup without an index is incomplete.
-                Ok(None) => true,
-                Err(error) => return Err(error),
-            };
-            if should_delete {
-                self.delete_backup(&name).await?;
-                deleted_names.push(name);
-            }
-        }
-        Ok(deleted_names)
-    }
 }

@@ -4,6 +4,7 @@ use super::retries::is_transient_in_pod;
 use super::{Error, helper_script, store_error};
 use crate::cluster::{self, Backoff, Cluster, StatefulSet};
 use fabkube_generate::desired::Key;
+use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
@@ -186,14 +187,18 @@ impl ClaimStore {
         self.script_lines(text, &[]).await
     }
 
-    /// The paths of all files below a folder, which need not exist.
-    pub(super) async fn files(&self, folder: &str) -> Result<Vec<String>, Error> {
-        let text = r#"cd /volume; [ ! -e "./$1" ] || find "./$1" ! -type d; printf end"#;
+    /// The size in bytes of each file below a folder, by path. The folder need not exist.
+    pub(super) async fn files(&self, folder: &str) -> Result<BTreeMap<String, u64>, Error> {
+        let text = r#"cd /volume
+            [ ! -e "./$1" ] || find "./$1" ! -type d -exec stat -c '%s %n' {} +; printf end"#;
         Ok(self
             .script_lines(text, &[folder])
             .await?
             .into_iter()
-            .map(|path| path.replacen("./", "", 1))
+            .filter_map(|line| {
+                let (size, path) = line.split_once(" ./")?;
+                Some((path.to_owned(), size.parse().ok()?))
+            })
             .collect())
     }
 

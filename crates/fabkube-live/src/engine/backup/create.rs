@@ -119,13 +119,7 @@ impl<'a> VolumeRun<'a> {
         let no_baseline = Observed::default();
         let mut observed = self.wait_until_safe_to_stop(&no_baseline).await?;
 
-        // This file shows whether the store accepts any. It also lists the backup as incomplete, so
-        // that the user can delete it with its parts.
-        let probe_path = format!("{name}/network");
-        self.store
-            .put(&probe_path, desired.name.clone().into())
-            .await?;
-        let pool = &Pool::open(self.store, &desired.name).await?;
+        let pool = &self.begin_backup(name).await?;
         for workload in backup::workloads_backed_up_first(scope) {
             observed = self
                 .back_up_volumes(&[workload], pool, &observed, &mut index)
@@ -160,22 +154,6 @@ impl<'a> VolumeRun<'a> {
             index,
             bytes_written,
         })
-    }
-
-    /// Frees the parts that no backup needs, or tells the user why it cannot. The caller must hold
-    /// this run's Leases. Nothing is freed if those leave out a namespace, because the backup of
-    /// another organization may be under way there.
-    pub(crate) async fn free_parts(&self) {
-        let desired = &self.live.desired;
-        let leased_namespaces = self.live.scope().managed_namespaces();
-        let holds_all_leases = desired
-            .workloads
-            .iter()
-            .all(|workload| leased_namespaces.contains(workload.key.namespace.as_str()));
-        if holds_all_leases && let Err(error) = self.store.free_unused_parts(&desired.name).await {
-            self.progress
-                .note(&format!("warning: unused parts stay in the store: {error}"));
-        }
     }
 
     /// Waits until the next pod may stop: all are ready, and have caught up with `before`. Returns

@@ -4,7 +4,7 @@
 //!
 //! A backup goes from `create` through `volume`, which reads with a `shell`, into the `pool` of
 //! `parts`. A `restore` first runs `verify`, and then sends the archives of `unpack`. The `catalog`
-//! has the indexes, and `store` and `claim` keep the files.
+//! has the indexes, `retention` expires backups, and `store` and `claim` keep the files.
 
 mod catalog;
 mod claim;
@@ -14,6 +14,7 @@ mod parts;
 mod pool;
 mod repair;
 mod restore;
+mod retention;
 mod retries;
 mod shell;
 mod store;

@@ -8,6 +8,8 @@ use flate2::read::GzDecoder;
 use flate2::{Compression, GzBuilder};
 use sha2::{Digest, Sha256};
 use std::io::{self, Read, Write};
+use std::iter::successors;
+use std::ops::Range;
 use tokio::task::spawn_blocking;
 
 /// How many parts are processed at once, so that some are compressed while others are sent.
@@ -16,6 +18,12 @@ pub(super) const CONCURRENT_PARTS: usize = 3;
 /// The size limit in bytes for the file of a part. Compression can enlarge a part, and padding and
 /// encryption do.
 pub(super) const MAX_PART_FILE_BYTES: usize = PART_SIZE + PART_SIZE / 8;
+
+// An age file has a header, and a tag for each chunk (https://age-encryption.org/v1). The header has
+// a filler of random length.
+const AGE_HEADER_BYTES: Range<u64> = 184..512;
+const AGE_CHUNK_BYTES: usize = 64 << 10;
+const AGE_TAG_BYTES: usize = 16;
 
 /// An empty buffer with room for one part. Allocate it on the runtime's thread; [`run_in_worker`]
 /// says why.
@@ -51,6 +59,20 @@ fn authenticated_text(id: KeyedHash) -> Vec<u8> {
     format!("proof {id}").into_bytes()
 }
 
+/// The size in bytes to which a compressed part is padded.
+fn padded_size(size: usize) -> usize {
+    size.next_multiple_of((size.next_power_of_two() / 32).max(4096))
+}
+
+/// Whether [`pack`] can return a file of this many bytes. Most truncated files fail this check.
+pub(super) fn is_possible_file_size(file_size: u64) -> bool {
+    successors(Some(padded_size(1)), |size| Some(padded_size(size + 1)))
+        .take_while(|size| *size <= MAX_PART_FILE_BYTES)
+        .map(|size| size + size.div_ceil(AGE_CHUNK_BYTES) * AGE_TAG_BYTES)
+        .filter_map(|payload_size| file_size.checked_sub(payload_size as u64))
+        .any(|header_size| AGE_HEADER_BYTES.contains(&header_size))
+}
+
 /// Compresses, pads and encrypts the part `id`, and returns its file.
 pub(super) async fn pack(
     content: Vec<u8>,
@@ -65,8 +87,7 @@ pub(super) async fn pack(
     let mut compressed = result.map_err(internal_error)?;
 
     // The exact size would identify a file that the store knows. gzip ignores trailing zeros.
-    let padding_unit = (compressed.len().next_power_of_two() / 32).max(4096);
-    compressed.resize(compressed.len().next_multiple_of(padding_unit), 0);
+    compressed.resize(padded_size(compressed.len()), 0);
 
     let key = key.clone();
     let output = part_buffer();

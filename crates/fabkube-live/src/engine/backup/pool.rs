@@ -1,11 +1,12 @@
 //! The pool in a store: the parts that all backups of one network and key share.
 
 use super::parts::{self, MAX_PART_FILE_BYTES};
+use super::retention::{Author, Origin};
 use super::{BackupStore, Error};
-use crate::reconcile::backup::{BackupIndex, KeyedHash};
+use crate::reconcile::backup::{BackupIndex, KeyedHash, VolumeIds};
 use fabkube_generate::crypto::BackupKey;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How the name of a pool's folder begins. The name of a backup cannot contain `=`.
 pub(super) const POOL_PREFIX: &str = "parts=";
@@ -33,7 +34,8 @@ fn damage_marker_path(pool: KeyedHash, id: KeyedHash) -> String {
 /// The IDs in the names of a pool's files.
 #[derive(Default)]
 struct PoolFiles {
-    parts: BTreeSet<KeyedHash>,
+    /// The size in bytes of each part's file, by the part's ID.
+    parts: BTreeMap<KeyedHash, u64>,
     damage_markers: BTreeSet<KeyedHash>,
 }
 
@@ -42,7 +44,9 @@ struct PoolFiles {
 pub(super) struct Pool<'a> {
     store: &'a BackupStore,
     key: &'a BackupKey,
-    name: KeyedHash,
+    origin: Origin,
+    /// The volumes whose copies are finished.
+    volume_ids: RefCell<VolumeIds>,
     files: RefCell<PoolFiles>,
     /// The parts that the backup needs.
     needed_parts: RefCell<BTreeSet<KeyedHash>>,
@@ -51,15 +55,20 @@ pub(super) struct Pool<'a> {
 }
 
 impl<'a> Pool<'a> {
-    /// Lists the pool of a network. It includes the parts that failed backups have left.
-    pub(super) async fn open(store: &'a BackupStore, network: &str) -> Result<Self, Error> {
-        let key = store.required_key()?;
-        let name = KeyedHash::for_pool(key, network);
+    /// Lists the pool of a network. It includes the parts that failed backups have left, but not
+    /// those whose size shows them to be damaged.
+    pub(super) async fn open(store: &'a BackupStore, origin: Origin) -> Result<Self, Error> {
+        let mut files = store.pool_files(origin.pool).await?;
+        let resized_parts = store.resized_parts(origin.pool, &files).await?;
+        files
+            .parts
+            .retain(|id, size| parts::is_possible_file_size(*size) && !resized_parts.contains(id));
         Ok(Self {
             store,
-            key,
-            name,
-            files: store.pool_files(name).await?.into(),
+            key: store.required_key()?,
+            origin,
+            volume_ids: RefCell::default(),
+            files: files.into(),
             needed_parts: RefCell::default(),
             bytes_written: Cell::default(),
         })
@@ -74,7 +83,7 @@ impl<'a> Pool<'a> {
     pub(super) fn has_parts(&self, ids: &[KeyedHash]) -> bool {
         let files = self.files.borrow();
         ids.iter()
-            .all(|id| files.parts.contains(id) && !files.damage_markers.contains(id))
+            .all(|id| files.parts.contains_key(id) && !files.damage_markers.contains(id))
     }
 
     /// How many bytes [`Self::add`] has written to the store.
@@ -94,15 +103,17 @@ impl<'a> Pool<'a> {
 
         let file = parts::pack(content, id, self.key).await?;
         let size = file.len() as u64;
-        self.store.put(&part_path(self.name, id), file).await?;
+        self.store
+            .put(&part_path(self.origin.pool, id), file)
+            .await?;
         self.bytes_written.set(self.bytes_written() + size);
-        self.files.borrow_mut().parts.insert(id);
+        self.files.borrow_mut().parts.insert(id, size);
         let was_damaged = self.files.borrow_mut().damage_markers.remove(&id);
         if was_damaged {
             // If the marker stays, the next backup only writes the part once more.
             let _ = self
                 .store
-                .delete_files(&[damage_marker_path(self.name, id)])
+                .delete_files(&[damage_marker_path(self.origin.pool, id)])
                 .await;
         }
         Ok(id)
@@ -113,16 +124,40 @@ impl<'a> Pool<'a> {
         self.needed_parts.borrow_mut().extend(ids);
     }
 
-    /// Completes the backup: adds the parts that it needs to `index`, and writes that. Fails if one
-    /// of them has vanished meanwhile, such as by a store's rule for expiry.
+    /// Notes that the backup has the volume of this claim, which has this token.
+    pub(super) fn note_volume(&self, claim: &str, token: &str) {
+        let claim = KeyedHash::for_claim(self.key, claim);
+        let claim_uid = self.origin.claims.get(&claim).map_or("", String::as_str);
+        let id = KeyedHash::for_volume(self.key, claim_uid, token);
+        self.volume_ids.borrow_mut().insert(claim, id);
+    }
+
+    /// Completes the backup: adds its parts and the IDs of its volumes to `index`, and writes that.
+    /// Fails if a part has vanished or was cut off meanwhile, such as by a store's rule for expiry.
     pub(super) async fn commit(&self, index: &mut BackupIndex) -> Result<(), Error> {
-        index.pool = self.name;
-        index.parts = self.needed_parts.take();
-        let stored_parts = self.store.stored_parts(self.name).await?;
-        if let Some(id) = index.parts.difference(&stored_parts).next() {
+        index.pool = self.origin.pool;
+        index.parts.clone_from(&self.needed_parts.borrow());
+        index.volume_ids.clone_from(&self.volume_ids.borrow());
+        index.file_sizes = index
+            .parts
+            .iter()
+            .map(|id| {
+                self.files
+                    .borrow()
+                    .parts
+                    .get(id)
+                    .copied()
+                    .unwrap_or_default()
+            })
+            .collect();
+
+        // The exact sizes may differ, because another cluster can have written the same parts.
+        let mut stored_parts = self.store.pool_files(index.pool).await?.parts;
+        stored_parts.retain(|_, size| parts::is_possible_file_size(*size));
+        if let Some(id) = index.parts.iter().find(|id| !stored_parts.contains_key(id)) {
             return Err(Error::Failed(format!(
-                "somebody else has deleted `{}` from the store during the backup",
-                part_path(self.name, *id)
+                "somebody else has deleted or damaged `{}` in the store during the backup",
+                part_path(index.pool, *id)
             )));
         }
         self.store.put_index(index).await
@@ -140,21 +175,53 @@ pub(super) enum StoredPart {
 impl BackupStore {
     async fn pool_files(&self, pool: KeyedHash) -> Result<PoolFiles, Error> {
         let mut files = PoolFiles::default();
-        for path in self.list_files(&pool_folder(pool)).await? {
+        for (path, size) in self.list_files(&pool_folder(pool)).await? {
             let (_folder, name) = path.split_once('/').unwrap_or_default();
             let (id, extension) = name.split_once('.').unwrap_or_default();
             match (id.parse(), extension) {
-                (Ok(id), PART_EXTENSION) => files.parts.insert(id),
-                (Ok(id), MARKER_EXTENSION) => files.damage_markers.insert(id),
-                _ => continue,
-            };
+                (Ok(id), PART_EXTENSION) => {
+                    files.parts.insert(id, size);
+                }
+                (Ok(id), MARKER_EXTENSION) => {
+                    files.damage_markers.insert(id);
+                }
+                _ => {}
+            }
         }
         Ok(files)
     }
 
+    /// The parts whose files have none of the sizes that backups have recorded for them. A part can
+    /// have several, because it gets another size when it is written again.
+    async fn resized_parts(
+        &self,
+        pool: KeyedHash,
+        files: &PoolFiles,
+    ) -> Result<BTreeSet<KeyedHash>, Error> {
+        let mut confirmed = BTreeSet::new();
+        let mut contradicted = BTreeSet::new();
+        for name in self.backup_names().await? {
+            // An unreadable old backup must not prevent a new one.
+            if let Ok(Some(index_file)) = self.find_index(&name).await
+                && index_file.pool == Some(pool)
+                && index_file.authenticate(&name, self.key.as_ref()).is_ok()
+                && let Some(summary) = &index_file.summary
+            {
+                for (id, size) in index_file.parts.iter().zip(&summary.file_sizes) {
+                    if files.parts.get(id) == Some(size) {
+                        confirmed.insert(*id);
+                    } else {
+                        contradicted.insert(*id);
+                    }
+                }
+            }
+        }
+        Ok(&contradicted - &confirmed)
+    }
+
     /// The IDs of all parts that a pool lists, whether they are intact or not.
     pub(super) async fn stored_parts(&self, pool: KeyedHash) -> Result<BTreeSet<KeyedHash>, Error> {
-        Ok(self.pool_files(pool).await?.parts)
+        Ok(self.pool_files(pool).await?.parts.into_keys().collect())
     }
 
     /// Reads and checks a part of a pool.
@@ -179,13 +246,18 @@ impl BackupStore {
 
     /// Deletes the parts of a network's pool that no backup needs. The caller must hold all Leases
     /// of the network. Fails without deleting anything if an index may belong to this pool, but
-    /// cannot be authenticated.
-    pub(crate) async fn free_unused_parts(&self, network: &str) -> Result<(), Error> {
+    /// cannot be authenticated, or if another cluster may be writing a backup.
+    pub(crate) async fn free_unused_parts(&self, here: &Origin) -> Result<(), Error> {
         let key = self.required_key()?;
-        let pool = KeyedHash::for_pool(key, network);
+        let pool = here.pool;
         let mut unused_files = self.pool_files(pool).await?;
         for name in self.backup_names().await? {
             let Some(index_file) = self.find_index(&name).await? else {
+                if self.author(&name, here).await? == Author::OtherCluster {
+                    return Err(Error::Failed(format!(
+                        "another cluster may still be writing `{name}`; if not, delete that backup"
+                    )));
+                }
                 continue;
             };
             let may_use_pool = index_file.pool == Some(pool) || index_file.names_as_recipient(key);
@@ -193,7 +265,7 @@ impl BackupStore {
                 index_file.authenticate(&name, Some(key))?;
                 unused_files
                     .parts
-                    .retain(|id| !index_file.parts.contains(id));
+                    .retain(|id, _| !index_file.parts.contains(id));
                 unused_files
                     .damage_markers
                     .retain(|id| !index_file.parts.contains(id));
@@ -203,7 +275,7 @@ impl BackupStore {
         // A damaged part must not outlive its marker, so the markers are deleted afterwards.
         let part_paths: Vec<_> = unused_files
             .parts
-            .iter()
+            .keys()
             .map(|id| part_path(pool, *id))
             .collect();
         self.delete_files(&part_paths).await?;

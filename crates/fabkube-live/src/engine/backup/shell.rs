@@ -124,6 +124,13 @@ impl<C: Connection> Shell<C> {
         parse_files(&text).ok_or_else(unexpected_answer)
     }
 
+    /// Creates an empty file. It is not an error if the volume refuses that, as a full one can.
+    pub(super) async fn try_to_create(&mut self, path: &[u8]) -> Result<(), Error> {
+        self.command_output(&[b"try touch ", &shell_quote(path)[..]].concat())
+            .await
+            .map(drop)
+    }
+
     /// Reads the target of a symbolic link.
     pub(super) async fn read_link(&mut self, link: &[u8]) -> Result<Vec<u8>, Error> {
         let mut target = self

@@ -10,7 +10,7 @@ use fabkube_model::fs::{self, UserPath};
 use fabkube_model::network::backup;
 use fabkube_model::{advice, command};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::azure::{AzureConfigKey, MicrosoftAzureBuilder};
 use object_store::local::LocalFileSystem;
 use object_store::path::Path;
@@ -18,7 +18,7 @@ use object_store::prefix::PrefixStore;
 use object_store::{
     ClientOptions, GetResultPayload, ObjectStore, ObjectStoreExt, PutMode, RetryConfig,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::env;
 use std::io::Read;
 use std::time::Duration;
@@ -204,6 +204,8 @@ impl BackupStore {
             .with_config(AmazonS3ConfigKey::S3Endpoint, url.origin)
             .with_bucket_name(url.bucket)
             .with_region(region)
+            // Buckets with Object Lock refuse uploads without a checksum.
+            .with_checksum_algorithm(Checksum::SHA256)
             .with_retry(retry_config())
             .with_client_options(client_options());
         if let Some(credentials) = credentials {
@@ -338,19 +340,17 @@ impl BackupStore {
         }
     }
 
-    /// The paths of all files below a folder, which need not exist.
-    pub(super) async fn list_files(&self, folder: &str) -> Result<BTreeSet<String>, Error> {
+    /// The size in bytes of each file below a folder, by path. The folder need not exist.
+    pub(super) async fn list_files(&self, folder: &str) -> Result<BTreeMap<String, u64>, Error> {
         let folder = &Path::parse(folder).map_err(store_error)?;
         match &self.backend {
             StoreBackend::Objects(store) => store
                 .list(Some(folder))
-                .map_ok(|file| file.location.into())
+                .map_ok(|file| (String::from(file.location), file.size))
                 .try_collect()
                 .await
                 .map_err(store_error),
-            StoreBackend::Claim(claim) => {
-                Ok(BTreeSet::from_iter(claim.files(folder.as_ref()).await?))
-            }
+            StoreBackend::Claim(claim) => claim.files(folder.as_ref()).await,
         }
     }
 
@@ -378,8 +378,8 @@ impl BackupStore {
             return claim.delete(&[name.to_owned()]).await;
         }
         self.delete_temporary_files(name).await?;
-        self.delete_files(&Vec::from_iter(self.list_files(name).await?))
-            .await
+        let paths: Vec<_> = self.list_files(name).await?.into_keys().collect();
+        self.delete_files(&paths).await
     }
 
     /// Deletes the temporary files that killed runs have left in a top-level folder. Their names
@@ -387,7 +387,7 @@ impl BackupStore {
     pub(super) async fn delete_temporary_files(&self, folder: &str) -> Result<(), Error> {
         let is_temporary = |path: &str| path.contains('#');
         if let StoreBackend::Claim(claim) = &self.backend {
-            let mut paths = claim.files(folder).await?;
+            let mut paths: Vec<_> = claim.files(folder).await?.into_keys().collect();
             paths.retain(|path| is_temporary(path));
             return claim.delete(&paths).await;
         }
@@ -402,5 +402,36 @@ impl BackupStore {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::TcpListener;
+
+    #[tokio::test]
+    async fn uploads_to_s3_carry_a_checksum() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/bucket", listener.local_addr().unwrap());
+        let server = std::thread::spawn(move || {
+            let (mut connection, _) = listener.accept().unwrap();
+            let headers: String = BufReader::new(&connection)
+                .lines()
+                .map(Result::unwrap)
+                .take_while(|line| !line.is_empty())
+                .collect();
+            connection
+                .write_all(b"HTTP/1.0 200 OK\r\nETag: 1\r\n\r\n")
+                .unwrap();
+            headers
+        });
+
+        let secret = ["accessKeyId", "secretAccessKey"].map(|key| (key.to_owned(), b"a".to_vec()));
+        let credentials = Some(StoreCredentials(secret.into()));
+        let store = BackupStore::open_s3(&BucketUrl::new(&url), "region", credentials).unwrap();
+        store.put("file", Vec::new()).await.unwrap();
+        assert!(server.join().unwrap().contains("x-amz-checksum-sha256:"));
     }
 }

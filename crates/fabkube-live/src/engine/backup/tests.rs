@@ -1,6 +1,7 @@
 //! Tests of a store with backups. Their volumes are folders, and their scripts run on this machine.
 
 use super::pool::{Pool, part_path};
+use super::retention::Origin;
 use super::*;
 use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, KeyedHash};
 use crate::reconcile::backup::{SavedVolume, VolumeContent};
@@ -14,6 +15,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use tempfile::TempDir;
 
+mod sharing;
 #[cfg(target_os = "linux")]
 mod volumes;
 
@@ -69,8 +71,28 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
     VolumeContent { size: 0, list }
 }
 
+/// The origin of a run in the cluster whose claim `data` has this UID.
+fn origin(store: &BackupStore, network: &str, claim_uid: &str) -> Origin {
+    let key = store.key.as_ref().unwrap();
+    Origin {
+        pool: KeyedHash::for_pool(key, network),
+        claims: [(KeyedHash::for_claim(key, "data"), claim_uid.to_owned())].into(),
+    }
+}
+
+fn production(store: &BackupStore) -> Origin {
+    origin(store, "fabric", "production")
+}
+
+async fn begin<'a>(store: &'a BackupStore, name: &str, origin: Origin) -> Pool<'a> {
+    store.put_origin(name, &origin).await.unwrap();
+    let pool = Pool::open(store, origin).await.unwrap();
+    pool.note_volume("data", "token");
+    pool
+}
+
 async fn save(store: &BackupStore, name: &str, texts: &[&str]) -> Result<BackupIndex, Error> {
-    let pool = Pool::open(store, "fabric").await?;
+    let pool = begin(store, name, production(store)).await;
     commit(&pool, name, add_volume(&pool, texts).await).await
 }
 
@@ -87,6 +109,22 @@ impl Fixture {
 
     async fn save(&self, name: &str, texts: &[&str]) {
         save(&self.store, name, texts).await.unwrap();
+    }
+
+    async fn pool(&self) -> Pool<'_> {
+        Pool::open(&self.store, production(&self.store))
+            .await
+            .unwrap()
+    }
+
+    /// Applies `keep: 1` in production, and returns the names of the deleted backups.
+    async fn prune(&self) -> Vec<String> {
+        let here = production(&self.store);
+        self.store.prune("daily-", 1, &here).await.unwrap().deleted
+    }
+
+    async fn free(&self) -> Result<(), Error> {
+        self.store.free_unused_parts(&production(&self.store)).await
     }
 
     async fn verify(&self, name: &str) -> Result<(), String> {
@@ -151,7 +189,7 @@ async fn a_wrong_part_is_refused_until_the_next_backup_writes_it_again() {
         assert_eq!(fixture.verify("friday").await, Ok(()));
     }
 
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     add_volume(&pool, &["one", "two"]).await;
     assert_eq!(pool.bytes_written(), 0);
 }
@@ -162,7 +200,8 @@ async fn after_any_damage_the_next_backup_reuses_no_damaged_part() {
     fixture.save("monday", &["old"]).await;
     fixture.save("friday", &["new"]).await;
     for text in ["old", "new"] {
-        testing::write(&fixture.part(text), b"damaged").unwrap();
+        let size = testing::read(&fixture.part(text)).unwrap().len();
+        testing::write(&fixture.part(text), &vec![0; size]).unwrap();
     }
     fixture.verify("monday").await.unwrap_err();
     fixture.save("sunday", &["new"]).await;
@@ -206,13 +245,13 @@ async fn only_unused_parts_of_the_own_network_and_key_are_freed() {
     fixture.save("friday", &["shared"]).await;
     let other_key = store_with_new_key(&fixture.dir);
     save(&other_key, "theirs", &["old"]).await.unwrap();
-    let other_network = Pool::open(store, "other").await.unwrap();
+    let other_network = begin(store, "other", origin(store, "other", "other")).await;
     let under_way = add_volume(&other_network, &["old"]).await;
     let unfinished = fixture.part("old").with_extension("age#1");
     testing::write(&unfinished, b"half").unwrap();
 
     store.delete_backup("monday").await.unwrap();
-    store.free_unused_parts("fabric").await.unwrap();
+    fixture.free().await.unwrap();
     assert!(!fixture.part("old").exists() && !unfinished.exists());
     assert_eq!(fixture.verify("friday").await, Ok(()));
     let theirs = other_key.open_index("theirs").await.unwrap();
@@ -237,13 +276,16 @@ async fn nothing_is_freed_while_an_index_cannot_be_authenticated() {
         with("pool", json!(KeyedHash::default())),
         with("key", json!("age1other")),
         with("format", json!(2)),
-        with("format", json!(4)),
+        with("format", json!(3)),
+        with("format", json!(5)),
+        with("summary", json!(null)),
+        with(
+            "summary",
+            json!({"volumes": {}, "isMarked": true, "fileSizes": []}),
+        ),
     ] {
         testing::write(&path, text.as_bytes()).unwrap();
-        assert!(
-            fixture.store.free_unused_parts("fabric").await.is_err(),
-            "{text}"
-        );
+        assert!(fixture.free().await.is_err(), "{text}");
         assert!(fixture.part("needed").exists());
     }
 }
@@ -251,7 +293,7 @@ async fn nothing_is_freed_while_an_index_cannot_be_authenticated() {
 #[tokio::test]
 async fn a_backup_fails_if_a_part_vanishes_meanwhile() {
     let fixture = Fixture::new();
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let content = add_volume(&pool, &["expired"]).await;
     fs::remove_file(fixture.part("expired")).unwrap();
     commit(&pool, "monday", content).await.unwrap_err();
@@ -293,10 +335,10 @@ async fn retention_counts_only_complete_backups_with_the_prefix() {
         fixture.save(name, &["a"]).await;
     }
     let store = &fixture.store;
-    store.put("daily-3/network", "a".into()).await.unwrap();
+    begin(store, "daily-3", production(store)).await;
     testing::write(&fixture.index("daily-0"), b"damaged").unwrap();
 
-    let deleted = store.prune("daily-", 1).await.unwrap();
+    let deleted = fixture.prune().await;
     assert_eq!(deleted, ["daily-3", "daily-1"]);
     assert_eq!(
         store.backup_names().await.unwrap(),
@@ -325,7 +367,7 @@ async fn a_backup_of_format_2_is_refused_but_kept_and_hinders_nothing() {
 
     fixture.save("daily-1", &["old"]).await;
     fixture.save("daily-2", &["new"]).await;
-    assert_eq!(store.prune("daily-", 1).await.unwrap(), ["daily-1"]);
-    store.free_unused_parts("fabric").await.unwrap();
+    assert_eq!(fixture.prune().await, ["daily-1"]);
+    fixture.free().await.unwrap();
     assert!(!fixture.part("old").exists());
 }

@@ -7,10 +7,17 @@ use super::shell::{Connection, FilePart, ListedEntry, NodeState, Shell};
 use super::{Error, ProgressRef};
 use crate::reconcile::backup::{Entry, EntryKind, KeyedHash, PART_SIZE, VolumeContent};
 use futures_util::{TryStreamExt, stream};
+use rand_core::{OsRng, RngCore};
 use std::collections::BTreeSet;
 
 /// How many parts are requested at once, so that the latency of the API server matters little.
 const PARTS_PER_REQUEST: usize = 32;
+
+/// How the name of the empty file begins that has a volume's token in the rest of its name.
+const TOKEN_FILE_PREFIX: &str = "fabkube-series-";
+
+/// The folder with a peer's blocks. It has the token, because emptying a peer keeps other folders.
+const PEER_BLOCKS_FOLDER: &str = "./ledgersData/chains";
 
 /// What is known of a volume's content. A pass that has failed keeps what it has read.
 pub(super) struct VolumeCopy {
@@ -115,6 +122,35 @@ impl VolumeCopy {
         )
     }
 
+    /// Returns the volume's token, and gives it a random one if it has none. The token's file is
+    /// left out of the backup, so a restore ends the series of backups, as emptying the volume does.
+    async fn take_token(&mut self, shell: &mut Shell<impl Connection>) -> Result<String, Error> {
+        let is_peer = self
+            .entries()
+            .any(|entry| entry.path == PEER_BLOCKS_FOLDER.as_bytes());
+        let folder = if is_peer { PEER_BLOCKS_FOLDER } else { "." };
+        let prefix = format!("{folder}/{TOKEN_FILE_PREFIX}");
+
+        let tokens: Vec<_> = self
+            .entries()
+            .filter_map(|entry| entry.path.strip_prefix(prefix.as_bytes()))
+            .collect();
+        if tokens.is_empty() {
+            // If the file is not created, the next backup begins another series, and expires none.
+            let token = format!("{:016x}", OsRng.next_u64());
+            shell
+                .try_to_create(format!("{prefix}{token}").as_bytes())
+                .await?;
+            return Ok(token);
+        }
+
+        // Files that were copied from another volume can include a second token.
+        let token = String::from_utf8_lossy(&tokens.concat()).into_owned();
+        self.entries
+            .retain(|listed_entry| !listed_entry.entry.path.starts_with(prefix.as_bytes()));
+        Ok(token)
+    }
+
     /// Makes the last pass, for which the node must be stopped, and adds the volume's list to the
     /// pool. Fails if a file cannot be read, or still changes.
     pub(super) async fn finish(
@@ -138,6 +174,9 @@ impl VolumeCopy {
                 *target = shell.read_link(&entry.path).await?;
             }
         }
+
+        let token = self.take_token(shell).await?;
+        pool.note_volume(&self.claim, &token);
 
         let file_list: String = self.entries().map(Entry::to_line).collect();
         let mut list_part_ids = Vec::new();

@@ -2,6 +2,7 @@
 
 use super::KeyedHash;
 use super::digests::SavedDigests;
+use super::series::{Summary, VolumeIds};
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, PlanInput, RunScope};
 use base64::Engine;
@@ -17,7 +18,10 @@ use std::io::{self, Read};
 use time::OffsetDateTime;
 
 /// The version of the index format. Raise it for a change that another fabkube would misread.
-const CURRENT_FORMAT: u32 = 3;
+const CURRENT_FORMAT: u32 = 4;
+
+/// The oldest format that can be restored. It has no [`Summary`].
+const OLDEST_FORMAT: u32 = 3;
 
 /// The format of backups that have a tar archive of each volume, and no pool. They can only be
 /// listed and deleted.
@@ -39,6 +43,12 @@ pub struct BackupIndex {
     /// The IDs of all parts that the backup needs, including those of its lists.
     #[serde(skip)]
     pub parts: BTreeSet<KeyedHash>,
+    /// The size in bytes of each part's file, in the order of `parts`. Empty in format 3.
+    #[serde(skip)]
+    pub file_sizes: Vec<u64>,
+    /// The volumes from which the backup was made, which decide its series. Empty in format 3.
+    #[serde(skip)]
+    pub volume_ids: VolumeIds,
     /// The name of the network that was saved.
     pub network: String,
     /// When the backup began, in seconds since 1970.
@@ -146,6 +156,8 @@ pub struct IndexFile {
     /// free the other parts.
     #[serde(default)]
     pub parts: BTreeSet<KeyedHash>,
+    /// The other facts that the CronJob needs; `None` before format 4.
+    pub(crate) summary: Option<Summary>,
 }
 
 impl IndexFile {
@@ -153,7 +165,8 @@ impl IndexFile {
     /// not an index file, or have an unknown format.
     pub fn parse(name: &str, bytes: &[u8]) -> Result<Self, Problem> {
         match serde_json::from_slice::<Self>(bytes) {
-            Ok(file) if file.format == CURRENT_FORMAT || file.has_tar_format() => Ok(file),
+            Ok(file) if (OLDEST_FORMAT..=CURRENT_FORMAT).contains(&file.format) => Ok(file),
+            Ok(file) if file.has_tar_format() => Ok(file),
             Ok(_) => Err(BackupIndex::unusable_problem(
                 name,
                 "is from another version of fabkube",
@@ -169,7 +182,11 @@ impl IndexFile {
 
     fn authenticated_bytes(&self) -> Vec<u8> {
         let (format, name, index) = (self.format, &self.name, &self.encrypted_index);
-        let json = serde_json::to_vec(&(format, name, index, self.pool, &self.parts));
+        let (pool, parts) = (self.pool, &self.parts);
+        let json = match &self.summary {
+            Some(summary) => serde_json::to_vec(&(format, name, index, pool, parts, summary)),
+            None => serde_json::to_vec(&(format, name, index, pool, parts)),
+        };
         // Numbers and strings can always be serialized.
         json.unwrap_or_default()
     }
@@ -221,10 +238,13 @@ impl IndexFile {
             .decrypt(key)
             .and_then(|json| serde_json::from_slice(&json).ok())
             .ok_or_else(|| BackupIndex::unusable_problem(name, "has a damaged index"))?;
+        let summary = self.summary.clone().unwrap_or_default();
         Ok(BackupIndex {
             name: name.to_owned(),
             pool: self.pool.unwrap_or_default(),
             parts: self.parts.clone(),
+            file_sizes: summary.file_sizes,
+            volume_ids: summary.volumes,
             ..index
         })
     }
@@ -320,6 +340,11 @@ impl BackupIndex {
             encrypted_index: BASE64_STANDARD.encode(encrypted),
             pool: Some(self.pool),
             parts: self.parts.clone(),
+            summary: Some(Summary {
+                volumes: self.volume_ids.clone(),
+                is_marked: !self.flaws.is_empty(),
+                file_sizes: self.file_sizes.clone(),
+            }),
         };
         file.hmac = key.tag(&file.authenticated_bytes());
         Ok(serde_json::to_vec(&file)?)

@@ -1,4 +1,4 @@
-//! The names of parts and pools in a store for backups, as docs/backup-format.md defines them.
+//! The names of parts, pools and volumes in a store, as docs/backup-format.md defines them.
 
 use fabkube_generate::crypto::BackupKey;
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,17 @@ impl KeyedHash {
     /// The name of the pool that has the parts of this network and key.
     pub(crate) fn for_pool(key: &BackupKey, network: &str) -> Self {
         Self::compute(key, &format!("pool {network}"))
+    }
+
+    /// The ID of a volume claim's name.
+    pub(crate) fn for_claim(key: &BackupKey, name: &str) -> Self {
+        Self::compute(key, &format!("claim {name}"))
+    }
+
+    /// The ID of a volume. Its claim's UID changes when it is replaced, even by a clone, and its
+    /// token when it is emptied or restored.
+    pub(crate) fn for_volume(key: &BackupKey, claim_uid: &str, token: &str) -> Self {
+        Self::compute(key, &format!("volume {claim_uid} {token}"))
     }
 
     fn compute(key: &BackupKey, text: &str) -> Self {

@@ -10,6 +10,7 @@ mod fit;
 mod index;
 mod keyed_hash;
 mod list;
+mod series;
 #[cfg(test)]
 mod tests;
 
@@ -18,6 +19,8 @@ pub use index::{BackupIndex, Flaw, FlawKind, IndexFile, SavedVolume, VolumeConte
 pub use keyed_hash::KeyedHash;
 pub(crate) use list::PART_SIZE;
 pub use list::{Entry, EntryKind};
+pub(crate) use series::{Expiry, Verdict};
+pub use series::{SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
 
 use super::Observed;
 use super::observed::{ObservedLedger, PodState, Runnable};

@@ -98,6 +98,7 @@ async fn finish_and_restore(
         tar.stdin.as_ref().unwrap().write_all(&bytes).unwrap();
         assert!(tar.wait().unwrap().success());
     }
+    sh(volume, "rm fabkube-series-*");
     assert_eq!(content(restored.path()), content(volume));
 }
 
@@ -108,11 +109,11 @@ async fn a_restore_gives_the_volume_as_it_was_when_its_node_stopped() {
     sh(
         volume,
         r#"long=$(printf %0120d 0); mkdir -m 770 empty $long; echo long >$long/$long; ln -s ../$long link
-        echo odd >"$(printf "a 'b'\n\$(c)|\\201\\377\\\\")"; chmod 400 a*; : >nothing
+        echo odd >"$(printf "a 'b'\n\$(c)|\\201\\377\\\\")"; chmod 400 a*; : >nothing; : >fabkube-series-1
         for file in appended truncated overwritten replaced deleted; do echo $file >$file; done
         touch -t 200001010000 overwritten replaced"#,
     );
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let mut copy = VolumeCopy::new("data".to_owned());
     let running = &mut shell(volume, LATER).await;
     let first = copy
@@ -135,10 +136,31 @@ async fn a_restore_gives_the_volume_as_it_was_when_its_node_stopped() {
 }
 
 #[tokio::test]
+async fn a_volume_keeps_its_id_until_it_is_emptied_or_replaced() {
+    let (fixture, volume) = (Fixture::new(), tempfile::tempdir().unwrap());
+    let store = &fixture.store;
+    let ids_after = async |name: &str, claim_uid: &str, script: &str| {
+        sh(volume.path(), script);
+        let pool = begin(store, name, origin(store, "fabric", claim_uid)).await;
+        let content = VolumeCopy::new("data".to_owned())
+            .finish(&mut shell(volume.path(), LATER).await, &pool, &())
+            .await
+            .unwrap();
+        commit(&pool, name, content).await.unwrap().volume_ids
+    };
+
+    let empty = "rm -rf ledgersData; mkdir -p ledgersData/chains";
+    let first = ids_after("first", "a", empty).await;
+    assert_eq!(ids_after("grown", "a", "echo >block").await, first);
+    assert_ne!(ids_after("cloned", "b", "true").await, first);
+    assert_ne!(ids_after("emptied", "a", empty).await, first);
+}
+
+#[tokio::test]
 async fn a_file_that_has_changed_recently_is_read_again() {
     let (fixture, volume) = (Fixture::new(), tempfile::tempdir().unwrap());
     sh(volume.path(), "echo recent >file");
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let mut copy = VolumeCopy::new("data".to_owned());
     for prelude in ["", LATER] {
         let shell = &mut shell(volume.path(), prelude).await;
@@ -153,7 +175,7 @@ async fn a_file_that_has_changed_recently_is_read_again() {
 async fn a_file_that_cannot_be_read_fails_only_when_its_node_is_stopped() {
     let (fixture, volume) = (Fixture::new(), tempfile::tempdir().unwrap());
     sh(volume.path(), "echo unreadable >file");
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let mut copy = VolumeCopy::new("data".to_owned());
     let broken = format!("{LATER}; dd() {{ printf un; false; }}");
     let broken = &mut shell(volume.path(), &broken).await;
@@ -176,7 +198,7 @@ async fn only_parts_that_the_pool_lacks_are_transferred() {
     let zeros = format!("head -c {} /dev/zero >blocks", 2 * PART_SIZE + 1);
     sh(volume, &zeros);
     // A backup that fails leaves its parts.
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let mut copy = VolumeCopy::new("data".to_owned());
     let first = &mut shell(volume, LATER).await;
     first.0.remaining = PART_SIZE + 1000;
@@ -185,7 +207,7 @@ async fn only_parts_that_the_pool_lacks_are_transferred() {
         .unwrap();
 
     sh(volume, "echo appended >>blocks");
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let mut copy = VolumeCopy::new("data".to_owned());
     let second = &mut shell(volume, LATER).await;
     second.0.remaining = 1000;
@@ -200,7 +222,7 @@ async fn a_copy_continues_after_a_lost_connection() {
     let (fixture, volume) = (Fixture::new(), tempfile::tempdir().unwrap());
     let volume = volume.path();
     sh(volume, "for n in $(seq 40); do printf %01000d $n >$n; done");
-    let pool = Pool::open(&fixture.store, "fabric").await.unwrap();
+    let pool = fixture.pool().await;
     let mut copy = VolumeCopy::new("data".to_owned());
     let lost = &mut shell(volume, LATER).await;
     lost.0.remaining = 42_000;
