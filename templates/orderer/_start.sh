@@ -1,5 +1,5 @@
 # Runs an orderer.
-# Arguments: DATA_FOLDER [remove-old-logs]
+# Arguments: DATA_FOLDER [remove-old-logs] [no-repair]
 data=$1
 . ./_ledgers.sh
 check_block_folder "$data" "$data/chains"
@@ -18,33 +18,29 @@ remove_old_logs() {
   done
 }
 
-# Runs the orderer until it exits, and returns its exit status, which is also left in `$status`. Its
-# log passes through unchanged, and the last message of a crash is written to `$work/crash`.
-run_orderer() {
-  tee "$work/copy" <"$work/log" >&2 &
-  grep -aE '^(panic|fatal error): ' <"$work/copy" | tail -n 1 >"$work/crash" &
-  reader=$!
-  # The orderer starts last, because the trap for SIGTERM stops the newest background process.
-  orderer 2>"$work/log" &
+# Lets the orderer load its channels without serving them, and writes its crash to `$work/crash`.
+#
+# The log of a normal run proves nothing: clients can get any line into it, and `logSpec` can hide
+# the moment when it begins to serve. This run logs nothing, and ends at the invalid address at the
+# latest, which Fabric opens between those two steps (fabric `orderer/common/server/main.go`).
+start_without_serving() {
+  FABRIC_LOGGING_SPEC=fatal ORDERER_GENERAL_LISTENADDRESS=127.0.0.1 \
+    ORDERER_ADMIN_LISTENADDRESS=invalid orderer >"$work/crash" 2>&1 &
   wait $!
-  status=$?
-  wait $reader
-  return $status
 }
 
-# Discards the record of a Raft log that the orderer has just reported as half written. Fails if
-# there is none, or if more data follows it, because that is damage.
+# Discards the record of a Raft log that the orderer reports as half written when it starts. Fails
+# if there is none, or if more data follows it, because that is damage.
 #
 # An orderer can exit in the middle of a write, even after SIGTERM. Raft has not acknowledged such a
 # record, and Fabric means to discard it. But Fabric 2.5.16 and 3.1.5 do not recognize etcd's error,
 # and never start again (fabric `orderer/consensus/etcdraft/storage.go`, createOrReadWAL).
 discard_torn_record() {
-  # Clients can get any line into the log. Only after a crash, for which Go exits with 2, is the
-  # last such message Go's own.
-  [ "$status" = 2 ] || return
+  work=$(mktemp -d) || return
+  start_without_serving
   channel='for channel: ([a-z0-9.-]+): '
   place="cannot repair: unexpected EOF: in file '([0-9a-f-]+\.wal)' at position: ([0-9]+)"
-  sed -nE "s,.*$channel.*$place.*,\1/\2 \3,p" "$work/crash" >"$work/record"
+  grep -a -m 1 '^panic: ' "$work/crash" | sed -nE "s,.*$channel.*$place.*,\1/\2 \3,p" >"$work/record"
   read -r name offset <"$work/record" || return
   file=$data/etcdraft/wal/$name
 
@@ -53,20 +49,32 @@ discard_torn_record() {
   length=$(od -An -tu4 -j "$offset" -N 4 "$file") && [ "$length" -gt 0 ] || return
   after=$(tail -c +$((offset + 8 + length + 1)) "$file" | LC_ALL=C tr -d '\000' | wc -c)
   [ "$after" -eq 0 ] || return
+
+  # Raft will overwrite the record. The copy has the name that Fabric's own repair would give it.
+  cp "$file" "$file.broken" || { rm -f "$file.broken"; return 1; }
+  sync "$file.broken" || return
   dd if=/dev/zero of="$file" bs=1 seek="$offset" count=8 conv=notrunc 2>/dev/null
 }
 
-work=$(mktemp -d) && mkfifo "$work/log" "$work/copy" || exit
-
-if [ "$2" = remove-old-logs ]; then
-  while sleep 1; do remove_old_logs; done &
-fi
+may_repair=true
+for option; do
+  case $option in
+    remove-old-logs) while sleep 1; do remove_old_logs; done & ;;
+    no-repair) may_repair=false ;;
+  esac
+done
 
 # The pod outlives the orderer, and refuses connections until its readiness probe has removed it
 # from the Service. A pod that is gone would not answer, and gRPC clients would wait 20 seconds
 # before they try another orderer.
 trap 'kill $!; wait $!; sleep 8; exit 0' TERM
-until run_orderer; do
-  discard_torn_record || exit $status
-  echo "discarded the half-written last record of $file; starting the orderer again" >&2
+while :; do
+  orderer &
+  wait $!
+  status=$?
+
+  # Go exits with 2 after a panic.
+  [ $status = 2 ] && $may_repair && discard_torn_record || exit $status
+  echo "discarded the half-written last record of $file, and kept the old file as $file.broken;" \
+    "starting the orderer again" >&2
 done

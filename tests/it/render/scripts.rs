@@ -207,45 +207,115 @@ const TORN: &str = "panic: Failed to create chain support for channel 'trade', e
     or read WAL: failed to read WAL and cannot repair: unexpected EOF: in file '0a-1b.wal' at \
     position: 16\n";
 
-/// Starts an orderer whose first run logs `lines` and exits with `status`. Returns the script's
-/// output, which ends with its exit status, and what has become of the Raft log `log`.
-fn start_after_crash(lines: &str, status: u8, log: &str) -> (String, String) {
-    let volume = Project::empty();
-    let file = "etcdraft/wal/trade/0a-1b.wal";
-    volume.write(file, log);
-    volume.write("lines", lines);
-    let stubs = format!(
-        r#"exec 2>&1; export TMPDIR=.; trap 'echo "exit $?"; exit 0' EXIT
-        orderer() {{
-            [ -e lines ] || {{ echo running; return; }}
-            cat lines >&2; rm lines; return {status}
-        }}"#
-    );
-    let output = run(&volume, &stubs, "orderer/_start.sh", &["."]);
-    assert!(output.starts_with(lines), "{output}");
-    (output, volume.read(file))
+const RAFT_LOG: &str = "etcdraft/wal/trade/0a-1b.wal";
+
+/// A Raft log with a whole record and half of another one.
+const TORN_LOG: &str = "\x08\0\0\0\0\0\0\0complete\x10\0\0\0\0\0\0\0half of \0\0\0\0\0\0\0\0";
+
+/// An orderer whose first run logs [`TORN`] and exits.
+struct Crash<'a> {
+    status: u8,
+    /// What the orderer prints in a run that cannot serve.
+    report: &'a str,
+    raft_log: &'a str,
+    option: &'a str,
+    stubs: &'a str,
+}
+
+const REPAIRABLE: Crash<'static> = Crash {
+    status: 2,
+    report: TORN,
+    raft_log: TORN_LOG,
+    option: "",
+    stubs: "",
+};
+
+impl Crash<'_> {
+    /// Returns the start script's output, which ends with its exit status.
+    fn start_on(&self, volume: &Project) -> String {
+        volume.write(RAFT_LOG, self.raft_log);
+        volume.write("lines", TORN);
+        volume.write("report", self.report);
+        let Self { status, stubs, .. } = self;
+        let stubs = format!(
+            r#"exec 2>&1; export TMPDIR=.; trap 'echo "exit $?"; exit 0' EXIT; {stubs}
+            orderer() {{
+                [ "$ORDERER_ADMIN_LISTENADDRESS" != invalid ] || {{ cat report >&2; return 2; }}
+                [ -e lines ] || {{ echo running; return; }}
+                cat lines >&2; rm lines; return {status}
+            }}"#
+        );
+        run(volume, &stubs, "orderer/_start.sh", &[".", self.option])
+    }
+
+    #[track_caller]
+    fn assert_not_repaired(&self) {
+        let volume = Project::empty();
+        assert_eq!(
+            self.start_on(&volume),
+            format!("{TORN}exit {}\n", self.status)
+        );
+        assert_eq!(volume.read(RAFT_LOG), self.raft_log);
+    }
 }
 
 #[test]
-fn an_orderer_discards_only_a_half_written_last_record_of_its_raft_log() {
-    let zeros = "\0".repeat(8);
-    let whole = "\x08\0\0\0\0\0\0\0complete";
-    let torn = format!("{whole}\x10\0\0\0\0\0\0\0half of {zeros}");
-    let (output, log) = start_after_crash(TORN, 2, &torn);
+fn an_orderer_discards_a_half_written_record_only_after_it_has_copied_the_raft_log() {
+    let volume = Project::empty();
+    let output = REPAIRABLE.start_on(&volume);
     assert!(output.ends_with("running\nexit 0\n"), "{output}");
-    assert_eq!(log, format!("{whole}{zeros}half of {zeros}"));
+    assert_eq!(volume.read(RAFT_LOG), TORN_LOG.replace('\x10', "\0"));
+    assert_eq!(volume.read(&format!("{RAFT_LOG}.broken")), TORN_LOG);
 
-    let continued = format!("{torn}{whole}");
+    let full_disk = Crash {
+        stubs: "cp() { false; }",
+        ..REPAIRABLE
+    };
+    full_disk.assert_not_repaired();
+}
+
+#[test]
+fn a_panic_that_a_client_has_forged_does_not_change_the_raft_log() {
+    let healthy = Crash {
+        report: "panic: failed to start admin server\n",
+        ..REPAIRABLE
+    };
+    healthy.assert_not_repaired();
+}
+
+#[test]
+fn other_crashes_do_not_change_the_raft_log() {
+    let continued = TORN_LOG.repeat(2);
     let changed = TORN.replace("unexpected EOF", "walpb: crc mismatch");
-    let forged = format!("{TORN}fatal error: out of memory\n");
-    for (lines, status, before) in [
-        (TORN, 2, &continued),
-        (&changed, 2, &torn),
-        (&forged, 2, &torn),
-        (TORN, 137, &torn),
+    for crash in [
+        Crash {
+            raft_log: &continued,
+            ..REPAIRABLE
+        },
+        Crash {
+            report: &changed,
+            ..REPAIRABLE
+        },
+        Crash {
+            status: 137,
+            ..REPAIRABLE
+        },
     ] {
-        let (output, log) = start_after_crash(lines, status, before);
-        assert!(output.ends_with(&format!("exit {status}\n")), "{output}");
-        assert_eq!(&log, before);
+        crash.assert_not_repaired();
     }
+}
+
+#[test]
+fn a_release_that_repairs_its_raft_log_is_left_to_do_so() {
+    let option = "no-repair";
+    let project = Project::sample_with_stores();
+    let manifest =
+        project.stdout("render --set fabric.version=2.5.15 -s StatefulSet/orderer-orderer0");
+    assert!(manifest.contains(option));
+
+    let crash = Crash {
+        option,
+        ..REPAIRABLE
+    };
+    crash.assert_not_repaired();
 }

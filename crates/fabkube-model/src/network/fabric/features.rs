@@ -37,6 +37,10 @@ pub struct Features {
     /// the signing certificate (3.1.2; `orderer/consensus/smartbft/consenter.go`).
     #[serde(rename = "bft_knows_keys")]
     pub bft_matches_by_public_key: bool,
+    /// Orderers discard a half-written last record of their Raft log. Since 2.5.16 and 3.1.5, etcd
+    /// wraps the error that they look for (`createOrReadWAL` in
+    /// `orderer/consensus/etcdraft/storage.go`).
+    pub repairs_raft_log: bool,
     /// Peers support the chaincode lifecycle with approvals (`_lifecycle`), and external builders.
     #[serde(rename = "lifecycle")]
     pub has_v2_lifecycle: bool,
@@ -101,6 +105,8 @@ impl FabricVersion {
             raft_matches_by_public_key: self >= FabricVersion::new(2, 2, 1)
                 || (!since(2, 0) && self >= FabricVersion::new(1, 4, 9)),
             bft_matches_by_public_key: self >= FabricVersion::new(3, 1, 2),
+            repairs_raft_log: self < FabricVersion::new(2, 5, 16)
+                || (since(3, 0) && self < FabricVersion::new(3, 1, 5)),
             has_v2_lifecycle: since(2, 0),
             lists_instantiated: !since(3, 0),
             has_ccaas_builder: self >= FabricVersion::new(2, 4, 1),
@@ -186,6 +192,8 @@ mod tests {
                 .any(|version| of(version).raft_matches_by_public_key)
         );
         assert!(!of("3.1.1").bft_matches_by_public_key && of("3.1.2").bft_matches_by_public_key);
+        assert!(of("2.5.15").repairs_raft_log && !of("2.5.16").repairs_raft_log);
+        assert!(of("3.1.4").repairs_raft_log && !of("3.1.5").repairs_raft_log);
         assert!(!of("2.4.0").has_ccaas_builder && of("2.4.1").has_ccaas_builder);
         assert!(of("2.5").supports_system_channel && !of("3.1").supports_system_channel);
         assert!(!of("3.0.0").has_runtime_parameters && of("3.1.0").has_runtime_parameters);
