@@ -15,7 +15,12 @@ use std::process::Command;
 const WATCHED: &str =
     "monitoring: {serviceMonitor: {enabled: true}, prometheusRule: {enabled: true}}";
 
-const TEST_FILES: [&str; 3] = ["minutes.yaml", "certificates.yaml", "ended.yaml"];
+const TEST_FILES: [&str; 4] = [
+    "backups.yaml",
+    "minutes.yaml",
+    "certificates.yaml",
+    "ended.yaml",
+];
 
 #[test]
 #[ignore = "needs FABKUBE_PROMTOOL"]
@@ -38,8 +43,14 @@ fn alert_fires_for_expired_certificates() {
 }
 
 #[test]
+#[ignore = "needs FABKUBE_PROMTOOL"]
+fn alerts_fire_for_failed_and_overdue_backups() {
+    run_promtool("backups.yaml", |rules| rules);
+}
+
+#[test]
 fn a_test_file_expects_each_alert_and_no_other() {
-    let cluster = with_operator(&Project::sample_with_stores());
+    let cluster = with_agents(&Project::sample_with_stores());
     let rendered: BTreeSet<_> = rules(&cluster)
         .filter_map(|rule| rule["alert"].as_str())
         .collect();
@@ -51,7 +62,7 @@ fn a_test_file_expects_each_alert_and_no_other() {
 
 #[test]
 fn no_rule_selects_a_grpc_service_by_the_label_that_prometheus_overwrites() {
-    let cluster = with_operator(&Project::sample_with_stores());
+    let cluster = with_agents(&Project::sample_with_stores());
     for rule in rules(&cluster) {
         let expression = rule["expr"].as_str().unwrap();
         assert_lacks!(expression.replace("exported_service", ""), "service=");
@@ -101,10 +112,11 @@ fn a_further_ca_of_an_org_has_a_rule() {
     assert_contains!(rule, "tlsca.org2.example.com (");
 }
 
-fn with_operator(project: &Project) -> Cluster {
+fn with_agents(project: &Project) -> Cluster {
     let operator = "operator: {enabled: true}\nfabkube: {image: {repository: fabkube, tag: dev}}";
-    project.write("own.yaml", &format!("{WATCHED}\n{operator}"));
-    Cluster::read(&project.stdout("render --frozen -f own.yaml"))
+    let backup = "backup: {schedule: '@hourly', claim: backups}";
+    project.write("own.yaml", &format!("{WATCHED}\n{operator}\n{backup}"));
+    Cluster::read(&project.stdout("render -f own.yaml"))
 }
 
 fn groups(cluster: &Cluster) -> impl Iterator<Item = &Value> {
@@ -124,7 +136,7 @@ fn test_file(name: &str) -> String {
 fn run_promtool(file: &str, change: impl Fn(Value) -> Value) {
     let promtool = path_from("FABKUBE_PROMTOOL");
     let project = Project::sample_with_stores();
-    let cluster = with_operator(&project);
+    let cluster = with_agents(&project);
     let groups: Vec<_> = groups(&cluster).collect();
     project.write(
         "rules.yaml",

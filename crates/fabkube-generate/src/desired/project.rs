@@ -25,6 +25,8 @@ pub struct ProjectFacts {
     pub job_secrets: BTreeSet<Key>,
     /// The name of the volume claim that stores backups; `None` if they are stored elsewhere.
     pub backup_claim: Option<String>,
+    /// The CronJob of scheduled backups; `None` if they have no schedule.
+    pub backup_cron_job: Option<Key>,
     /// The references of the images that `chaincode build` provides.
     pub built_images: BTreeSet<String>,
     /// Whether Jobs run the loop, and so keep a record in each namespace.
@@ -87,6 +89,9 @@ impl ProjectFacts {
                 backup::BackupLocation::Claim { name } => Some(name.clone()),
                 _ => None,
             },
+            backup_cron_job: network
+                .scheduled_backup_agent()
+                .map(|agent| Key::new(&agent.workload.namespace, &agent.workload.name)),
             built_images: network
                 .servers_with_builds()
                 .map(|server| server.image.reference.clone())

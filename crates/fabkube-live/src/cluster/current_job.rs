@@ -35,15 +35,18 @@ impl Cluster {
         let state = if is_complete {
             JobState::Complete
         } else {
-            self.incomplete_job_state(namespace, job).await?
+            self.incomplete_job_state(namespace, job, last_termination_line)
+                .await?
         };
         Ok(Some(ObservedJob { name, state }))
     }
 
-    async fn incomplete_job_state(
+    /// The state of a Job that has not succeeded. If it has failed, `find_reason` gets its pods.
+    pub(super) async fn incomplete_job_state(
         &self,
         namespace: &str,
         job: &objects::Job,
+        find_reason: fn(&[objects::Pod]) -> Option<&str>,
     ) -> Result<JobState, Error> {
         // An earlier Job with the same name may have left pods.
         let selector = format!("batch.kubernetes.io/controller-uid={}", job.metadata.uid);
@@ -52,7 +55,7 @@ impl Cluster {
         let pods: Vec<objects::Pod> = self.list(path, &list_params).await?;
 
         if let Some(failure) = job.true_condition("Failed") {
-            let reason = last_termination_line(&pods).unwrap_or(&failure.message);
+            let reason = find_reason(&pods).unwrap_or(&failure.message);
             return Ok(JobState::Failed(reason.to_owned()));
         }
         if let Some(sidecar) = pods.iter().find_map(lingering_sidecar) {
@@ -112,14 +115,17 @@ fn lingering_sidecar(pod: &objects::Pod) -> Option<&str> {
         .map(|container| container.name.as_str())
 }
 
-/// The last line of the termination message of the main container that has ended last in these
-/// pods.
 fn last_termination_line(pods: &[objects::Pod]) -> Option<&str> {
+    last_termination_message(pods)?.lines().next_back()
+}
+
+/// The termination message of the main container that has ended last in these pods.
+pub(super) fn last_termination_message(pods: &[objects::Pod]) -> Option<&str> {
     let last_termination = pods
         .iter()
         .filter_map(main_termination)
         .max_by_key(|termination| &termination.finished_at)?;
-    last_termination.message.trim_end().lines().next_back()
+    Some(last_termination.message.trim_end())
 }
 
 #[cfg(test)]

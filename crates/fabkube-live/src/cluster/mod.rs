@@ -21,6 +21,7 @@ mod manifests;
 mod objects;
 mod proxy;
 mod records;
+mod scheduled_backups;
 mod secrets;
 mod tools;
 mod tunnel;

@@ -5,6 +5,7 @@ use fabkube_generate::desired::WorkloadSettings;
 use fabkube_model::network::{Labels, names};
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
+use time::OffsetDateTime;
 
 #[derive(Deserialize)]
 pub(super) struct List<T> {
@@ -19,6 +20,8 @@ pub(super) struct Metadata {
     pub generation: u64,
     pub labels: Labels,
     pub annotations: BTreeMap<String, String>,
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub creation_timestamp: Option<OffsetDateTime>,
     pub deletion_timestamp: Option<String>,
     pub owner_references: Vec<Owner>,
 }
@@ -62,6 +65,29 @@ impl Job {
             .iter()
             .find(|condition| condition.r#type == name && condition.status == "True")
     }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct CronJob {
+    pub metadata: Metadata,
+    pub spec: CronJobSpec,
+    pub status: CronJobStatus,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct CronJobSpec {
+    pub schedule: String,
+    pub suspend: bool,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(super) struct CronJobStatus {
+    /// When a Job has last succeeded, including those of `kubectl create job --from`.
+    #[serde(with = "time::serde::rfc3339::option")]
+    pub last_successful_time: Option<OffsetDateTime>,
 }
 
 /// A StatefulSet or a Deployment.

@@ -1,9 +1,11 @@
 //! Where backups are kept, and when they are made.
 
+use super::kubernetes::cron;
 use super::{Network, StateDatabase};
 use crate::diag::{Code, Problems};
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
+use time::Duration;
 
 /// The key of the age recipient (the public key) in the Secret of scheduled backups.
 pub const RECIPIENT: &str = "recipient";
@@ -42,6 +44,13 @@ pub struct Schedule {
     pub cron: String,
     /// How many scheduled backups are kept.
     pub keep: u64,
+}
+
+/// How long after its last success a CronJob with this schedule is overdue: the schedule's longest
+/// pause, and time for the next backup to finish. `None` if the schedule is invalid.
+pub fn overdue_after(schedule: &str) -> Option<Duration> {
+    let pause = cron::longest_pause(schedule)?;
+    Some(pause + pause.clamp(Duration::minutes(10), Duration::hours(6)))
 }
 
 impl Network {

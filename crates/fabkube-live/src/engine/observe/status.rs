@@ -28,6 +28,9 @@ impl Live {
         self.add_activity(&mut observed).await?;
         self.add_missing_mounts(&mut observed).await?;
         self.add_certificates(&mut observed).await?;
+        if let Some(cron_job) = &self.project.backup_cron_job {
+            observed.activity.backups = Some(self.cluster.scheduled_backups(cron_job).await?);
+        }
         Ok(observed)
     }
 

@@ -5,6 +5,7 @@ use fabkube_generate::crypto::Certificate;
 use fabkube_generate::desired::Key;
 use fabkube_model::advice::Advice;
 use std::collections::{BTreeMap, BTreeSet};
+use time::OffsetDateTime;
 
 /// What else happens in the network's namespaces. Only the status needs it.
 #[derive(Clone, Debug, Default)]
@@ -21,6 +22,8 @@ pub struct ClusterActivity {
     pub pods: BTreeMap<Key, Option<String>>,
     /// The Job of the manifests that were applied last, by namespace.
     pub jobs: BTreeMap<String, ObservedJob>,
+    /// The state of the scheduled backups; `None` if the files have no schedule.
+    pub backups: Option<ScheduledBackups>,
     /// Why the records or the volume claims cannot be read, and the remedy, by namespace.
     pub unreadable_namespaces: BTreeMap<String, (String, Advice)>,
     /// The certificates in the network's Secrets, by namespace and common name. They are read only
@@ -28,7 +31,29 @@ pub struct ClusterActivity {
     pub certificates: BTreeMap<Key, Vec<Certificate>>,
 }
 
-/// The Job of the manifests that were applied last.
+/// What the cluster shows of the CronJob for backups.
+#[derive(Clone, Debug)]
+pub enum ScheduledBackups {
+    /// The user may not read the CronJob or its Jobs.
+    Hidden,
+    Missing,
+    Deployed(ObservedCronJob),
+}
+
+/// A CronJob, and its runs since its last success.
+#[derive(Clone, Debug)]
+pub struct ObservedCronJob {
+    pub schedule: String,
+    pub is_suspended: bool,
+    /// When a Job has last succeeded, or else when the CronJob was created.
+    pub unsuccessful_since: OffsetDateTime,
+    /// When the newest Job was created; `None` if no Job exists.
+    pub last_run: Option<OffsetDateTime>,
+    /// The Jobs that have failed since the last success, and all unfinished ones, the newest first.
+    pub jobs: Vec<ObservedJob>,
+}
+
+/// A Job of the manifests, or of a CronJob.
 #[derive(Clone, Debug)]
 pub struct ObservedJob {
     pub name: String,
@@ -45,8 +70,8 @@ pub enum JobState {
     Stuck(String),
     /// The Job's own container has ended, but the sidecar with this name still runs.
     HeldBySidecar(String),
-    /// The Job has failed. Holds the last line of its log, or else the reason that Kubernetes
-    /// gives.
+    /// The Job has failed. Holds the line of its log that says why, or else the reason that
+    /// Kubernetes gives.
     Failed(String),
     /// The user may not list Jobs.
     Hidden,

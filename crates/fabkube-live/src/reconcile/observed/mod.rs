@@ -4,7 +4,7 @@ mod activity;
 mod chaincode;
 mod secrets;
 
-pub use activity::{ClusterActivity, JobState, ObservedJob};
+pub use activity::{ClusterActivity, JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
 pub use chaincode::{Definition, ObservedChaincode, OrgApprovals, collections_by_name};
 pub use secrets::{Controller, StaleSecret};
 

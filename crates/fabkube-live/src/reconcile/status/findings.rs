@@ -96,6 +96,10 @@ pub enum Cause {
     NoAccess,
     /// No administrator's key can be used, so only pods and metrics were checked.
     NoCredentials,
+    /// A scheduled backup has failed since the last success, or its Job is stuck.
+    BackupFailed,
+    /// No scheduled backup has succeeded in time, or none will start.
+    BackupOverdue,
     CertificateExpiring,
     /// A revocation, or the replacement of a CA, is not complete.
     OldKeys,
@@ -115,7 +119,9 @@ impl Cause {
         Finding {
             severity: match self {
                 Self::Unreadable | Self::NoAccess | Self::NoCredentials => FindingSeverity::Unknown,
-                Self::CertificateExpiring
+                Self::BackupFailed
+                | Self::BackupOverdue
+                | Self::CertificateExpiring
                 | Self::OldKeys
                 | Self::Outdated
                 | Self::NotInFiles

@@ -3,6 +3,7 @@
 
 mod activity;
 mod addresses;
+mod backups;
 mod certificates;
 mod chaincodes;
 mod channels;
@@ -78,7 +79,8 @@ impl Diagnosis<'_> {
 }
 
 impl Status {
-    /// Computes the status from an observation. `now` decides which certificates have expired.
+    /// Computes the status from an observation. `now` decides which certificates have expired,
+    /// and whether a backup is overdue.
     pub fn new(
         scope: RunScope<'_>,
         project: &ProjectFacts,
@@ -109,6 +111,7 @@ impl Status {
         if is_deployed {
             diagnosis.check_damage();
             diagnosis.check_activity();
+            diagnosis.check_backups(now);
             diagnosis.check_workloads();
             status.nodes = desired
                 .nodes

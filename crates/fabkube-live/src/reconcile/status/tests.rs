@@ -1,6 +1,7 @@
 //! Each test breaks a healthy network, and expects only the cause to be reported.
 
 mod addresses;
+mod backups;
 mod pods;
 mod waiting;
 

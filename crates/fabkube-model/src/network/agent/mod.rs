@@ -5,7 +5,7 @@ mod rights;
 
 pub use rights::{Grant, RoleRule};
 
-use super::backup::{BackupConfig, BackupLocation};
+use super::backup::{BackupConfig, BackupLocation, overdue_after};
 use super::monitoring::ServiceMonitor;
 use super::{Image, Labels, Network, Org, OrgId, OrgKind, PodTemplate, Workload, names};
 use crate::diag::{Code, Problem};
@@ -89,6 +89,10 @@ pub enum AgentKind {
         claim: Option<String>,
         /// Where `claim` is mounted.
         path: &'static str,
+        /// The schedule's [`overdue_after`], in seconds.
+        overdue_seconds: i64,
+        /// The labels of the CronJob's PrometheusRule; `None` if it has none.
+        rule_labels: Option<Labels>,
     },
 }
 
@@ -156,11 +160,7 @@ impl Network {
             let kind = AgentKind::Operator {
                 port: OPERATOR_PORT,
                 service_monitor: operator.service_monitor.clone().map(Box::new),
-                rule_labels: self.monitoring.rule.as_ref().map(|rule| {
-                    let mut labels = rule.labels.clone();
-                    labels.extend(workload.labels.clone());
-                    labels
-                }),
+                rule_labels: self.rule_labels(&workload),
             };
             Agent {
                 kind,
@@ -285,6 +285,10 @@ impl Network {
                 schedule: schedule.cron.clone(),
                 claim,
                 path: BACKUP_MOUNT_PATH,
+                overdue_seconds: overdue_after(&schedule.cron)
+                    .unwrap_or_default()
+                    .whole_seconds(),
+                rule_labels: self.rule_labels(&workload),
             },
             arguments: vec![
                 names::BACKUP.to_owned(),
@@ -296,6 +300,13 @@ impl Network {
             account: name,
             workload,
         })
+    }
+
+    /// The labels of an agent's PrometheusRule; `None` if alerts are disabled.
+    fn rule_labels(&self, workload: &Workload) -> Option<Labels> {
+        let mut labels = self.monitoring.rule.as_ref()?.labels.clone();
+        labels.extend(workload.labels.clone());
+        Some(labels)
     }
 
     /// A pod with the settings of `jobs`, in a namespace with orgs.

@@ -1,67 +1,150 @@
 //! The schedules of CronJobs, as Kubernetes reads them (github.com/robfig/cron, `ParseStandard`).
 
 use crate::network::fabric::units;
+use std::collections::BTreeSet;
+use std::iter;
+use time::{Date, Duration, OffsetDateTime};
 
-const SHORTHANDS: [&str; 7] = [
-    "@annually",
-    "@daily",
-    "@hourly",
-    "@midnight",
-    "@monthly",
-    "@weekly",
-    "@yearly",
-];
+const MINUTE: Field = Field::new(0, 59, "");
+const HOUR: Field = Field::new(0, 23, "");
+const DAY: Field = Field::new(1, 31, "");
+const MONTH: Field = Field::new(1, 12, "jan feb mar apr may jun jul aug sep oct nov dec");
+const WEEKDAY: Field = Field::new(0, 6, "sun mon tue wed thu fri sat");
 
-/// Minute, hour, day, month and weekday.
-const FIELDS: [Field; 5] = [
-    Field::new(0, 59, ""),
-    Field::new(0, 23, ""),
-    Field::new(1, 31, ""),
-    Field::new(1, 12, "jan feb mar apr may jun jul aug sep oct nov dec"),
-    Field::new(0, 6, "sun mon tue wed thu fri sat"),
-];
+/// The number of days to search for pauses. Dates and weekdays repeat after 28 years.
+const SEARCHED_DAYS: usize = 29 * 366;
 
 /// Whether Kubernetes accepts a schedule.
 pub(crate) fn is_schedule(text: &str) -> bool {
-    if let Some(interval) = text.strip_prefix("@every ") {
-        return units::parse_go_duration(interval).is_ok();
+    longest_pause(text).is_some()
+}
+
+/// The longest time from one run of a schedule to the next, which is the same in each time zone.
+/// Zero if the schedule never runs, and `None` if it is invalid.
+pub(crate) fn longest_pause(text: &str) -> Option<Duration> {
+    match text.strip_prefix("@every ") {
+        Some(interval) => units::parse_go_duration(interval)
+            .ok()
+            .map(Duration::nanoseconds),
+        None => Some(Calendar::parse(text)?.longest_pause().unwrap_or_default()),
     }
-    if SHORTHANDS.contains(&text) {
-        return true;
+}
+
+/// The values that a schedule selects in each of its five fields.
+struct Calendar {
+    minutes: BTreeSet<u8>,
+    hours: BTreeSet<u8>,
+    days: BTreeSet<u8>,
+    months: BTreeSet<u8>,
+    weekdays: BTreeSet<u8>,
+    /// Whether both days and weekdays are restricted. A date then has to match only one of them.
+    is_either_day_enough: bool,
+}
+
+impl Calendar {
+    fn parse(text: &str) -> Option<Self> {
+        let text = match text {
+            "@hourly" => "0 * * * *",
+            "@daily" | "@midnight" => "0 0 * * *",
+            "@weekly" => "0 0 * * 0",
+            "@monthly" => "0 0 1 * *",
+            "@yearly" | "@annually" => "0 0 1 1 *",
+            fields => fields,
+        };
+        let lists: Vec<&str> = text.split_whitespace().collect();
+        let [minutes, hours, days, months, weekdays] = lists[..] else {
+            return None;
+        };
+
+        let has_wildcard = |list: &str| {
+            list.split(',')
+                .any(|item| matches!(item, "*" | "?" | "*/1" | "?/1"))
+        };
+        Some(Self {
+            minutes: MINUTE.parse_list(minutes)?,
+            hours: HOUR.parse_list(hours)?,
+            days: DAY.parse_list(days)?,
+            months: MONTH.parse_list(months)?,
+            weekdays: WEEKDAY.parse_list(weekdays)?,
+            is_either_day_enough: !has_wildcard(days) && !has_wildcard(weekdays),
+        })
     }
 
-    let lists: Vec<&str> = text.split_whitespace().collect();
-    lists.len() == FIELDS.len()
-        && lists
-            .iter()
-            .zip(FIELDS)
-            .all(|(list, field)| list.split_terminator(',').all(|item| field.accepts(item)))
+    fn runs_on(&self, date: Date) -> bool {
+        if !self.months.contains(&u8::from(date.month())) {
+            return false;
+        }
+
+        let is_day = self.days.contains(&date.day());
+        let is_weekday = self
+            .weekdays
+            .contains(&date.weekday().number_days_from_sunday());
+        if self.is_either_day_enough {
+            is_day || is_weekday
+        } else {
+            is_day && is_weekday
+        }
+    }
+
+    /// The longest time between two runs; `None` if no date matches, as for 30 February.
+    fn longest_pause(&self) -> Option<Duration> {
+        let mut times: Vec<Duration> = Vec::new();
+        for &hour in &self.hours {
+            for &minute in &self.minutes {
+                times.push(Duration::hours(hour.into()) + Duration::minutes(minute.into()));
+            }
+        }
+        let first_date = OffsetDateTime::UNIX_EPOCH.date();
+        let dates: Vec<Date> = iter::successors(Some(first_date), |date| date.next_day())
+            .take(SEARCHED_DAYS)
+            .filter(|date| self.runs_on(*date))
+            .collect();
+
+        let between_dates: Duration = dates.windows(2).map(|pair| pair[1] - pair[0]).max()?;
+        let overnight = between_dates - (*times.last()? - *times.first()?);
+        times
+            .windows(2)
+            .map(|pair| pair[1] - pair[0])
+            .chain([overnight])
+            .max()
+    }
 }
 
 struct Field {
-    min: u32,
-    max: u32,
+    min: u8,
+    max: u8,
     /// The names of the field's values from `min` on, separated by spaces.
     names: &'static str,
 }
 
 impl Field {
-    const fn new(min: u32, max: u32, names: &'static str) -> Self {
+    const fn new(min: u8, max: u8, names: &'static str) -> Self {
         Self { min, max, names }
     }
 
-    /// Whether an item of a list, such as `5-30/2`, is valid in this field.
-    fn accepts(&self, item: &str) -> bool {
-        let (range, step) = item.split_once('/').unwrap_or((item, "1"));
-        let (first, last) = range.split_once('-').unwrap_or((range, range));
-        let is_valid_range = match (self.parse_value(first), self.parse_value(last)) {
-            (Some(first), Some(last)) => self.min <= first && first <= last && last <= self.max,
-            _ => matches!(range, "*" | "?"),
-        };
-        is_valid_range && step.parse::<u32>().is_ok_and(|step| step > 0)
+    /// The values that a list such as `1,5-30/2` selects; `None` if it is invalid in this field.
+    fn parse_list(&self, text: &str) -> Option<BTreeSet<u8>> {
+        let mut values = BTreeSet::new();
+        for item in text.split_terminator(',') {
+            let (range, step) = item.split_once('/').unwrap_or((item, "1"));
+            let step: usize = step.parse().ok()?;
+            let (first, last) = match range.split_once('-') {
+                Some((first, last)) => (self.parse_value(first)?, self.parse_value(last)?),
+                None if matches!(range, "*" | "?") => (self.min, self.max),
+                None if item.contains('/') => (self.parse_value(range)?, self.max),
+                None => (self.parse_value(range)?, self.parse_value(range)?),
+            };
+
+            let is_valid_range = self.min <= first && first <= last && last <= self.max;
+            if !is_valid_range || step == 0 {
+                return None;
+            }
+            values.extend((first..=last).step_by(step));
+        }
+        Some(values)
     }
 
-    fn parse_value(&self, text: &str) -> Option<u32> {
+    fn parse_value(&self, text: &str) -> Option<u8> {
         self.names
             .split_whitespace()
             .zip(self.min..)
@@ -73,6 +156,27 @@ impl Field {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_longest_pause_may_be_within_a_day_or_between_dates() {
+        for (schedule, hours) in [
+            ("0 3 * * *", 24),
+            ("0 1,22 * * *", 21),
+            ("0 2/6 * * *", 6),
+            ("0 9-17 * * mon-fri", 64),
+            ("0 0 13 * fri", 7 * 24),
+            ("0 0 31 * *", 61 * 24),
+            ("0 0 30 feb *", 0),
+            ("@yearly", 366 * 24),
+            ("@every 5h", 5),
+        ] {
+            assert_eq!(
+                longest_pause(schedule),
+                Some(Duration::hours(hours)),
+                "{schedule}"
+            );
+        }
+    }
 
     #[test]
     fn schedules_follow_the_grammar_of_kubernetes() {
