@@ -110,6 +110,7 @@ const ELSEWHERE: &[(Code, &str)] = &[
     (Code::RestoreWithoutNamespace, "needs a cluster"),
     (Code::StaleSecret, "needs a cluster"),
     (Code::RestoreNeedsSecret, "needs a cluster"),
+    (Code::MarkedBackup, "needs a cluster"),
     (Code::SharedEnvironmentKey, "needs a copied folder"),
     (Code::CiWouldLoseKeys, "needs a git repository"),
     (Code::KeysEndWithJob, "needs a git repository"),

@@ -49,9 +49,24 @@ impl Lease {
 
 impl Cluster {
     /// Runs `work` while this process holds the Leases of these namespaces, which must exist. If
-    /// another run holds one, `on_wait` gets its name. Fails with [`Error::Lease`] if the Leases
-    /// are not acquired within `wait_limit`, or if one is lost, which cancels `work`.
+    /// another run holds one, `on_wait` gets its name. Fails if the Leases are not acquired within
+    /// `wait_limit`, or if one is lost, which cancels `work`.
     pub async fn with_leases<T>(
+        &self,
+        namespaces: &BTreeSet<&str>,
+        wait_limit: Duration,
+        on_wait: impl Fn(&str),
+        work: impl Future<Output = T>,
+    ) -> Result<T, Error> {
+        let result = self
+            .hold_leases(namespaces, wait_limit, on_wait, Box::pin(work))
+            .await;
+        self.release_leases(namespaces).await;
+        result
+    }
+
+    /// Like [`Self::with_leases`], but the caller must release the Leases, or resume them.
+    pub(crate) async fn hold_leases<T>(
         &self,
         namespaces: &BTreeSet<&str>,
         wait_limit: Duration,
@@ -68,14 +83,33 @@ impl Cluster {
             }
             Ok(work.await)
         };
-        let result = tokio::select! {
+        tokio::select! {
             biased;
-            error = self.keep_renewing(&held_namespaces) => Err(error),
+            error = self.keep_renewing(&held_namespaces, Instant::now()) => Err(error),
             result = acquire_and_work => result,
-        };
+        }
+    }
 
-        self.release_leases(namespaces).await;
-        result
+    /// Waits up to `wait_limit` until the Leases of [`Self::hold_leases`] can be renewed again, and
+    /// runs `work` with them. A run that takes a Lease replaces its holder, so `work` begins only if
+    /// none has done so. Fails with [`Error::LeaseTakenOver`] otherwise.
+    pub(crate) async fn resume_leases<T>(
+        &self,
+        namespaces: &BTreeSet<&str>,
+        wait_limit: Duration,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Error> {
+        let held_namespaces = RefCell::new(namespaces.iter().copied().collect::<Vec<_>>());
+        let renewed_at = timeout(wait_limit, self.renew_with_retries(&held_namespaces))
+            .await
+            .map_err(|_| {
+                Error::Lease(format!("{}, after {wait_limit:?}", Error::LeaseNotRenewed))
+            })??;
+        tokio::select! {
+            biased;
+            error = self.keep_renewing(&held_namespaces, renewed_at) => Err(error),
+            result = work => Ok(result),
+        }
     }
 
     /// Releases the Leases that this process holds in these namespaces. If that fails, they expire.
@@ -155,19 +189,18 @@ impl Cluster {
 
     /// Keeps renewing the Leases of `held_namespaces`. Returns only if one is lost, with the
     /// reason.
-    async fn keep_renewing(&self, held_namespaces: &RefCell<Vec<&str>>) -> Error {
-        let mut renewed_at = Instant::now();
+    async fn keep_renewing(
+        &self,
+        held_namespaces: &RefCell<Vec<&str>>,
+        mut renewed_at: Instant,
+    ) -> Error {
         loop {
             sleep(RENEWAL_PERIOD).await;
             let renewal = self.renew_with_retries(held_namespaces);
             renewed_at = match timeout_at(renewed_at + RENEW_DEADLINE, renewal).await {
                 Ok(Ok(started_at)) => started_at,
                 Ok(Err(error)) => return error,
-                Err(_elapsed) => {
-                    return Error::Lease(
-                        "cannot renew the Lease that keeps other runs out".to_owned(),
-                    );
-                }
+                Err(_elapsed) => return Error::LeaseNotRenewed,
             };
         }
     }
@@ -177,7 +210,7 @@ impl Cluster {
         &self,
         held_namespaces: &RefCell<Vec<&str>>,
     ) -> Result<Instant, Error> {
-        let backoff = Backoff::new(RENEW_DEADLINE);
+        let backoff = Backoff::new(Duration::MAX);
         loop {
             let started_at = Instant::now();
             let namespaces = held_namespaces.borrow().clone();
@@ -187,7 +220,7 @@ impl Cluster {
             });
             match timeout(ATTEMPT_DEADLINE, try_join_all(renewals)).await {
                 Ok(Ok(_)) => return Ok(started_at),
-                Ok(Err(lease_lost @ Error::Lease(_))) => return Err(lease_lost),
+                Ok(Err(lease_lost @ Error::LeaseTakenOver(_))) => return Err(lease_lost),
                 Ok(Err(_)) | Err(_) => {}
             }
             // The caller enforces the deadline.
@@ -195,13 +228,12 @@ impl Cluster {
         }
     }
 
-    /// Reads a namespace's Lease. Fails with [`Error::Lease`] unless this process holds it.
+    /// Reads a namespace's Lease. Fails with [`Error::LeaseTakenOver`] unless this process holds
+    /// it.
     async fn read_held_lease(&self, namespace: &str) -> Result<Lease, Error> {
         let lease = self.read_lease(namespace).await?;
         if lease.holder() != self.lease_identity {
-            return Err(Error::Lease(format!(
-                "another run of fabkube has taken over `{namespace}`"
-            )));
+            return Err(Error::LeaseTakenOver(namespace.to_owned()));
         }
         Ok(lease)
     }
@@ -218,10 +250,12 @@ impl Cluster {
         let (hour, minute, second) = now.to_hms();
         let date = now.date();
         let microsecond = now.microsecond();
+        // Without the UID, a delayed renewal would create a Lease that another run has released.
+        let uid = &live_lease.0["metadata"]["uid"];
         let manifest = json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
-            "metadata": {"name": LEASE_NAME, "resourceVersion": live_lease.version()},
+            "metadata": {"name": LEASE_NAME, "uid": uid, "resourceVersion": live_lease.version()},
             "spec": {
                 "holderIdentity": self.lease_identity,
                 "leaseDurationSeconds": LEASE_DURATION.as_secs(),

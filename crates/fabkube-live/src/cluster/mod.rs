@@ -106,9 +106,15 @@ pub enum Error {
     /// The request is invalid (400 or 422), or a script in a pod has failed. Holds the message.
     #[error("{0}")]
     Rejected(String),
-    /// This process could not acquire a namespace's Lease in time, or has lost it.
+    /// This process could not acquire a namespace's Lease in time.
     #[error("{0}")]
     Lease(String),
+    /// This process could not renew its Leases in time, so another run may take them.
+    #[error("cannot renew the Lease that keeps other runs out")]
+    LeaseNotRenewed,
+    /// The Lease of this namespace has another holder, or none.
+    #[error("another run of fabkube has taken over `{0}`")]
+    LeaseTakenOver(String),
     /// A restore of the backup with this name has begun, and has not ended.
     #[error("the restore of `{0}` is unfinished, so nodes may have incomplete data")]
     UnfinishedRestore(String),
@@ -159,7 +165,10 @@ impl Error {
             Self::Disconnected(_) => {
                 advice!("run the command again, if possible on a more stable connection")
             }
-            Self::Conflict(_) | Self::Lease(_) => {
+            Self::Conflict(_)
+            | Self::Lease(_)
+            | Self::LeaseNotRenewed
+            | Self::LeaseTakenOver(_) => {
                 advice!("run the command again; it continues where it stopped")
             }
             Self::UnfinishedRestore(_) => {

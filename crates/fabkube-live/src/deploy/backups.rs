@@ -114,7 +114,7 @@ impl BackupSession {
         }
 
         check_backup_key(self.live()?, &self.store).await?;
-        create_backup(self.live()?, &self.input, &self.store, name, user).await?;
+        let index = create_backup(self.live()?, &self.input, &self.store, name, user).await?;
         if let settings::BackupLocation::Folder { path } = &self.network.agents.backups.store {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy of that whole folder on another \
@@ -122,7 +122,7 @@ impl BackupSession {
                 self.options.project.env_path(path).display()
             ));
         }
-        Ok(())
+        check_whole(&index)
     }
 
     /// Generates the project's key for backups. Fails if the store already has a complete backup:
@@ -365,7 +365,11 @@ pub async fn run_scheduled_backup(
     // The CronJob of a drill in another cluster can start in the same second.
     let name = format!("{prefix}{}-{:04x}", timestamp(), OsRng.next_u32() & 0xffff);
     match create_backup(live, input, &store, &name, user).await {
-        Ok(()) => prune_backups(live, &store, &prefix, keep_count, user).await,
+        Ok(index) => {
+            let pruning = prune_backups(live, &store, &prefix, keep_count, user).await;
+            // The Job repeats a run after other errors, which would stop all nodes again.
+            check_whole(&index).and(pruning)
+        }
         // The store may be full of what failed runs have left. After any other failure, the next
         // run is better off reusing that.
         Err(error @ Error::Backup(backup::Error::Store(_))) => {
@@ -423,10 +427,24 @@ async fn create_backup(
     store: &BackupStore,
     name: &str,
     user: &impl UserInterface,
-) -> Result<(), Error> {
+) -> Result<BackupIndex, Error> {
     let saved_backup = VolumeRun::new(live, store, user.timeout(), &user.copy_progress())
         .create(input, name, user.interrupted())
         .await?;
     user.show(Message::BackupSaved(&saved_backup));
-    Ok(())
+    Ok(saved_backup.index)
+}
+
+/// Fails if a new backup lacks a node, or if one has not come back.
+fn check_whole(index: &BackupIndex) -> Result<(), Error> {
+    if index.flaws.is_empty() {
+        return Ok(());
+    }
+    let flaws = first_few(5, index.flaws.iter().map(ToString::to_string));
+    let message = format!("the backup `{}` is saved, but {flaws}", index.name);
+    let help = advice!(
+        "{} shows which nodes do not work; correct that, and make another backup",
+        command::status()
+    );
+    Err(Problem::new(Code::MarkedBackup, message).help(help).into())
 }

@@ -45,6 +45,8 @@ pub(super) struct Api<C> {
     pub requests: Vec<String>,
     /// The index in `requests` of the request that fails, and how it fails. `None` if all succeed.
     pub fault: Option<(usize, Fault)>,
+    /// Whether all requests stall, as during an outage.
+    pub is_down: bool,
     version: usize,
 }
 
@@ -55,6 +57,7 @@ impl<C: Controller> Api<C> {
             controller,
             requests: Vec::new(),
             fault: None,
+            is_down: false,
             version: 0,
         }
     }
@@ -163,7 +166,9 @@ async fn serve<C: Controller>(
         let fault = api.fault.filter(|(index, _)| *index == api.requests.len());
         api.requests
             .push(format!("{} {}", request.method(), request.uri().path()));
-        fault.map(|(_, fault)| fault)
+        fault
+            .map(|(_, fault)| fault)
+            .or(api.is_down.then_some(Fault::Stall))
     };
 
     let answer = match fault {

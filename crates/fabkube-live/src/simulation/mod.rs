@@ -6,6 +6,7 @@
 
 mod actions;
 mod api;
+mod backups;
 mod cluster;
 mod controllers;
 mod faults;

@@ -387,6 +387,7 @@ codes! {
     FK1093 Error UnrecordedChannel
     FK1095 Warning AmbiguousRange
     FK1096 Note BlockForExistingKeys
+    FK1097 Error MarkedBackup
     FK1098 Warning EndorsersOutsideCollection
     FK1099 Note RemovalNeedsApply
     FK1100 Error ForeignRights

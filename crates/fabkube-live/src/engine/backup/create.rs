@@ -1,34 +1,29 @@
-//! Makes a backup. Each volume is copied while its node runs, and the node stops only for the rest.
-//! One node stops at a time, and all of them run again afterwards, also after a failure.
+//! Makes a backup. All volumes are copied while their nodes run, and then each node stops only for
+//! the rest. The stops follow each other closely, because a restored peer lacks the private data
+//! that arrived between its own stop and the orderer's. All nodes are started again, also after a
+//! failure.
 
+use super::copies::Copies;
 use super::pool::Pool;
-use super::retries::Retries;
-use super::shell::{NodeState, SHELL_SCRIPT, Shell};
-use super::volume::VolumeCopy;
-use super::{Error, VolumeRun, helper_script};
-use crate::cluster::{Script, StatefulSet};
-use crate::reconcile::backup::{self, BackupIndex, SavedVolume, VolumeContent};
-use crate::reconcile::{Observed, PlanInput};
-use fabkube_generate::desired::{DesiredWorkload, Key};
+use super::{Error, VolumeRun};
+use crate::reconcile::PlanInput;
+use crate::reconcile::backup::{self, BackupIndex, NextStop, Stops};
+use crate::reconcile::retry::RETRY_PERIOD;
+use fabkube_generate::desired::{DesiredWorkload, Key, ORDERERS};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use time::OffsetDateTime;
+use tokio::time::Instant;
 
-/// A pass that has to read less than this many bytes takes about a second, so another one would not
-/// shorten the time for which the node is stopped.
-const SMALL_PASS_BYTES: u64 = 128 << 20;
-
-/// The copies of volumes that have begun, by claim.
-#[derive(Default)]
-struct Copies(BTreeMap<Key, VolumeCopy>);
-
-impl Copies {
-    fn for_claim(&mut self, claim: Key) -> &mut VolumeCopy {
-        self.0
-            .entry(claim)
-            .or_insert_with_key(|claim| VolumeCopy::new(claim.name.clone()))
-    }
+/// A backup that is under way. Its work can be cancelled at any `await`, and continue from this.
+pub(super) struct Draft<'a> {
+    index: BackupIndex,
+    pool: Pool<'a>,
+    copies: Copies<'a>,
+    stops: Stops<'a>,
+    /// Whether the index is final, so that the store may already have it.
+    is_final: bool,
 }
 
 /// A backup that has been saved.
@@ -40,7 +35,8 @@ pub struct SavedBackup {
 
 impl<'a> VolumeRun<'a> {
     /// Saves a backup of the network under a new name. Stopped nodes are started again, also after
-    /// a failure. Fails if the name is taken, or if `stop` completes first.
+    /// a failure. Nodes that cannot be saved, or do not come back, are listed in the index's flaws.
+    /// Fails if the name is taken, or if `stop` completes first.
     pub(crate) async fn create(
         &self,
         input: &PlanInput,
@@ -49,7 +45,7 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<SavedBackup, Error> {
         backup::check_orderers(self.live.scope())?;
         let result = self
-            .run_until(stop, self.with_leases(Box::pin(self.save(input, name))))
+            .run_until(stop, Box::pin(self.save_across_outages(input, name)))
             .await;
 
         if let Err(error) = &result {
@@ -86,19 +82,74 @@ impl<'a> VolumeRun<'a> {
         }
     }
 
-    async fn save(&self, input: &PlanInput, name: &str) -> Result<SavedBackup, Error> {
-        let cluster = &self.live.cluster;
-        let desired = &self.live.desired;
-        let scope = self.live.scope();
-        self.live.check_no_restore().await?;
+    /// Begins a backup, or continues its `draft`. The caller must hold the Leases.
+    pub(super) async fn save(
+        &self,
+        input: &PlanInput,
+        name: &str,
+        draft: &mut Option<Draft<'a>>,
+    ) -> Result<SavedBackup, Error> {
+        self.undo_earlier_stops().await?;
+        let draft = match draft {
+            Some(draft) => draft,
+            None => draft.insert(self.new_draft(input, name).await?),
+        };
 
-        // A killed run may have left a StatefulSet stopped.
-        for workload in scope.stateful_sets() {
+        if !draft.is_final {
+            Box::pin(self.copy_running_nodes(draft)).await?;
+            Box::pin(self.make_stops(draft)).await?;
+            if draft.stops.lacks_brokers() {
+                draft
+                    .index
+                    .volumes
+                    .retain(|volume| volume.owner != ORDERERS);
+            }
+            draft.index.flaws = draft.stops.flaws();
+            if draft.index.volumes.is_empty() && !draft.index.flaws.is_empty() {
+                return Err(Error::TimedOut("no node can be saved".to_owned()));
+            }
+        }
+        if !self.is_committed(draft).await? {
+            draft.is_final = true;
+            draft.pool.commit(&mut draft.index).await?;
+        }
+
+        self.free_parts().await;
+        Ok(SavedBackup {
+            index: draft.index.clone(),
+            bytes_written: draft.pool.bytes_written(),
+        })
+    }
+
+    /// Whether the store has the index of this draft.
+    pub(super) async fn is_committed(&self, draft: &Draft<'a>) -> Result<bool, Error> {
+        if !draft.is_final {
+            return Ok(false);
+        }
+        // Another run may have used the same name during an outage.
+        let stored_index = self.store.find_index(&draft.index.name).await?;
+        Ok(stored_index.is_some_and(|file| file.parts == draft.index.parts))
+    }
+
+    /// Starts the nodes that an outage or a killed run has left stopped. Fails instead if a restore
+    /// is unfinished.
+    async fn undo_earlier_stops(&self) -> Result<(), Error> {
+        let cluster = &self.live.cluster;
+        let claims = self.check_deployment(&BTreeSet::new()).await?;
+        cluster
+            .delete_helper_pods(&self.live.desired.name, &claims, self.timeout)
+            .await?;
+        self.start_unless_restoring().await?;
+
+        for workload in self.live.scope().stateful_sets() {
             if cluster.stateful_set(&workload.key).await?.replicas() == 0 {
                 cluster.scale(&workload.key, workload.stateful_pods).await?;
             }
         }
+        Ok(())
+    }
 
+    async fn new_draft(&self, input: &PlanInput, name: &str) -> Result<Draft<'a>, Error> {
         // S3 answers 403 for a missing file if the user may not list the bucket.
         let is_name_taken = matches!(
             self.store.find_index(name).await,
@@ -116,203 +167,155 @@ impl<'a> VolumeRun<'a> {
         let inventory = self.live.read_inventory().await?;
         index.records = inventory.records.into_values().collect();
         index.save_digests(&input.desired, &inventory.digests);
-        let no_baseline = Observed::default();
-        let mut observed = self.wait_until_safe_to_stop(&no_baseline).await?;
-
-        let pool = &self.begin_backup(name).await?;
-        for workload in backup::workloads_backed_up_first(scope) {
-            observed = self
-                .back_up_volumes(&[workload], pool, &observed, &mut index)
-                .await?;
-            observed = self.wait_until_safe_to_stop(&observed).await?;
-        }
-
-        let target_heights = backup::channel_heights(&observed);
-        let (orderer, _) = self
-            .observe_until(|observed| backup::orderer_to_back_up(scope, observed, &target_heights))
-            .await?;
-        let observed = self
-            .back_up_volumes(orderer.as_slice(), pool, &observed, &mut index)
-            .await?;
-        index.log_users = backup::raft_consenters_by_channel(desired, &observed);
-        index.record_observation(scope, &observed);
-
-        let brokers = backup::workloads_backed_up_last(scope);
-        if !brokers.is_empty() {
-            self.back_up_volumes(&brokers, pool, &observed, &mut index)
-                .await?;
-        }
-        pool.commit(&mut index).await?;
-
-        self.free_parts().await;
-        if let Err(error) = self.wait_until_safe_to_stop(&observed).await {
-            self.progress
-                .note(&format!("the backup is complete, but {error}"));
-        }
-        let bytes_written = pool.bytes_written();
-        Ok(SavedBackup {
+        Ok(Draft {
             index,
-            bytes_written,
+            pool: self.begin_backup(name).await?,
+            copies: Copies::default(),
+            stops: Stops::new(self.live.scope()),
+            is_final: false,
         })
     }
 
-    /// Waits until the next pod may stop: all are ready, and have caught up with `before`. Returns
-    /// the observation that shows this.
-    async fn wait_until_safe_to_stop(&self, before: &Observed) -> Result<Observed, Error> {
-        let ((), observed) = self
+    /// Copies all nodes that run, waits for the others, and then catches up with all of them.
+    async fn copy_running_nodes(&self, draft: &mut Draft<'a>) -> Result<(), Error> {
+        let observed = self.live.observe(&BTreeMap::new()).await?;
+        let workloads = draft.stops.workloads_to_copy(&observed);
+        self.copy_concurrently(&workloads, &mut draft.copies, &draft.pool)
+            .await?;
+
+        self.wait_for_nodes(&mut draft.stops).await?;
+        let workloads = draft.stops.workloads_to_copy(draft.stops.baseline());
+        self.copy_concurrently(&workloads, &mut draft.copies, &draft.pool)
+            .await
+    }
+
+    /// Stops and saves one node after another, and waits for each to come back.
+    async fn make_stops(&self, draft: &mut Draft<'a>) -> Result<(), Error> {
+        let mut refreshed_workloads = BTreeSet::<Key>::new();
+        self.wait_for_nodes(&mut draft.stops).await?;
+        while let Some(workloads) = self.next_workloads(&draft.stops).await? {
+            // What a node has written during earlier stops must not lengthen its own. Another node
+            // can fail during that pass, so the stop is decided again afterwards.
+            let outdated_workload = workloads.iter().copied().find(|workload| {
+                !refreshed_workloads.contains(&workload.key)
+                    && !draft.copies.for_workload(workload).is_current()
+            });
+            let result = if let Some(workload) = outdated_workload {
+                refreshed_workloads.insert(workload.key.clone());
+                self.copy_while_running(draft.copies.for_workload(workload), &draft.pool)
+                    .await
+            } else {
+                self.stop_and_save(&workloads, draft).await
+            };
+
+            self.start_stopped_workloads().await?;
+            if matches!(result, Err(Error::Store(_))) {
+                return result;
+            }
+            self.wait_for_nodes(&mut draft.stops).await?;
+            // A node that has died during its copy is skipped like one that was dead before.
+            if !workloads
+                .iter()
+                .any(|workload| draft.stops.is_dead(workload))
+            {
+                result?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The StatefulSets that may stop now, together; `None` after the last stop.
+    async fn next_workloads(
+        &self,
+        stops: &Stops<'a>,
+    ) -> Result<Option<Vec<&'a DesiredWorkload>>, Error> {
+        match stops.next_stop() {
+            None => Ok(None),
+            Some(NextStop::Workloads(workloads)) => Ok(Some(workloads)),
+            Some(NextStop::Orderer) => match self.wait_for_orderer(stops).await {
+                Err(Error::TimedOut(reason)) => {
+                    self.progress
+                        .note(&format!("warning: no orderer is saved: {reason}"));
+                    Ok(None)
+                }
+                orderer => Ok(Some(vec![orderer?])),
+            },
+        }
+    }
+
+    /// Waits for an orderer that has all blocks of the saved peers, and can be spared. Fails with
+    /// [`Error::TimedOut`] if there is none.
+    async fn wait_for_orderer(&self, stops: &Stops<'a>) -> Result<&'a DesiredWorkload, Error> {
+        let target_heights = backup::channel_heights(stops.baseline());
+        let started_at = Instant::now();
+        let (choice, _) = self
             .observe_until(|observed| {
-                match backup::reason_not_to_stop(self.live.scope(), observed, before) {
-                    Some(reason) => Err(reason),
-                    None => Ok(()),
+                // The backup has already waited for a dead orderer.
+                let is_hopeless = stops.has_dead_orderer() && started_at.elapsed() > RETRY_PERIOD;
+                match stops.choose_orderer(observed, &target_heights) {
+                    Err(reason) if !is_hopeless => Err(reason),
+                    choice => Ok(choice),
                 }
             })
             .await?;
-        Ok(observed)
+        choice.map_err(Error::TimedOut)
     }
 
-    /// Saves the volumes of StatefulSets that stop together, and adds them to `index`. They stop
-    /// only when all nodes have caught up with `baseline`. Returns the observation from just before
-    /// they stopped.
-    async fn back_up_volumes(
+    /// Waits until each node works as it did before, or counts as dead.
+    async fn wait_for_nodes(&self, stops: &mut Stops<'a>) -> Result<(), Error> {
+        let started_at = Instant::now();
+        let result = self
+            .observe_until(|observed| {
+                stops
+                    .reason_to_wait(observed, started_at.elapsed())
+                    .map_or(Ok(()), Err)
+            })
+            .await;
+        let observed = match result {
+            Ok(((), observed)) => observed,
+            Err(Error::TimedOut(_)) => self.live.observe(&BTreeMap::new()).await?,
+            Err(error) => return Err(error),
+        };
+
+        for failure in stops.accept(observed) {
+            self.progress
+                .note(&format!("warning: {failure}; no longer waiting for it"));
+        }
+        Ok(())
+    }
+
+    /// Stops StatefulSets, and adds either all their volumes to the draft, or none.
+    async fn stop_and_save(
         &self,
         workloads: &[&'a DesiredWorkload],
-        pool: &Pool<'_>,
-        baseline: &Observed,
-        index: &mut BackupIndex,
-    ) -> Result<Observed, Error> {
-        let mut copies = self.copy_while_running(workloads, pool).await?;
-        // The copy can take hours, in which another node may have failed.
-        let observed = self.wait_until_safe_to_stop(baseline).await?;
-
+        draft: &mut Draft<'a>,
+    ) -> Result<(), Error> {
         for workload in workloads {
+            if draft.stops.is_last_working_peer(workload) {
+                self.progress.note(&format!(
+                    "warning: {} is the last working peer of its organization, whose transactions \
+                     fail while it is stopped",
+                    workload.key
+                ));
+            }
             self.progress.note(&format!("stopping {}", workload.key));
+            draft.stops.mark_stopped(workload);
         }
-        let stateful_sets = self.stop_workloads(workloads).await?;
-        for (workload, stateful_set) in workloads.iter().zip(stateful_sets) {
-            for ordinal in 0..workload.stateful_pods {
-                for volume in stateful_set.data_volumes() {
-                    let copy = copies.for_claim(stateful_set.claim(volume, ordinal));
-                    let content = self
-                        .copy_stopped_volume(&stateful_set, volume, ordinal, copy, pool)
-                        .await?;
-                    index.volumes.push(SavedVolume {
-                        owner: workload.backup_owner(ordinal),
-                        name: volume.to_owned(),
-                        content,
-                    });
-                }
-            }
-            self.check_still_stopped(&stateful_set).await?;
+        let volumes = self
+            .stop_and_copy(workloads, &mut draft.copies, &draft.pool)
+            .await?;
+
+        draft.index.volumes.extend(volumes);
+        for workload in workloads {
+            draft.stops.mark_saved(workload);
         }
-        self.start_stopped_workloads().await?;
-        Ok(observed)
-    }
-
-    /// Copies the volumes of running StatefulSets. Their nodes write meanwhile, so this makes more
-    /// passes, as long as each has at most half as much to read as the one before.
-    async fn copy_while_running(
-        &self,
-        workloads: &[&DesiredWorkload],
-        pool: &Pool<'_>,
-    ) -> Result<Copies, Error> {
-        let mut copies = Copies::default();
-        let mut previous_pass_bytes = u64::MAX;
-        loop {
-            let mut pass_bytes = 0_u64;
-            for workload in workloads {
-                let stateful_set = self.live.cluster.stateful_set(&workload.key).await?;
-                for ordinal in 0..workload.stateful_pods {
-                    for volume in stateful_set.data_volumes() {
-                        let copy = copies.for_claim(stateful_set.claim(volume, ordinal));
-                        let bytes_read = self
-                            .copy_running_volume(&stateful_set, volume, ordinal, copy, pool)
-                            .await?;
-                        pass_bytes = pass_bytes.saturating_add(bytes_read);
-                    }
-                }
-            }
-
-            let has_stopped_shrinking = pass_bytes > previous_pass_bytes / 2;
-            if pass_bytes < SMALL_PASS_BYTES || has_stopped_shrinking {
-                return Ok(copies);
-            }
-            previous_pass_bytes = pass_bytes;
+        // The index describes the channels as the last saved ledger has them.
+        if !workloads.iter().any(|workload| workload.is_broker()) {
+            let observed = draft.stops.baseline();
+            draft.index.log_users =
+                backup::raft_consenters_by_channel(&self.live.desired, observed);
+            draft.index.record_observation(self.live.scope(), observed);
         }
-    }
-
-    /// Makes one pass over a volume of a running pod, and returns how many bytes it had to read. It
-    /// runs in the pod's own container, because a helper might get another machine, which cannot
-    /// mount the volume.
-    async fn copy_running_volume(
-        &self,
-        stateful_set: &StatefulSet,
-        volume: &str,
-        ordinal: usize,
-        copy: &mut VolumeCopy,
-        pool: &Pool<'_>,
-    ) -> Result<u64, Error> {
-        let Some(mount) = stateful_set.mount(volume) else {
-            return Ok(0);
-        };
-        let script = Script {
-            pod: &stateful_set.pod(ordinal),
-            container: mount.container,
-            text: SHELL_SCRIPT,
-            arguments: &[mount.path],
-        };
-
-        let mut retries = Retries::default();
-        loop {
-            let attempt = async {
-                let mut shell = Shell(self.live.cluster.exec_duplex(script).await?);
-                copy.copy_changed_files(&mut shell, NodeState::Running, pool, self.progress)
-                    .await
-            };
-            let error = match attempt.await {
-                Ok(bytes_read) => return Ok(bytes_read),
-                Err(error) => error,
-            };
-            let bytes_transferred = copy.bytes_read().saturating_add(pool.bytes_written());
-            retries
-                .wait_or_give_up(error, bytes_transferred, self.progress)
-                .await?;
-        }
-    }
-
-    /// Makes the last pass over a volume of a stopped pod, in a helper pod, and returns what the
-    /// index needs to find its files. Fails if somebody starts the pod meanwhile.
-    async fn copy_stopped_volume(
-        &self,
-        stateful_set: &StatefulSet,
-        volume: &str,
-        ordinal: usize,
-        copy: &mut VolumeCopy,
-        pool: &Pool<'_>,
-    ) -> Result<VolumeContent, Error> {
-        let mut retries = Retries::default();
-        loop {
-            let attempt = async |pod: &Key| {
-                let script = helper_script(pod, SHELL_SCRIPT, &["/volume"]);
-                let mut shell = Shell(self.live.cluster.exec_duplex(script).await?);
-                copy.finish(&mut shell, pool, self.progress).await
-            };
-            let error = match self
-                .with_helper_pod(stateful_set, volume, ordinal, attempt)
-                .await
-            {
-                Ok(content) => return Ok(content),
-                Err(error) => error,
-            };
-
-            // If somebody has started the pod, that is the cause of the error, so report it
-            // instead.
-            if let Err(cause @ Error::Failed(_)) = self.check_still_stopped(stateful_set).await {
-                return Err(cause);
-            }
-            let bytes_transferred = copy.bytes_read().saturating_add(pool.bytes_written());
-            retries
-                .wait_or_give_up(error, bytes_transferred, self.progress)
-                .await?;
-        }
+        Ok(())
     }
 }

@@ -2,14 +2,17 @@
 //! [`crate::reconcile::backup`] and `crate::reconcile::damage` decide which, and
 //! docs/backup-format.md describes the files in a store.
 //!
-//! A backup goes from `create` through `volume`, which reads with a `shell`, into the `pool` of
+//! `create` orders the steps of a backup, and `outage` continues them after a lost Lease. The data
+//! goes from `copies` through `volume`, which reads with a `shell`, into the `pool` of
 //! `parts`. A `restore` first runs `verify`, and then sends the archives of `unpack`. The `catalog`
 //! has the indexes, `retention` expires backups, and `store` and `claim` keep the files.
 
 mod catalog;
 mod claim;
+mod copies;
 mod create;
 mod missing;
+mod outage;
 mod parts;
 mod pool;
 mod repair;
@@ -103,6 +106,10 @@ pub trait CopyProgress {
     /// Reports that a copy of about `bytes` bytes begins, and that the previous one has ended.
     /// `what` describes it for the user.
     fn begin(&self, what: &str, bytes: u64);
+    /// Like [`Self::begin`], for a copy that can run beside earlier ones, and adds to their total.
+    fn begin_another(&self, what: &str, bytes: u64) {
+        self.begin(what, bytes);
+    }
     /// Reports that `bytes` more bytes of the current copy are done.
     fn advance(&self, bytes: u64);
     /// Shows a line of text to the user.
@@ -195,17 +202,9 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<T, Error> {
         let live = self.live;
         let namespaces = self.live.scope().managed_namespaces();
-        let claims = self.deployed_claims(missing_workloads).await?;
-        if let Some(refusal) =
-            other_network_problem(&live.desired, &live.observe_without_nodes().await?)
-        {
-            return Err(refusal.into());
-        }
+        let claims = self.check_deployment(missing_workloads).await?;
 
-        let on_wait = |holder: &str| {
-            self.progress
-                .note(&format!("waiting for another run of fabkube ({holder})"));
-        };
+        let on_wait = |holder: &str| self.report_lease_holder(holder);
         let clean_up_and_work = async {
             live.cluster
                 .delete_helper_pods(&live.desired.name, &claims, self.timeout)
@@ -215,6 +214,11 @@ impl<'a> VolumeRun<'a> {
         live.cluster
             .with_leases(&namespaces, self.timeout, on_wait, clean_up_and_work)
             .await?
+    }
+
+    fn report_lease_holder(&self, holder: &str) {
+        self.progress
+            .note(&format!("waiting for another run of fabkube ({holder})"));
     }
 
     /// Runs `work`. If `stop` completes first, it releases the Leases and fails with
@@ -235,9 +239,12 @@ impl<'a> VolumeRun<'a> {
         Err(Error::Interrupted)
     }
 
-    /// The volume claims of all StatefulSets except `missing_sets`. Fails if any other
-    /// StatefulSet is not deployed.
-    async fn deployed_claims(&self, missing_sets: &BTreeSet<&Key>) -> Result<BTreeSet<Key>, Error> {
+    /// Returns the volume claims of all StatefulSets except `missing_sets`. Fails if any other
+    /// StatefulSet is not deployed, or if the cluster has another network.
+    async fn check_deployment(
+        &self,
+        missing_sets: &BTreeSet<&Key>,
+    ) -> Result<BTreeSet<Key>, Error> {
         let mut claims = BTreeSet::new();
         for workload in self.live.scope().stateful_sets() {
             if missing_sets.contains(&workload.key) {
@@ -247,7 +254,12 @@ impl<'a> VolumeRun<'a> {
             let set = require_stateful_set(&self.live.cluster, &workload.key, help).await?;
             claims.extend(set.claims(workload.stateful_pods));
         }
-        Ok(claims)
+
+        let observed = self.live.observe_without_nodes().await?;
+        match other_network_problem(&self.live.desired, &observed) {
+            Some(refusal) => Err(refusal.into()),
+            None => Ok(claims),
+        }
     }
 
     /// Scales StatefulSets to zero, and waits until their pods are gone. Returns the StatefulSets

@@ -7,6 +7,7 @@ use crate::reconcile::backup::{BackupIndex, KeyedHash, VolumeIds};
 use fabkube_generate::crypto::BackupKey;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use tokio::sync::Mutex;
 
 /// How the name of a pool's folder begins. The name of a backup cannot contain `=`.
 pub(super) const POOL_PREFIX: &str = "parts=";
@@ -52,6 +53,9 @@ pub(super) struct Pool<'a> {
     needed_parts: RefCell<BTreeSet<KeyedHash>>,
     /// How many bytes this backup has written to the store.
     bytes_written: Cell<u64>,
+    /// The lock that a volume holds while it sends a batch of parts. Volumes take turns, so that
+    /// memory does not grow with their number, and blocks that peers share are sent only once.
+    pub(super) transfer_turn: Mutex<()>,
 }
 
 impl<'a> Pool<'a> {
@@ -71,6 +75,7 @@ impl<'a> Pool<'a> {
             files: files.into(),
             needed_parts: RefCell::default(),
             bytes_written: Cell::default(),
+            transfer_turn: Mutex::default(),
         })
     }
 

@@ -8,6 +8,7 @@ use super::{Error, ProgressRef};
 use crate::reconcile::backup::{Entry, EntryKind, KeyedHash, PART_SIZE, VolumeContent};
 use futures_util::{TryStreamExt, stream};
 use rand_core::{OsRng, RngCore};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 
 /// How many parts are requested at once, so that the latency of the API server matters little.
@@ -25,6 +26,8 @@ pub(super) struct VolumeCopy {
     claim: String,
     /// The entries at the start of the last pass, sorted by path, with the parts read so far.
     entries: Vec<ListedEntry>,
+    /// How many bytes of this volume have been written to the store.
+    bytes_written: Cell<u64>,
 }
 
 impl VolumeCopy {
@@ -33,13 +36,16 @@ impl VolumeCopy {
         Self {
             claim,
             entries: Vec::new(),
+            bytes_written: Cell::default(),
         }
     }
 
-    /// How many bytes of the volume have been read.
-    pub(super) fn bytes_read(&self) -> u64 {
+    /// How many bytes of the volume have been read or written. It shows whether a copy advances.
+    pub(super) fn bytes_transferred(&self) -> u64 {
         let bytes_read = |entry: &Entry| entry.size - entry.size_after(entry.parts().len());
-        self.entries().map(bytes_read).fold(0, u64::saturating_add)
+        self.entries()
+            .map(bytes_read)
+            .fold(self.bytes_written.get(), u64::saturating_add)
     }
 
     fn entries(&self) -> impl Iterator<Item = &Entry> {
@@ -55,11 +61,10 @@ impl VolumeCopy {
         pool: &Pool<'_>,
         progress: ProgressRef<'_>,
     ) -> Result<u64, Error> {
-        let is_first_pass = self.entries.is_empty();
-        let description = if is_first_pass {
-            format!("saving {}", self.claim)
-        } else {
-            format!("saving the latest files of {}", self.claim)
+        let description = match node_state {
+            _ if self.entries.is_empty() => format!("saving {}", self.claim),
+            NodeState::Running => format!("catching up with {}", self.claim),
+            NodeState::Stopped => format!("saving the latest files of {}", self.claim),
         };
         self.replace_entries(shell.list(node_state).await?, pool);
         let unread_bytes = |entry: &Entry| entry.size_after(entry.parts().len());
@@ -67,7 +72,7 @@ impl VolumeCopy {
             .entries()
             .map(unread_bytes)
             .fold(0, u64::saturating_add);
-        progress.begin(&description, total_bytes);
+        progress.begin_another(&description, total_bytes);
 
         let mut first_entry_index = 0;
         loop {
@@ -78,7 +83,7 @@ impl VolumeCopy {
             let Some(&last_entry_index) = entry_indices.last() else {
                 return Ok(total_bytes);
             };
-            let ids = save_parts(shell, &parts, pool).await?;
+            let ids = save_parts(shell, &parts, pool, &self.bytes_written).await?;
             progress.advance(parts.iter().map(|part| part.size() as u64).sum());
             for (entry_index, id) in entry_indices.into_iter().zip(ids) {
                 if let EntryKind::File(part_ids) = &mut self.entries[entry_index].entry.kind {
@@ -201,16 +206,25 @@ async fn save_parts(
     shell: &mut Shell<impl Connection>,
     parts: &[FilePart<'_>],
     pool: &Pool<'_>,
+    bytes_written: &Cell<u64>,
 ) -> Result<Vec<KeyedHash>, Error> {
-    let mut ids = Vec::new();
+    let ids: Vec<_> = parts
+        .iter()
+        .zip(shell.digests(parts).await?)
+        .map(|(part, digest)| pool.part_id(part.size(), &digest))
+        .collect();
+    if pool.has_parts(&ids) {
+        return Ok(ids);
+    }
+
+    let _turn = pool.transfer_turn.lock().await;
+    let bytes_of_other_volumes = pool.bytes_written().saturating_sub(bytes_written.get());
     let mut new_ids = BTreeSet::new();
     let mut new_parts = Vec::new();
-    for (part, digest) in parts.iter().zip(shell.digests(parts).await?) {
-        let id = pool.part_id(part.size(), &digest);
-        if !pool.has_parts(&[id]) && new_ids.insert(id) {
+    for (part, id) in parts.iter().zip(&ids) {
+        if !pool.has_parts(&[*id]) && new_ids.insert(*id) {
             new_parts.push(*part);
         }
-        ids.push(id);
     }
 
     shell.request_contents(&new_parts).await?;
@@ -226,7 +240,9 @@ async fn save_parts(
     );
     contents
         .try_for_each_concurrent(CONCURRENT_PARTS, async |content| {
-            pool.add(content).await.map(drop)
+            pool.add(content).await?;
+            bytes_written.set(pool.bytes_written() - bytes_of_other_volumes);
+            Ok::<_, Error>(())
         })
         .await?;
     Ok(ids)

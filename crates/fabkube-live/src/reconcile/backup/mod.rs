@@ -11,6 +11,7 @@ mod index;
 mod keyed_hash;
 mod list;
 mod series;
+mod stops;
 #[cfg(test)]
 mod tests;
 
@@ -21,9 +22,9 @@ pub(crate) use list::PART_SIZE;
 pub use list::{Entry, EntryKind};
 pub(crate) use series::{Expiry, Verdict};
 pub use series::{SCHEDULED_PREFIX, SeriesFinder, VolumeIds};
+pub(crate) use stops::{NextStop, Stops};
 
 use super::Observed;
-use super::observed::{ObservedLedger, PodState, Runnable};
 use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload};
 use fabkube_model::diag::{Code, Problem};
@@ -78,24 +79,6 @@ fn consenters_of_all_channels(scope: RunScope<'_>) -> impl Iterator<Item = &Desi
     })
 }
 
-/// The managed peers and Fabric CAs, which a backup saves first and one at a time.
-pub(crate) fn workloads_backed_up_first(
-    scope: RunScope<'_>,
-) -> impl Iterator<Item = &DesiredWorkload> {
-    scope
-        .stateful_sets()
-        .filter(|set| !set.is_orderer() && !set.is_broker())
-}
-
-/// The Kafka and ZooKeeper workloads, which a backup stops together. They are saved last, because
-/// they must have all messages that the orderer has read.
-pub(crate) fn workloads_backed_up_last(scope: RunScope<'_>) -> Vec<&DesiredWorkload> {
-    scope
-        .stateful_sets()
-        .filter(|set| set.is_broker())
-        .collect()
-}
-
 /// The height of the highest observed ledger of each channel.
 pub(crate) fn channel_heights(observed: &Observed) -> Heights {
     observed
@@ -103,83 +86,6 @@ pub(crate) fn channel_heights(observed: &Observed) -> Heights {
         .iter()
         .map(|(name, channel)| (name.clone(), channel.height))
         .collect()
-}
-
-/// Chooses the orderer to back up: the first that has reached the `target_heights`. Returns
-/// `Ok(None)` if this run saves no orderer, and fails with the reason if the backup has to wait.
-///
-/// It is the same one each night, even if it leads a channel. Each Raft orderer signs its own copy
-/// of a block, so the files of another one would share no part with earlier backups.
-pub(crate) fn orderer_to_back_up<'a>(
-    scope: RunScope<'a>,
-    observed: &Observed,
-    target_heights: &Heights,
-) -> Result<Option<&'a DesiredWorkload>, String> {
-    if consenters_of_all_channels(scope).next().is_none() {
-        return Ok(None);
-    }
-
-    let has_all_blocks = |node: &DesiredNode| {
-        node.channels.iter().all(|channel| {
-            let target_height = target_heights.get(channel).copied().unwrap_or(0);
-            observed
-                .ledger(node, channel)
-                .is_some_and(|ledger| !ledger.is_passive && ledger.height >= target_height)
-        })
-    };
-    let orderer = consenters_of_all_channels(scope)
-        .find(|node| has_all_blocks(node))
-        .ok_or("no orderer is known to have all blocks")?;
-    Ok(scope
-        .desired
-        .workloads
-        .iter()
-        .find(|workload| workload.key == orderer.key))
-}
-
-/// Why a backup may not stop the next pod yet: a pod is not ready, or a node has not caught up with
-/// the observation `before`. `None` if it may.
-pub(crate) fn reason_not_to_stop(
-    scope: RunScope<'_>,
-    observed: &Observed,
-    before: &Observed,
-) -> Option<String> {
-    for stateful_set in scope.stateful_sets() {
-        let ready_pods = observed
-            .workloads
-            .get(&stateful_set.key)
-            .into_iter()
-            .flat_map(|workload| &workload.pods)
-            .filter(|pod| pod.state == PodState::Ready)
-            .count();
-        if ready_pods < stateful_set.stateful_pods {
-            return Some(format!("{}: the pod is not ready", stateful_set.key));
-        }
-    }
-
-    for node in scope.managed_nodes() {
-        for channel in &node.channels {
-            let Some(old_ledger) = before.ledger(node, channel) else {
-                continue;
-            };
-            let new_ledger = observed.ledger(node, channel);
-            if !new_ledger.is_some_and(|new_ledger| has_recovered(old_ledger, new_ledger)) {
-                return Some(format!("{}: does not serve `{channel}` yet", node.key));
-            }
-        }
-    }
-    None
-}
-
-/// Whether a node serves a channel as well as it did before it stopped.
-fn has_recovered(old: &ObservedLedger, new: &ObservedLedger) -> bool {
-    let runs_chaincodes = old
-        .chaincodes
-        .iter()
-        .filter(|(_, runnable)| **runnable == Ok(Runnable::Yes))
-        .all(|(name, runnable)| new.chaincodes.get(name) == Some(runnable));
-    let has_lost_leader = new.has_leader == Some(false) && old.has_leader != Some(false);
-    new.height >= old.height && !has_lost_leader && runs_chaincodes
 }
 
 /// The names of the orderers that may use a channel's Raft log, by channel name. A BFT channel has

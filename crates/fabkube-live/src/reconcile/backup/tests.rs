@@ -1,9 +1,11 @@
 //! Tests of the decisions of backups and restores.
 
 use super::*;
+use crate::reconcile::observed::{PodState, Runnable};
 use crate::reconcile::plan::tests::Case;
 use crate::reconcile::record::Record;
 use fabkube_generate::desired::Desired;
+use std::time::Duration;
 
 /// A running network, and a backup of all its nodes.
 fn saved() -> (Case, BackupIndex) {
@@ -32,12 +34,9 @@ fn saved() -> (Case, BackupIndex) {
 }
 
 fn orderer(case: &Case) -> Result<&str, String> {
-    let found = orderer_to_back_up(
-        case.input.scope(),
-        &case.observed,
-        &channel_heights(&case.observed),
-    )?;
-    Ok(&found.unwrap().key.name)
+    let found = Stops::new(case.input.scope())
+        .choose_orderer(&case.observed, &channel_heights(&case.observed))?;
+    Ok(&found.key.name)
 }
 
 #[test]
@@ -45,7 +44,11 @@ fn backup_takes_the_first_orderer_that_is_up_to_date() {
     let (mut case, _) = saved();
     assert_eq!(orderer(&case), Ok("o0"));
     case.ledger("o0").height -= 1;
-    assert_eq!(orderer(&case), Ok("o1"));
+    assert!(
+        orderer(&case)
+            .unwrap_err()
+            .contains("quorum of `one` needs o1")
+    );
     case.ledger("o1").height -= 1;
     case.ledger("o2").height -= 1;
     assert!(orderer(&case).is_err());
@@ -54,15 +57,37 @@ fn backup_takes_the_first_orderer_that_is_up_to_date() {
 #[test]
 fn next_node_stops_only_after_the_previous_one_is_back() {
     let (mut case, _) = saved();
-    let before = case.observed.clone();
-    assert_eq!(
-        reason_not_to_stop(case.input.scope(), &case.observed, &before),
-        None
-    );
+    let input = case.input.clone();
+    let mut stops = Stops::new(input.scope());
+    stops.accept(case.observed.clone());
+    assert_eq!(stops.reason_to_wait(&case.observed, Duration::ZERO), None);
     case.ledger("a0")
         .chaincodes
         .insert("cc".into(), Ok(Runnable::NoEndorsers));
-    assert!(reason_not_to_stop(case.input.scope(), &case.observed, &before).is_some());
+    assert!(
+        stops
+            .reason_to_wait(&case.observed, Duration::ZERO)
+            .is_some()
+    );
+}
+
+#[test]
+fn a_backup_waits_longer_for_a_machine_if_it_has_stopped_the_node() {
+    let (mut case, _) = saved();
+    let workload = &case.input.desired.workloads[0];
+    let found = case.observed.workloads.get_mut(&workload.key).unwrap();
+    found.pods[0].state = PodState::Unschedulable;
+
+    let mut stops = Stops::new(case.input.scope());
+    let later = Duration::from_secs(90);
+    assert!(
+        stops
+            .reason_to_wait(&case.observed, Duration::ZERO)
+            .is_some()
+    );
+    assert_eq!(stops.reason_to_wait(&case.observed, later), None);
+    stops.mark_stopped(workload);
+    assert!(stops.reason_to_wait(&case.observed, later).is_some());
 }
 
 #[test]

@@ -1,0 +1,81 @@
+//! Continues a backup after an outage of the API server. The work is cancelled as soon as the Leases
+//! cannot be renewed, but its [`Draft`] stays valid unless another run has taken one of them.
+
+use super::create::Draft;
+use super::{Error, SavedBackup, VolumeRun};
+use crate::cluster::Error::{LeaseNotRenewed, LeaseTakenOver, Unreachable};
+use crate::reconcile::PlanInput;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How long a backup waits for the API server.
+const MAX_OUTAGE: Duration = Duration::from_secs(300);
+
+/// How often a backup continues. Each time can cost a node another stop.
+const MAX_RESUMPTIONS: usize = 10;
+
+impl<'a> VolumeRun<'a> {
+    /// Saves a backup while it holds the Leases, and pauses while it cannot renew them.
+    pub(super) async fn save_across_outages(
+        &self,
+        input: &PlanInput,
+        name: &str,
+    ) -> Result<SavedBackup, Error> {
+        let cluster = &self.live.cluster;
+        let namespaces = self.live.scope().managed_namespaces();
+        // The Leases of another network, or of a missing namespace, must not be touched.
+        self.check_deployment(&BTreeSet::new()).await?;
+
+        let mut draft = None;
+        let mut result = self.take_leases_and_save(input, name, &mut draft).await;
+        for _ in 0..MAX_RESUMPTIONS {
+            let Err(Error::Cluster(error)) = &result else {
+                break;
+            };
+            // While the Leases are held, an outage shows in their renewal first.
+            let is_outage = matches!(error, LeaseNotRenewed)
+                || (matches!(error, Unreachable { .. }) && draft.is_none());
+            if is_outage {
+                self.progress
+                    .note("pausing until the cluster answers again");
+                let work = Box::pin(self.save(input, name, &mut draft));
+                result = cluster
+                    .resume_leases(&namespaces, MAX_OUTAGE, work)
+                    .await
+                    .unwrap_or_else(|error| Err(error.into()));
+            } else if matches!(error, LeaseTakenOver(_)) {
+                // The other run may have restored volumes, or freed parts.
+                if let Some(old_draft) = &draft
+                    && !matches!(self.is_committed(old_draft).await, Ok(true))
+                {
+                    self.progress
+                        .note(&format!("reading all volumes again: {error}"));
+                    draft = None;
+                }
+                // Keeping some Leases while waiting for an earlier one could deadlock.
+                cluster.release_leases(&namespaces).await;
+                result = self.take_leases_and_save(input, name, &mut draft).await;
+            } else {
+                break;
+            }
+        }
+
+        cluster.release_leases(&namespaces).await;
+        result
+    }
+
+    async fn take_leases_and_save(
+        &self,
+        input: &PlanInput,
+        name: &str,
+        draft: &mut Option<Draft<'a>>,
+    ) -> Result<SavedBackup, Error> {
+        let namespaces = self.live.scope().managed_namespaces();
+        let on_wait = |holder: &str| self.report_lease_holder(holder);
+        let work = Box::pin(self.save(input, name, draft));
+        self.live
+            .cluster
+            .hold_leases(&namespaces, self.timeout, on_wait, work)
+            .await?
+    }
+}

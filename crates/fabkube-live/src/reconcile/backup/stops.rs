@@ -1,0 +1,357 @@
+//! Decides which node a backup stops next, how long it waits for one, and which it leaves out.
+
+use super::{Flaw, FlawKind, Heights, consenters_of_all_channels};
+use crate::reconcile::observed::{ObservedPod, PodState, Runnable};
+use crate::reconcile::quorum::{Quorum, Vote};
+use crate::reconcile::{Observed, RunScope};
+use fabkube_generate::desired::{DesiredChannel, DesiredNode, DesiredWorkload, Key};
+use fabkube_model::network::Role;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How long a backup waits for a pod whose state shows why it cannot run.
+const FAILED_POD_WAIT: Duration = Duration::from_secs(60);
+
+/// How long a backup waits for a pod that runs without being ready, unless it has stopped it.
+const UNREADY_POD_WAIT: Duration = Duration::from_secs(180);
+
+/// The number of restarts after which a crashing pod is not expected to start.
+const CRASH_LOOP_RESTARTS: u32 = 3;
+
+/// If this many nodes have not come back, the cause may be common to all, such as a deleted image.
+/// Further stops would then take down the whole network.
+const MAX_LOST_NODES: usize = 2;
+
+/// What a backup stops next.
+pub(crate) enum NextStop<'a> {
+    /// A peer, a Fabric CA, or all of Kafka and ZooKeeper.
+    Workloads(Vec<&'a DesiredWorkload>),
+    /// The orderer that [`Stops::choose_orderer`] returns.
+    Orderer,
+}
+
+/// The progress of one backup through the nodes: first the peers and Fabric CAs, then one orderer.
+/// Kafka and ZooKeeper are last, because they must have all messages that the orderer has read.
+pub(crate) struct Stops<'a> {
+    scope: RunScope<'a>,
+    /// The state to which all nodes must return before the next stop.
+    baseline: Observed,
+    /// The StatefulSets for which the backup no longer waits.
+    dead: BTreeSet<&'a Key>,
+    /// The StatefulSets that the backup has stopped, even if their copy has then failed.
+    stopped: BTreeSet<&'a Key>,
+    saved: BTreeSet<&'a Key>,
+}
+
+impl<'a> Stops<'a> {
+    /// The state before the first stop.
+    pub(crate) fn new(scope: RunScope<'a>) -> Self {
+        Self {
+            scope,
+            baseline: Observed::default(),
+            dead: BTreeSet::new(),
+            stopped: BTreeSet::new(),
+            saved: BTreeSet::new(),
+        }
+    }
+
+    /// The last observation that [`Self::accept`] has received.
+    pub(crate) fn baseline(&self) -> &Observed {
+        &self.baseline
+    }
+
+    /// Whether the backup has given up waiting for a StatefulSet.
+    pub(crate) fn is_dead(&self, workload: &DesiredWorkload) -> bool {
+        self.dead.contains(&workload.key)
+    }
+
+    fn is_saved(&self, workload: &DesiredWorkload) -> bool {
+        self.saved.contains(&workload.key)
+    }
+
+    /// Records that the backup is about to stop a StatefulSet.
+    pub(crate) fn mark_stopped(&mut self, workload: &'a DesiredWorkload) {
+        self.stopped.insert(&workload.key);
+    }
+
+    /// Records that the backup has all volumes of a StatefulSet.
+    pub(crate) fn mark_saved(&mut self, workload: &'a DesiredWorkload) {
+        self.saved.insert(&workload.key);
+    }
+
+    /// Whether the backup has given up waiting for any orderer.
+    pub(crate) fn has_dead_orderer(&self) -> bool {
+        self.scope
+            .desired
+            .orderers()
+            .any(|orderer| self.dead.contains(&orderer.key))
+    }
+
+    /// The usual orderer to save, if this run should save one and has not done so.
+    fn unsaved_orderer(&self) -> Option<&'a DesiredNode> {
+        if consenters_of_all_channels(self.scope).any(|node| self.saved.contains(&node.key)) {
+            return None;
+        }
+        consenters_of_all_channels(self.scope).next()
+    }
+
+    /// The StatefulSets that are not saved, except for orderers.
+    fn unsaved_workloads(&self) -> impl Iterator<Item = &'a DesiredWorkload> {
+        self.scope
+            .stateful_sets()
+            .filter(move |workload| !workload.is_orderer() && !self.is_saved(workload))
+    }
+
+    /// Whether Kafka or ZooKeeper is not saved. An orderer cannot be restored without them.
+    pub(crate) fn lacks_brokers(&self) -> bool {
+        self.unsaved_workloads().any(DesiredWorkload::is_broker)
+    }
+
+    /// The running StatefulSets that the backup still expects to stop.
+    pub(crate) fn workloads_to_copy(&self, observed: &Observed) -> Vec<&'a DesiredWorkload> {
+        let mut workloads: Vec<_> = self
+            .unsaved_workloads()
+            .filter(|workload| !self.is_dead(workload) && is_ready(workload, observed))
+            .collect();
+        if self.unsaved_orderer().is_some() {
+            workloads.extend(self.choose_orderer(observed, &Heights::new()).ok());
+        }
+        workloads
+    }
+
+    /// What to stop next; `None` if everything is saved that can be.
+    pub(crate) fn next_stop(&self) -> Option<NextStop<'a>> {
+        if self.stopped.intersection(&self.dead).count() >= MAX_LOST_NODES {
+            return None;
+        }
+
+        let (brokers, peers_and_cas): (Vec<_>, Vec<_>) = self
+            .unsaved_workloads()
+            .partition(|workload| workload.is_broker());
+        if let Some(workload) = peers_and_cas.into_iter().find(|set| !self.is_dead(set)) {
+            Some(NextStop::Workloads(vec![workload]))
+        } else if brokers.iter().any(|set| self.is_dead(set)) {
+            None
+        } else if self.unsaved_orderer().is_some() {
+            Some(NextStop::Orderer)
+        } else {
+            (!brokers.is_empty()).then_some(NextStop::Workloads(brokers))
+        }
+    }
+
+    /// Why the next stop has to wait, if it has already `waited` this long: a node that can still
+    /// be expected has not returned to the baseline.
+    pub(crate) fn reason_to_wait(&self, observed: &Observed, waited: Duration) -> Option<String> {
+        let mut has_lost_a_node = false;
+        for workload in self.scope.stateful_sets().filter(|set| !self.is_dead(set)) {
+            let Some(failure) = self.failure(workload, observed) else {
+                continue;
+            };
+            if pods(workload, observed).all(|pod| waited < self.wait_limit(workload, pod)) {
+                return Some(failure);
+            }
+            has_lost_a_node = true;
+        }
+        // Without the lost node, the others may never find enough endorsers.
+        if has_lost_a_node {
+            return None;
+        }
+
+        self.scope
+            .managed_nodes()
+            .filter(|node| !self.dead.contains(&node.key))
+            .find(|node| self.has_lost_chaincodes(node, observed))
+            .map(|node| format!("{}: does not serve its chaincodes yet", node.key))
+    }
+
+    /// Ends a wait: `observed` becomes the baseline, and the nodes that do not work in it count as
+    /// dead. Returns what is wrong with each of them.
+    pub(crate) fn accept(&mut self, observed: Observed) -> Vec<String> {
+        let mut failures = Vec::new();
+        for workload in self.scope.stateful_sets() {
+            if let Some(failure) = self.failure(workload, &observed)
+                && self.dead.insert(&workload.key)
+            {
+                failures.push(failure);
+            }
+        }
+        self.baseline = observed;
+        failures
+    }
+
+    /// How long a pod is worth waiting for, within the run's timeout.
+    fn wait_limit(&self, workload: &DesiredWorkload, pod: &ObservedPod) -> Duration {
+        match pod.state {
+            PodState::Crashing { .. } | PodState::OutOfMemory { .. }
+                if pod.restarts >= CRASH_LOOP_RESTARTS =>
+            {
+                FAILED_POD_WAIT
+            }
+            // A node that has just worked may only be waiting for a new machine.
+            _ if self.stopped.contains(&workload.key) => Duration::MAX,
+            PodState::Ready | PodState::Starting | PodState::Stopping => Duration::MAX,
+            PodState::NotReady => UNREADY_POD_WAIT,
+            _ => FAILED_POD_WAIT,
+        }
+    }
+
+    /// What is wrong with a StatefulSet; `None` if it is ready, and has the blocks and the leaders
+    /// that it had in the baseline.
+    fn failure(&self, workload: &DesiredWorkload, observed: &Observed) -> Option<String> {
+        if !is_ready(workload, observed) {
+            return Some(format!("{}: the pod is not ready", workload.key));
+        }
+
+        let node = self.scope.desired.node(&workload.key)?;
+        let lost_channel = node.channels.iter().find(|channel| {
+            let Some(old) = self.baseline.ledger(node, channel) else {
+                return false;
+            };
+            observed.ledger(node, channel).is_none_or(|new| {
+                let has_lost_leader =
+                    new.has_leader == Some(false) && old.has_leader != Some(false);
+                new.height < old.height || has_lost_leader
+            })
+        })?;
+        Some(format!("{}: does not serve `{lost_channel}`", node.key))
+    }
+
+    fn has_lost_chaincodes(&self, node: &DesiredNode, observed: &Observed) -> bool {
+        node.channels
+            .iter()
+            .filter_map(|channel| {
+                self.baseline
+                    .ledger(node, channel)
+                    .zip(observed.ledger(node, channel))
+            })
+            .any(|(old, new)| {
+                old.chaincodes
+                    .iter()
+                    .filter(|(_, runnable)| **runnable == Ok(Runnable::Yes))
+                    .any(|(name, runnable)| new.chaincodes.get(name) != Some(runnable))
+            })
+    }
+
+    /// Chooses the orderer to save: the first that works, has reached the `target_heights`, and can
+    /// be spared. Fails with the reason if there is none.
+    ///
+    /// It is the same one each night, even if it leads a channel. Each Raft orderer signs its own
+    /// copy of a block, so the files of another one would share no part with earlier backups.
+    pub(crate) fn choose_orderer(
+        &self,
+        observed: &Observed,
+        target_heights: &Heights,
+    ) -> Result<&'a DesiredWorkload, String> {
+        let scope = self.scope;
+        let has_all_blocks = |node: &DesiredNode| {
+            node.channels.iter().all(|channel| {
+                let target_height = target_heights.get(channel).copied().unwrap_or(0);
+                observed
+                    .ledger(node, channel)
+                    .is_some_and(|ledger| !ledger.is_passive && ledger.height >= target_height)
+            })
+        };
+        let orderer = consenters_of_all_channels(scope)
+            .filter(|node| has_all_blocks(node))
+            .filter_map(|node| scope.stateful_sets().find(|set| set.key == node.key))
+            .find(|workload| !self.is_dead(workload) && is_ready(workload, observed))
+            .ok_or("no working orderer is known to have all blocks")?;
+
+        for channel in &scope.desired.channels {
+            let is_member = scope
+                .desired
+                .orderers_of(channel)
+                .any(|node| node.key == orderer.key);
+            if is_member && !can_spare_a_consenter(scope, observed, channel) {
+                return Err(format!(
+                    "the quorum of `{}` needs {}, because another orderer does not work",
+                    channel.name, orderer.key
+                ));
+            }
+        }
+        Ok(orderer)
+    }
+
+    /// Whether a peer's org has other peers in one of its channels, and all of these are dead.
+    pub(crate) fn is_last_working_peer(&self, workload: &DesiredWorkload) -> bool {
+        let (this_peer, other_peers): (Vec<_>, Vec<_>) = self
+            .scope
+            .managed_nodes()
+            .filter(|node| node.role == Role::Peer && node.org == workload.org)
+            .partition(|node| node.key == workload.key);
+        this_peer
+            .iter()
+            .flat_map(|peer| &peer.channels)
+            .any(|channel| {
+                let mut substitutes = other_peers
+                    .iter()
+                    .filter(|peer| peer.channels.contains(channel))
+                    .peekable();
+                substitutes.peek().is_some()
+                    && substitutes.all(|peer| self.dead.contains(&peer.key))
+            })
+    }
+
+    /// The marks of a backup that ends now. A dead orderer does not count if another one was saved.
+    pub(crate) fn flaws(&self) -> Vec<Flaw> {
+        let flaw = |key: &Key, kind| Flaw {
+            node: key.name.clone(),
+            kind,
+        };
+        let skipped = self
+            .unsaved_workloads()
+            .map(|workload| &workload.key)
+            .chain(self.unsaved_orderer().map(|orderer| &orderer.key))
+            .map(|key| flaw(key, FlawKind::Skipped));
+        self.saved
+            .intersection(&self.dead)
+            .map(|key| flaw(key, FlawKind::NotBack))
+            .chain(skipped)
+            .collect()
+    }
+}
+
+fn pods<'a>(
+    workload: &DesiredWorkload,
+    observed: &'a Observed,
+) -> impl Iterator<Item = &'a ObservedPod> {
+    observed
+        .workloads
+        .get(&workload.key)
+        .into_iter()
+        .flat_map(|workload| &workload.pods)
+}
+
+fn is_ready(workload: &DesiredWorkload, observed: &Observed) -> bool {
+    let ready_pods = pods(workload, observed)
+        .filter(|pod| pod.state == PodState::Ready)
+        .count();
+    ready_pods >= workload.stateful_pods
+}
+
+/// Whether a working consenter may stop: the others are a quorum, or all of them work. A channel
+/// with fewer than three consenters pauses for each backup.
+fn can_spare_a_consenter(
+    scope: RunScope<'_>,
+    observed: &Observed,
+    channel: &DesiredChannel,
+) -> bool {
+    let membership = observed.membership(&channel.name);
+    let quorum = Quorum::new(scope, observed, channel, membership);
+    // A run without an org's administrator knows its orderers only from their metrics.
+    let unconfirmed_votes = quorum
+        .consenters_with(Vote::Doubtful)
+        .filter(|node| {
+            observed
+                .pod(node)
+                .is_some_and(|pod| pod.state == PodState::Ready)
+        })
+        .filter_map(|node| observed.nodes.get(&node.key))
+        .filter(|node| node.credentials_error.is_some())
+        .count();
+    let votes = quorum.available_votes + unconfirmed_votes;
+
+    // Without the configuration, `Quorum` assumes a majority, which is too few for BFT.
+    let is_quorum_known = membership.is_some() || !channel.is_bft;
+    votes >= quorum.size || (is_quorum_known && votes > quorum.needed_votes)
+}
