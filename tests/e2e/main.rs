@@ -79,6 +79,7 @@ fn main() -> ExitCode {
         trial(obedient::long_advice_loses_no_data),
         trial(operations::apply_new_keys_and_restore),
         trial(pages::apply::long_apply_and_teardown),
+        trial(pages::backup::long_an_empty_network_keeps_the_real_backup),
         trial(pages::backup::long_backup),
         trial(pages::backup::long_couchdb_in_s3_and_an_interrupted_restore),
         trial(pages::backup_format::long_five_backups_in_a_folder),

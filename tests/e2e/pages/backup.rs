@@ -1,39 +1,124 @@
 //! docs/backup.md.
 
+use super::procedures::script;
 use super::{Page, Project};
 use crate::needs;
+use crate::page::Step;
 use crate::process::within;
 use serde_json::json;
-use std::net::{TcpListener, TcpStream};
+use std::net::{TcpListener, TcpStream, UdpSocket};
 use std::process::{Child, Command};
+use std::time::Instant;
 
 pub fn long_backup() {
+    needs::program("rclone");
     let mut page = Page::open("backup");
     let mut project = Project::smallest("backup");
-    project.procedure(&page.section("Back up"));
-    // The store is still a folder, so it outlives the namespace.
+    let [settings, commit, deploy, back_up] = page.steps("Back up");
+    let _server = prepare_bucket_and_repository(&mut project, &settings);
+    project.procedure([&commit, &deploy, &back_up]);
     project.going_back(|project| {
-        project.sh("kubectl delete namespace $NS --timeout 3m");
+        project.sh(LOSE_THE_NAMESPACE);
+        project.sh(LOSE_THE_LAPTOP);
         project.follow(&page.section("Restore"));
         let label = project.label.clone();
         project.sh(&format!("kubectl label namespace $NS {label}"));
     });
 
-    schedule(&mut project, &mut page);
+    switch_to_a_claim(&mut project, &mut page);
     move_to_other_volumes(&mut project, &mut page);
     project.finish();
 }
 
-fn schedule(project: &mut Project, page: &mut Page) {
+/// A pipeline replaces a lost cluster, and the CronJob of the empty network runs before anybody
+/// restores the ledgers.
+pub fn long_an_empty_network_keeps_the_real_backup() {
+    needs::program("rclone");
+    let [settings, commit, deploy, _] = Page::only("backup", "Back up").steps("Back up");
+    let [clone, restore, _] = Page::only("backup", "Restore").steps("Restore");
+    let mut project = Project::init("disaster", "--orderers 1 --peers 1");
+    // Unlike in the other tests, the peer waits for private data as long as Fabric's default says.
+    project.edit("values.yaml", |values| values["peer"]["config"] = json!({}));
+    let _server = prepare_bucket_and_repository(&mut project, &settings);
+    project.set("backup: {keep: 1}");
+    project.sh("fabkube render >/dev/null");
+    project.follow([&commit, &deploy]);
+    project.write();
+    project.with_calls("hide deals load", |project| run_cron_job(project, "real"));
+    let real_backup = scheduled_backups(&project).remove(0);
+
+    project.sh(LOSE_THE_NAMESPACE);
+    let namespace = project.name();
+    project.add_namespace(&namespace);
+    project.follow([&deploy]);
+    run_cron_job(&mut project, "empty-1");
+    run_cron_job(&mut project, "empty-2");
+    let kept_backups = scheduled_backups(&project);
+    assert!(kept_backups.contains(&real_backup), "{kept_backups:?}");
+    assert_eq!(kept_backups.len(), 2, "{kept_backups:?}");
+
+    project.sh(LOSE_THE_LAPTOP);
+    project.follow([&clone]);
+    let start = Instant::now();
+    let output = project.sh(&script(&restore).replace("friday", &real_backup));
+    eprintln!("{output}restored after {:.0?}", start.elapsed());
+    project.read();
+    project.expect("store reveal deals load1", "Ada\n");
+    // The short wait for private data must have ended with the restore.
+    project.sh("fabkube plan --check");
+    project.finish();
+}
+
+const LOSE_THE_NAMESPACE: &str = "kubectl delete namespace $NS --timeout 3m";
+
+/// Leaves an empty folder. The personal key and the variables come from a password manager.
+const LOSE_THE_LAPTOP: &str = "cd ..; rm -rf ${NS:?}; mkdir $NS; cd $NS";
+
+/// Sets up what the page expects its reader to have, and follows its `settings` with that bucket.
+fn prepare_bucket_and_repository(project: &mut Project, settings: &Step) -> S3Server {
+    project.sh(
+        "AWS_ACCESS_KEY_ID=ada AWS_SECRET_ACCESS_KEY=lovelace REPOSITORY=$PWD.git
+        ssh-keygen -q -t ed25519 -N '' -f ~/me.key; ME=$(cat ~/me.key.pub)
+        git init --bare --initial-branch main $REPOSITORY
+        git init --initial-branch main; git remote add origin $REPOSITORY
+        git config push.default current
+        git config user.name Ada; git config user.email ada@example.com",
+    );
+    project.follow([settings]);
+    // The page's own schedule could start a backup in the middle of a nightly test.
+    project.set("backup: {schedule: '@yearly'}");
+    S3Server::start(project)
+}
+
+/// Runs the CronJob once, as a Job of this name, which must succeed.
+#[track_caller]
+fn run_cron_job(project: &mut Project, job: &str) {
+    project.sh(&format!(
+        "kubectl -n $NS create job {job} --from cronjob/$NS-backup
+        kubectl -n $NS wait job {job} --for condition=Complete --timeout 7m"
+    ));
+}
+
+fn scheduled_backups(project: &Project) -> Vec<String> {
+    project
+        .stdout("fabkube backup list | grep -o '^scheduled-[^ ]*'")
+        .unwrap()
+        .lines()
+        .map(str::to_owned)
+        .collect()
+}
+
+fn switch_to_a_claim(project: &mut Project, page: &mut Page) {
     project.create(&json!({
         "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
     }));
+    project.edit("values.yaml", |values| values["backup"]["s3"] = json!({}));
     project.procedure(&page.section("Choose a store"));
-    project.sh("kubectl -n $NS create job nightly --from cronjob/$NS-backup
-        kubectl -n $NS wait job nightly --for condition=Complete --timeout 5m");
+    run_cron_job(project, "nightly");
     project.going_back(|project| {
-        project.sh("fabkube backup restore $(fabkube backup list | grep -o '^scheduled-[^ ]*')");
+        let backup = scheduled_backups(project).remove(0);
+        project.sh(&format!("fabkube backup restore {backup}"));
     });
 }
 
@@ -59,7 +144,9 @@ pub fn long_couchdb_in_s3_and_an_interrupted_restore() {
     project.deploy();
     project.sh(S3_SECRET);
 
-    project.procedure(&Page::only("backup", "Back up").section("Back up"));
+    project.write();
+    project.sh("fabkube backup create friday");
+    project.check();
     project.sh("find ../bucket/backups -name '*.age' | grep -c parts=; [ ! -e backups ]");
     project.going_back(|project| {
         kill_a_restore(project);
@@ -94,7 +181,11 @@ impl S3Server {
     pub fn start(project: &mut Project) -> Self {
         let folder = project.dir().with_file_name("bucket");
         std::fs::create_dir_all(folder.join("backups")).unwrap();
-        let address = TcpListener::bind("127.0.0.1:0")
+        // Pods reach this machine at the address from which it reaches theirs. Connecting a UDP
+        // socket selects that address, and sends nothing.
+        let probe = UdpSocket::bind("0.0.0.0:0").unwrap();
+        probe.connect((project.machine(), 9)).unwrap();
+        let address = TcpListener::bind((probe.local_addr().unwrap().ip(), 0))
             .unwrap()
             .local_addr()
             .unwrap();

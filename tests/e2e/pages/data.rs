@@ -95,21 +95,30 @@ impl Project {
         })
     }
 
-    /// Does `work` beside a client that retries each call for a minute. No call may be lost.
+    /// Does `work` beside a client that writes public data. No call may be lost.
     pub fn with_client(&mut self, work: impl FnOnce(&mut Self)) {
-        let dir = self.dir().to_owned();
         let prefix = format!("call{}-", self.keys.len());
+        let calls = self.with_calls(&format!("put {prefix}"), work);
+        self.expect(
+            &format!("store all | grep -o '\"{prefix}' | wc -l"),
+            &format!("{calls}\n"),
+        );
+    }
+
+    /// Does `work` beside a client that retries each call for a minute, and returns their number.
+    /// With the arguments `put key`, it calls `put key1 Ada`, `put key2 Ada`, and so on.
+    pub fn with_calls(&mut self, arguments: &str, work: impl FnOnce(&mut Self)) -> u32 {
+        let dir = self.dir().to_owned();
         let calls = std::thread::scope(|scope| {
             // A panic also drops the sender, which stops the client.
             let (running, stopped) = channel::<()>();
-            let prefix = &prefix;
             let client = scope.spawn(move || {
                 let mut calls = 0;
                 while stopped.recv_timeout(Duration::from_secs(2)) == Err(RecvTimeoutError::Timeout)
                 {
                     calls += 1;
                     let call =
-                        format!("chaincode invoke --timeout 10s store put {prefix}{calls} Ada");
+                        format!("chaincode invoke --timeout 10s store {arguments}{calls} Ada");
                     let mut fabkube = Command::new(program());
                     fabkube.current_dir(&dir).args(call.split(' '));
                     within(60, || run(&mut fabkube));
@@ -121,9 +130,6 @@ impl Project {
             client.join().unwrap()
         });
         assert_ne!(calls, 0);
-        self.expect(
-            &format!("store all | grep -o '\"{prefix}' | wc -l"),
-            &format!("{calls}\n"),
-        );
+        calls
     }
 }

@@ -27,9 +27,9 @@ pub fn long_grow_through_workflows_and_restore() {
     let both = format!("{}; {}", get("mychannel", "first"), get("second", "first"));
     project.expect(&both, "Ada\nAda\n");
 
-    project.follow(&Page::only("backup", "Back up").section("Back up"));
+    project.sh("fabkube backup create friday");
     put(&mut project, "second", "late");
-    project.follow(&Page::only("backup", "Restore").section("Restore"));
+    project.sh("fabkube backup restore friday; fabkube apply");
     project.wait();
     project.expect(
         &format!("{both}; {}", get("second", "late")),

@@ -92,6 +92,7 @@ const LIVE: &[&str] = &[
     "fabkube apply",
     "fabkube destroy",
     "fabkube backup create",
+    "fabkube backup list",
     "fabkube backup verify",
     "fabkube backup restore",
     "fabkube repair",
