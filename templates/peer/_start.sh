@@ -1,7 +1,7 @@
 # Runs the steps that need a stopped peer, and then starts it.
 # Arguments: DATA_FOLDER REBUILD_FILE UNJOIN_FOLDER DATABASE [rebuild] STEP...
 ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
-catching_up=$1/catching-up
+catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait
 . ./_ledgers.sh
 check_block_folder "$1" "$ledgers/chains/chains"
 shift 4
@@ -43,8 +43,14 @@ echo "$database" >"$marker"
 
 for step; do
   case $step in
-    # The startup probe removes this folder once the peer has the newest blocks.
-    catch-up) has_blocks || { rm -rf "$catching_up"; mkdir "$catching_up"; } ;;
+    # The startup probe removes $catching_up once the peer has the newest blocks. A restore prepares
+    # that folder as $restored.
+    catch-up)
+      if [ -d "$restored" ]; then
+        touch "$short_wait" "$restored/.has-blocks"
+        rm -rf "$catching_up"; mv "$restored" "$catching_up"
+      fi
+      has_blocks || { rm -rf "$catching_up"; mkdir "$catching_up"; } ;;
     # Upgrades the databases of Fabric 1.4, and does not change newer ones.
     upgrade) peer node upgrade-dbs ;;
     # `fabkube apply` creates a file for each channel to leave, and restarts the peer. An old file
@@ -58,4 +64,19 @@ for step; do
       done ;;
   esac
 done
+
+# A restored peer fetches blocks whose private data may exist nowhere, and would wait a minute at each.
+# With no wait, it would not ask other peers at all (fabric `gossip/privdata/pvtdataprovider.go`).
+# Fabric reads the setting only once, so the peer starts again when it has caught up.
+if [ -e "$short_wait" ] && [ -d "$catching_up" ]; then
+  CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=2s peer node start &
+  trap 'kill $!; wait $!; exit' TERM
+  while [ -d "$catching_up" ]; do
+    kill -0 $! 2>/dev/null || { wait $!; exit; }
+    sleep 1
+  done
+  kill $!; wait $!
+  echo "the restored peer has caught up; starting it again with the usual wait for private data" >&2
+fi
+rm -f "$short_wait"
 exec peer node start

@@ -1,9 +1,14 @@
 # Succeeds once the peer answers, has joined a channel, and has a chaincode if its org uses any.
-# A peer that started without blocks must also catch up with the orderers, but only once.
+# A peer that was restored, or started without blocks, must also catch up with the orderers, but only once.
 # Arguments: HOST PORT DATA_FOLDER AWAITED_FILE
 # The file lists the folders that must not be empty. A peer without channels does not have it.
 host=$1 port=$2 data=$3 awaited=$4
-if [ -e "$awaited" ]; then
+progress=$data/catching-up
+# A peer with the short wait of a restore is yet to start again, so it must not get clients.
+verdict=0
+[ ! -e "$data/short-wait" ] || verdict=1
+# That wait must also end if the restored peer has no chaincode yet.
+if [ -e "$awaited" ] && [ ! -e "$progress/.has-blocks" ]; then
   while read -r folder; do ls -d "$data/$folder"/* >/dev/null 2>&1 || exit 1; done <"$awaited"
 fi
 export CORE_PEER_ADDRESS="127.0.0.1:$port" CORE_PEER_TLS_SERVERHOSTOVERRIDE="$host"
@@ -11,8 +16,9 @@ export CORE_PEER_TLS_CLIENTCERT_FILE="$CORE_PEER_TLS_CERT_FILE"
 export CORE_PEER_TLS_CLIENTKEY_FILE="$CORE_PEER_TLS_KEY_FILE"
 export CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error
 peer channel list >/dev/null || exit
-progress=$data/catching-up
-[ -d "$progress" ] || exit 0
+# The start script may have created the file while the call above was waiting.
+[ ! -e "$data/short-wait" ] || verdict=1
+[ -d "$progress" ] || exit $verdict
 
 # Writes the printable text of the configuration of $channel to $progress/.config. It names the current
 # orderers, and is also a valid CA file. The image cannot decode a configuration.
@@ -66,4 +72,4 @@ for folder in "$data"/ledgersData/chains/chains/*; do
   [ -e "$progress/$channel" ] || has_caught_up || { echo "the peer has not caught up with the orderers of $channel"; exit 1; }
   touch "$progress/$channel"
 done
-rm -r "$progress"
+rm -r "$progress" && exit $verdict

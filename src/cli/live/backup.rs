@@ -71,6 +71,9 @@ pub(crate) struct Restore {
     /// Do not ask before deleting the current data
     #[arg(short, long)]
     yes: bool,
+    /// Restore despite damaged or skipped copies; such peers start empty, without private data
+    #[arg(long)]
+    allow_destructive: bool,
     /// Wait for another tool to deploy missing nodes, such as Helm, Argo CD or Flux
     #[arg(long)]
     skip_manifests: bool,
@@ -176,7 +179,13 @@ impl Command {
                 } else {
                     AppliedBy::Fabkube
                 };
-                Box::pin(session.restore(&restore.name, applied_by, terminal)).await?;
+                let unusable_copies = if restore.allow_destructive {
+                    backup::UnusableCopies::Accept
+                } else {
+                    backup::UnusableCopies::Refuse
+                };
+                Box::pin(session.restore(&restore.name, applied_by, unusable_copies, terminal))
+                    .await?;
             }
             Self::Delete { name, .. } => {
                 session.delete(name, terminal).await?;

@@ -171,6 +171,35 @@ fn a_peer_without_blocks_must_catch_up_once() {
 }
 
 #[test]
+fn a_restored_peer_has_a_short_wait_for_private_data_until_it_has_caught_up() {
+    let volume = Project::empty();
+    let start = |then: &str| {
+        let stubs = format!(
+            r#"sleep() {{ command sleep 0.01; }}
+            peer() {{ echo "wait=$CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD"; {then}; }}"#
+        );
+        let arguments = [".", "rebuild", "unjoin", "leveldb", "catch-up"];
+        run(&volume, &stubs, "peer/_start.sh", &arguments)
+    };
+    volume.write("ledgersData/chains/chains/trade/block", "");
+    volume.write("restored/unlisted", "");
+    assert_eq!(start("exit"), "wait=2s\n");
+    assert!(!has_started(&volume, 9, "9"));
+    assert_eq!(
+        start("rm -r catching-up && exec sleep 60; true"),
+        "wait=2s\nwait=\n"
+    );
+    assert!(has_started(&volume, 10, ""));
+
+    // The probe ends the short wait even without a chaincode, but succeeds only after the restart.
+    volume.write("restored/unlisted", "");
+    volume.write("awaited", "chaincodes\n");
+    assert_eq!(start("exit"), "wait=2s\n");
+    assert!(!has_started(&volume, 10, "9"));
+    assert_eq!(start("exit"), "wait=\n");
+}
+
+#[test]
 fn the_folders_of_an_older_volume_show_its_database() {
     for (folder, steps, expected) in [
         ("stateLeveldb", "leveldb rebuild", "start\n"),

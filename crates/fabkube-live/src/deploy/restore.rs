@@ -6,7 +6,10 @@ use super::state::CommandState;
 use super::target::DeployTarget;
 use super::{Error, Message, Question, UserInterface, run_until, without_warnings};
 use crate::cluster::{self, Manifests};
-use crate::engine::backup::{MissingStatefulSets, Restoration, VolumeRun};
+use crate::engine::Live;
+use crate::engine::backup::{
+    Error as BackupError, MissingStatefulSets, Restoration, Salvage, UnusableCopies, VolumeRun,
+};
 use crate::reconcile::backup::{self, BackupIndex};
 use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
@@ -23,12 +26,16 @@ impl BackupSession {
         &self,
         name: &str,
         applied_by: AppliedBy,
+        unusable_copies: UnusableCopies,
         user: &impl UserInterface,
     ) -> Result<(), Error> {
         let live = self.announce_network(user)?;
         let input = &*self.input;
         let retired_keys = read_retired_keys(&self.options.project, &self.network)?;
         let index = self.store.open_index(name).await?;
+        for flaw in &index.flaws {
+            user.note(&format!("warning: in the backup `{name}`, {flaw}"));
+        }
         let adjustments = index.restore_adjustments(input, &retired_keys)?;
         let progress = user.copy_progress();
         let new_volume_run = || VolumeRun::new(live, &self.store, user.timeout(), &progress);
@@ -100,14 +107,15 @@ impl BackupSession {
             },
             manifests: &manifests,
             accepts_old_keys: adjustments.accepts_old_keys,
+            unusable_copies,
         };
         let journal = CommandState::new(RunKind::Restore, &self.options.project).journal;
-        new_volume_run()
+        let salvage = new_volume_run()
             .restore(&restoration, &journal, user.interrupted())
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
-        warn_of_forgotten_revocations(&index, &targets, user);
+        warn_of_forgotten_revocations(&index, &salvage.targets, user);
 
         if adjustments.accepts_old_keys
             && let Some(mut full_build) = full_build
@@ -118,15 +126,26 @@ impl BackupSession {
                 .await;
         }
 
-        let apply_command = match applied_by {
-            AppliedBy::Fabkube => "apply",
-            AppliedBy::OtherTool => "apply --skip-manifests",
-        };
-        user.show(Message::Advice(&advice!(
-            "next: {} waits for the nodes, and adds what your files have gained since",
-            command::on_cluster(apply_command)
-        )));
+        self.wait_for_catch_up(live, &salvage, user).await?;
+        advise_apply(applied_by, user);
         Ok(())
+    }
+
+    async fn wait_for_catch_up(
+        &self,
+        live: &Live,
+        salvage: &Salvage<'_>,
+        user: &impl UserInterface,
+    ) -> Result<(), BackupError> {
+        let progress = user.copy_progress();
+        let run = VolumeRun::new(live, &self.store, user.timeout(), &progress);
+        let result = run_until(user.interrupted(), Box::pin(run.wait_for_catch_up(salvage)))
+            .await
+            .unwrap_or(Err(BackupError::Interrupted));
+        if result.is_err() {
+            user.note("note: the data is restored, and the peers catch up without fabkube");
+        }
+        result
     }
 
     /// Builds the project again with complete manifests, which needs the private keys of nodes.
@@ -135,6 +154,17 @@ impl BackupSession {
         options.applied_by = AppliedBy::Fabkube;
         without_warnings(|problems| prepare_despite_faults(self.network.clone(), options, problems))
     }
+}
+
+fn advise_apply(applied_by: AppliedBy, user: &impl UserInterface) {
+    let apply_command = match applied_by {
+        AppliedBy::Fabkube => "apply",
+        AppliedBy::OtherTool => "apply --skip-manifests",
+    };
+    user.show(Message::Advice(&advice!(
+        "next: {} waits for the nodes, and adds what your files have gained since",
+        command::on_cluster(apply_command)
+    )));
 }
 
 fn warn_of_forgotten_revocations(
@@ -164,7 +194,7 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
     match state.finish(target, result).await? {
         Ending::Done => {
             user.note(&format!(
-                "the network `{}` equals your files",
+                "the peers have caught up, and the network `{}` equals your files",
                 target.network.name
             ));
             Ok(())

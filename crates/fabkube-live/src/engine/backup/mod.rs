@@ -4,10 +4,12 @@
 //!
 //! `create` orders the steps of a backup, and `outage` continues them after a lost Lease. The data
 //! goes from `copies` through `volume`, which reads with a `shell`, into the `pool` of
-//! `parts`. A `restore` first runs `verify`, and then sends the archives of `unpack`. The `catalog`
-//! has the indexes, `retention` expires backups, and `store` and `claim` keep the files.
+//! `parts`. A `restore` uses `verify` to `salvage` the intact volumes, sends the archives of
+//! `unpack`, and lets the peers `catch_up`. The `catalog` has the indexes, `retention` expires
+//! backups, and `store` and `claim` keep the files.
 
 mod catalog;
+mod catch_up;
 mod claim;
 mod copies;
 mod create;
@@ -19,6 +21,7 @@ mod repair;
 mod restore;
 mod retention;
 mod retries;
+mod salvage;
 mod shell;
 mod store;
 #[cfg(test)]
@@ -32,6 +35,8 @@ pub(crate) use missing::MissingStatefulSets;
 pub(crate) use pool::pool_folder;
 pub(crate) use repair::RepairOutcome;
 pub(crate) use restore::Restoration;
+pub(crate) use salvage::Salvage;
+pub use salvage::UnusableCopies;
 pub use store::BackupStore;
 
 use super::Live;

@@ -2,7 +2,7 @@
 
 use super::retries::Retries;
 use super::unpack::{Archive, UNPACK_SCRIPT};
-use super::{Error, MissingStatefulSets, VolumeRun, helper_script};
+use super::{Error, MissingStatefulSets, Salvage, UnusableCopies, VolumeRun, helper_script};
 use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
 use crate::engine::{Journal, observe};
 use crate::reconcile::Observed;
@@ -38,6 +38,8 @@ pub(crate) struct Restoration<'r, 'a> {
     /// Whether the backup's channels accept keys that were replaced or revoked since. The peers
     /// then stay stopped, for a plan to start them.
     pub accepts_old_keys: bool,
+    /// Whether the restore may go on without the data of some nodes.
+    pub unusable_copies: UnusableCopies,
 }
 
 impl<'a> VolumeRun<'a> {
@@ -46,35 +48,41 @@ impl<'a> VolumeRun<'a> {
         Ok(observe::observe_cluster(self.live).await?)
     }
 
-    /// Verifies the whole backup, replaces the targets' volumes with it, and starts their nodes.
+    /// Verifies the targets' copies, replaces their volumes with them, and starts their nodes.
     /// `stop` interrupts it. After a failure, stopped nodes stay stopped until it is run again.
-    pub(crate) async fn restore(
+    pub(crate) async fn restore<'t: 'a>(
         &self,
-        restoration: &Restoration<'_, 'a>,
+        restoration: &Restoration<'_, 't>,
         journal: &Journal,
         stop: impl Future,
-    ) -> Result<(), Error> {
+    ) -> Result<Salvage<'t>, Error> {
         let Restoration { index, targets, .. } = *restoration;
-        let marker = RestoreMarker {
-            backup: index.name.clone(),
-            sets: targets
-                .iter()
-                .map(|target| target.stateful_set.key.clone())
-                .collect(),
-        };
         let verify_and_replace = async {
-            self.check_covers_unfinished_restore(&marker).await?;
             let observed = self.observe_objects().await?;
             backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
-            self.store.verify(index, self.progress).await?;
-            for target in targets {
+            let salvage = self
+                .store
+                .salvage(index, targets, restoration.unusable_copies, self.progress)
+                .await?;
+            let marker = RestoreMarker {
+                backup: index.name.clone(),
+                sets: salvage
+                    .targets
+                    .iter()
+                    .map(|target| target.stateful_set.key.clone())
+                    .collect(),
+            };
+            self.check_covers_unfinished_restore(&marker).await?;
+
+            for target in &salvage.targets {
                 journal.add(
                     &format!("restore `{}`", index.name),
                     &target.stateful_set.key.name,
                 );
             }
             journal.begin(self.live).await;
-            self.replace_data(restoration, &marker).await
+            self.replace_data(restoration, &salvage, &marker).await?;
+            Ok::<_, Error>(salvage)
         };
 
         self.create_namespaces(&restoration.missing).await?;
@@ -83,7 +91,7 @@ impl<'a> VolumeRun<'a> {
         let result = self.run_until(stop, work).await;
 
         let (outcome, reason) = match &result {
-            Ok(()) => (RunOutcome::Done, None),
+            Ok(_) => (RunOutcome::Done, None),
             Err(Error::Interrupted) => (RunOutcome::Interrupted, None),
             Err(error) => (RunOutcome::Failed, Some(error.to_string())),
         };
@@ -92,16 +100,16 @@ impl<'a> VolumeRun<'a> {
             self.progress
                 .note("the nodes stay stopped until you run the restore again");
         }
-        result?;
+        let salvage = result?;
         if restoration.accepts_old_keys {
             // The peers are still stopped, so there is nothing to wait for.
-            return Ok(());
+            return Ok(salvage);
         }
 
         // Peers that start empty are not ready before they join their channels.
-        self.observe_until(|observed| check_running(targets, observed))
-            .await
-            .map(drop)
+        self.observe_until(|observed| check_running(&salvage.targets, observed))
+            .await?;
+        Ok(salvage)
     }
 
     /// Fails if the targets need other data in Secrets that another controller owns, such as the
@@ -176,9 +184,10 @@ impl<'a> VolumeRun<'a> {
     async fn replace_data(
         &self,
         restoration: &Restoration<'_, 'a>,
+        salvage: &Salvage<'a>,
         marker: &RestoreMarker,
     ) -> Result<(), Error> {
-        let Restoration { index, targets, .. } = *restoration;
+        let Salvage { index, targets } = salvage;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.scope().managed_namespaces();
@@ -278,6 +287,9 @@ impl<'a> VolumeRun<'a> {
                         }
                         self.run_script(pod, DISCARD_LOGS_SCRIPT, &target.channels_without_logs)
                             .await?;
+                        if volume_name == "data" {
+                            self.request_catch_up(&stateful_set.key, pod).await?;
+                        }
                         self.discard_external_state(&stateful_set.key, pod).await
                     };
                     let result = self

@@ -16,6 +16,7 @@ use std::path::PathBuf;
 use tempfile::TempDir;
 
 mod sharing;
+mod salvage;
 #[cfg(target_os = "linux")]
 mod volumes;
 

@@ -3,7 +3,8 @@
 use super::parts::CONCURRENT_PARTS;
 use super::pool::{StoredPart, part_path, pool_folder};
 use super::{BackupStore, Error, ProgressRef};
-use crate::reconcile::backup::{BackupIndex, Entry, KeyedHash};
+use crate::reconcile::backup::{BackupIndex, Entry, KeyedHash, SavedVolume};
+use fabkube_generate::desired::DesiredWorkload;
 use fabkube_model::diag::Problem;
 use fabkube_model::words::count;
 use fabkube_model::{advice, command};
@@ -25,6 +26,22 @@ fn invalid_file_list_error(index: &BackupIndex) -> Error {
     BackupIndex::unusable_problem(&index.name, "has an invalid list of files").into()
 }
 
+/// Fails unless each part of the `entries` has the size that its file needs.
+fn check_part_sizes(
+    index: &BackupIndex,
+    entries: &[Entry],
+    part_sizes: &BTreeMap<KeyedHash, usize>,
+) -> Result<(), Error> {
+    for entry in entries {
+        for (number, id) in entry.parts().iter().enumerate() {
+            if part_sizes.get(id) != Some(&entry.part_size(number)) {
+                return Err(invalid_file_list_error(index));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// The result of reading some parts of a pool.
 #[derive(Default)]
 struct CheckedParts {
@@ -32,6 +49,8 @@ struct CheckedParts {
     sizes: BTreeMap<KeyedHash, usize>,
     /// The ID of each other part, with words that describe its defect.
     defects: Vec<(KeyedHash, String)>,
+    /// The parts in `defects` that the store has failed to deliver. They may be intact.
+    unreadable: BTreeSet<KeyedHash>,
 }
 
 impl BackupStore {
@@ -73,16 +92,8 @@ impl BackupStore {
         let part_sizes = self.verify_parts(index, progress).await?;
 
         for volume in &index.volumes {
-            for entry in self.read_file_list(index, &volume.content.list).await? {
-                let sizes_match = entry
-                    .parts()
-                    .iter()
-                    .enumerate()
-                    .all(|(number, id)| part_sizes.get(id) == Some(&entry.part_size(number)));
-                if !sizes_match {
-                    return Err(invalid_file_list_error(index));
-                }
-            }
+            let entries = self.read_file_list(index, &volume.content.list).await?;
+            check_part_sizes(index, &entries, &part_sizes)?;
         }
         Ok(())
     }
@@ -93,7 +104,7 @@ impl BackupStore {
         index: &BackupIndex,
         progress: ProgressRef<'_>,
     ) -> Result<BTreeMap<KeyedHash, usize>, Error> {
-        let CheckedParts { sizes, defects } =
+        let CheckedParts { sizes, defects, .. } =
             self.check_parts(index.pool, &index.parts, progress).await?;
         let Some(((first_damaged_id, first_defect), other_defects)) = defects.split_first() else {
             return Ok(sizes);
@@ -153,6 +164,7 @@ impl BackupStore {
                 }
                 // If the store accepts the marker, it works, and the fault is in this one file.
                 Err(Error::Store(reason)) if self.mark_damaged(pool, id).await.is_ok() => {
+                    checked_parts.unreadable.insert(id);
                     format!("cannot be read ({reason})")
                 }
                 Err(error) => return Err(error),
@@ -160,5 +172,93 @@ impl BackupStore {
             checked_parts.defects.push((id, defect));
         }
         Ok(checked_parts)
+    }
+}
+
+/// Checks single volumes of the backups in one pool, without reading their shared data twice.
+pub(super) struct VolumeVerifier<'a> {
+    store: &'a BackupStore,
+    progress: ProgressRef<'a>,
+    /// The size of each part that was found intact, in bytes, by ID.
+    part_sizes: BTreeMap<KeyedHash, usize>,
+}
+
+impl<'a> VolumeVerifier<'a> {
+    pub(super) fn new(store: &'a BackupStore, progress: ProgressRef<'a>) -> Self {
+        Self {
+            store,
+            progress,
+            part_sizes: BTreeMap::new(),
+        }
+    }
+
+    /// Describes the damage in a workload's saved volumes; `None` if they are intact. A failure of
+    /// the store is an error, and never damage.
+    pub(super) async fn find_damage(
+        &mut self,
+        index: &BackupIndex,
+        workload: &DesiredWorkload,
+    ) -> Result<Option<String>, Error> {
+        for volume in index
+            .volumes
+            .iter()
+            .filter(|volume| volume.belongs_to(workload))
+        {
+            let problem = match self.check_volume(index, volume).await {
+                Ok(()) => continue,
+                Err(Error::Refused(problem)) => problem,
+                Err(error) => return Err(error),
+            };
+            // An unmounted folder, or a proxy without its server, reports every file as missing.
+            if self.store.find_index(&index.name).await?.is_none() {
+                return Err(Error::Store(format!(
+                    "`{}` has disappeared from it",
+                    index.name
+                )));
+            }
+            return Ok(Some(problem.message));
+        }
+        Ok(None)
+    }
+
+    async fn check_volume(
+        &mut self,
+        index: &BackupIndex,
+        volume: &SavedVolume,
+    ) -> Result<(), Error> {
+        let list = &volume.content.list;
+        self.check_new_parts(index, list.iter()).await?;
+        let entries = self.store.read_file_list(index, list).await?;
+        self.check_new_parts(index, entries.iter().flat_map(Entry::parts))
+            .await?;
+        check_part_sizes(index, &entries, &self.part_sizes)
+    }
+
+    async fn check_new_parts(
+        &mut self,
+        index: &BackupIndex,
+        ids: impl Iterator<Item = &KeyedHash>,
+    ) -> Result<(), Error> {
+        let new_ids: BTreeSet<_> = ids
+            .copied()
+            .filter(|id| !self.part_sizes.contains_key(id))
+            .collect();
+        let checked_parts = self
+            .store
+            .check_parts(index.pool, &new_ids, self.progress)
+            .await?;
+        self.part_sizes.extend(checked_parts.sizes);
+        let Some((id, defect)) = checked_parts.defects.first() else {
+            return Ok(());
+        };
+
+        let path = part_path(index.pool, *id);
+        if checked_parts.unreadable.contains(id) {
+            return Err(Error::Store(format!(
+                "`{path}` {defect}; try again, or, if that file is permanently lost, move it out \
+                 of the store"
+            )));
+        }
+        Err(damaged_backup_problem(index, &path, defect).into())
     }
 }

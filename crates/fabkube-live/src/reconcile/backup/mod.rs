@@ -113,7 +113,7 @@ pub(crate) fn raft_consenters_by_channel(
 }
 
 /// A StatefulSet whose volumes a restore replaces.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct RestoreTarget<'a> {
     pub stateful_set: &'a DesiredWorkload,
     /// The names of the channels whose consensus logs this orderer must not get from the backup.
@@ -121,8 +121,23 @@ pub struct RestoreTarget<'a> {
     pub channels_without_logs: Vec<&'a str>,
 }
 
+impl SavedVolume {
+    /// Whether a restore gives this volume to a pod of the StatefulSet.
+    pub(crate) fn belongs_to(&self, set: &DesiredWorkload) -> bool {
+        (0..set.stateful_pods).any(|ordinal| self.owner == set.backup_owner(ordinal))
+    }
+}
+
 impl BackupIndex {
-    fn has_volumes_of(&self, set: &DesiredWorkload) -> bool {
+    /// Whether the backup is marked for the StatefulSet in this way.
+    pub(crate) fn has_flaw(&self, set: &DesiredWorkload, kind: FlawKind) -> bool {
+        self.flaws
+            .iter()
+            .any(|flaw| flaw.node == set.key.name && flaw.kind == kind)
+    }
+
+    /// Whether the backup has a copy for the StatefulSet, intact or not.
+    pub(crate) fn has_volumes_of(&self, set: &DesiredWorkload) -> bool {
         let owner = set.backup_owner(0);
         self.volumes.iter().any(|volume| volume.owner == owner)
     }
@@ -173,8 +188,21 @@ pub fn restore_targets<'a>(
     let scope = input.scope();
     index.check_network(input)?;
     let rolls_back_orderers = has_saved_orderers(scope, index);
+    let has_skipped_orderer = scope
+        .stateful_sets()
+        .any(|set| set.is_orderer() && index.has_flaw(set, FlawKind::Skipped));
     if rolls_back_orderers {
         check_orderers(scope)?;
+    } else if has_skipped_orderer && scope.limits.orgs.is_none() {
+        // In a new cluster, the peers would get blocks that the empty orderers lack.
+        let help = advice!(
+            "if your orderers still have their ledgers, restore only peers, with `--org ORG`; \
+             otherwise, {} shows other backups",
+            command::on_cluster("backup list")
+        );
+        return Err(
+            BackupIndex::unusable_problem(&index.name, "has skipped the orderers").help(help),
+        );
     }
 
     let shared_channel = input
@@ -273,4 +301,36 @@ pub(crate) fn restores_orderers(targets: &[RestoreTarget<'_>]) -> bool {
     targets
         .iter()
         .any(|target| target.stateful_set.is_orderer())
+}
+
+/// Whether a restored peer has the newest blocks of the channels that it has joined. If the
+/// `targets` include orderers, one of them must have answered: the peers could all be behind.
+pub(crate) fn has_caught_up(
+    peer: &DesiredNode,
+    targets: &[RestoreTarget<'_>],
+    observed: &Observed,
+) -> bool {
+    let Some(ledgers) = observed.ledgers(peer) else {
+        return false;
+    };
+    let has_orderer_answered = |channel: &str| {
+        targets
+            .iter()
+            .filter(|target| target.stateful_set.is_orderer())
+            .filter_map(|target| observed.nodes.get(&target.stateful_set.key))
+            .filter_map(|orderer| orderer.ledgers.as_ref().ok()?.get(channel))
+            .any(Result::is_ok)
+    };
+
+    peer.channels
+        .iter()
+        .filter(|name| ledgers.contains_key(*name))
+        .all(|name| {
+            let is_height_known = !restores_orderers(targets) || has_orderer_answered(name);
+            let has_all_blocks = observed
+                .ledger(peer, name)
+                .zip(observed.channels.get(name))
+                .is_some_and(|(ledger, channel)| ledger.height >= channel.height);
+            is_height_known && has_all_blocks
+        })
 }

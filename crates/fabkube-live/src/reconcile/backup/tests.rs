@@ -102,6 +102,39 @@ fn peer_missing_from_the_backup_is_reset_with_the_orderers() {
 }
 
 #[test]
+fn a_restored_peer_has_caught_up_only_at_the_height_of_an_orderer() {
+    let (mut case, index) = saved();
+    let is_done = |case: &Case| {
+        let targets = restore_targets(&case.input, &index, &[]).unwrap();
+        let nodes = &case.input.desired.nodes;
+        let peer = nodes.iter().find(|node| node.key.name == "a0").unwrap();
+        has_caught_up(peer, &targets, &case.observed)
+    };
+    case.ledger("a0").height -= 1;
+    assert!(!is_done(&case));
+    case.ledger("a0").height += 1;
+    assert!(is_done(&case));
+    case.observed
+        .nodes
+        .retain(|key, _| !key.name.starts_with('o'));
+    assert!(!is_done(&case));
+}
+
+#[test]
+fn a_backup_that_has_skipped_the_orderers_restores_only_single_orgs() {
+    let (mut case, mut index) = saved();
+    index.volumes.retain(|volume| volume.owner != "orderers");
+    index.flaws.push(Flaw {
+        node: "o0".to_owned(),
+        kind: FlawKind::Skipped,
+    });
+    assert!(restore_targets(&case.input, &index, &[]).is_err());
+
+    case.input.limits.orgs = Some(["a".into()].into());
+    assert_eq!(restore_targets(&case.input, &index, &[]).unwrap().len(), 2);
+}
+
+#[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");

@@ -1,0 +1,123 @@
+//! Lets restored peers fetch the blocks that are newer than their copies.
+//!
+//! The private data of these blocks may exist nowhere, and a peer usually waits a minute for it at
+//! each one. `templates/peer/_start.sh` shortens that wait until the peer has caught up. It needs
+//! only a folder on the volume, so the usual wait also returns if fabkube is killed.
+
+use super::{Error, Salvage, VolumeRun};
+use crate::cluster::{Backoff, Script};
+use crate::reconcile::backup;
+use fabkube_generate::desired::{DesiredNode, Key};
+use fabkube_model::network::{Paths, Role};
+use fabkube_model::words::first_few;
+use fabkube_model::{advice, command};
+use std::collections::BTreeMap;
+use tokio::time::Instant;
+
+/// A script that asks a peer to catch up with the channels in its arguments. A file in the folder
+/// exempts each other channel, whose orderers may be gone.
+const REQUEST_CATCH_UP_SCRIPT: &str = r#"cd /volume; rm -rf restored; mkdir restored
+    for folder in ledgersData/chains/chains/*; do
+        [ ! -d "$folder" ] || touch "restored/${folder##*/}"
+    done
+    for channel; do rm -f "restored/$channel"; done; sync"#;
+
+/// A script that fails while the peer with the data folder `$1` has its short wait.
+const HAS_USUAL_WAIT_SCRIPT: &str = r#"[ ! -e "$1/short-wait" ]"#;
+
+impl VolumeRun<'_> {
+    /// Makes a peer catch up at its next start, and ignores other workloads. `pod` has its volume
+    /// `data`.
+    pub(super) async fn request_catch_up(&self, workload: &Key, pod: &Key) -> Result<(), Error> {
+        let Some(peer) = self.desired_peer(workload) else {
+            return Ok(());
+        };
+        let channels: Vec<_> = peer.channels.iter().map(String::as_str).collect();
+        self.run_script(pod, REQUEST_CATCH_UP_SCRIPT, &channels)
+            .await
+    }
+
+    /// Waits as long as the restored peers advance, and says whether they have caught up. A stall
+    /// is only a warning, because the data is restored, and `apply` may have the cure.
+    pub(crate) async fn wait_for_catch_up(&self, salvage: &Salvage<'_>) -> Result<(), Error> {
+        // Emptied peers have no channels before `apply`.
+        let mut peers: Vec<_> = salvage
+            .targets
+            .iter()
+            .filter(|target| salvage.index.has_volumes_of(target.stateful_set))
+            .filter_map(|target| self.desired_peer(&target.stateful_set.key))
+            .collect();
+        if peers.is_empty() {
+            return Ok(());
+        }
+
+        self.progress.note("waiting for the peers to catch up");
+        let started_at = Instant::now();
+        let mut backoff = Backoff::new(self.timeout);
+        let mut best_heights = BTreeMap::new();
+        loop {
+            // This comes before the observation, which must not see a peer that is yet to restart.
+            let peers_with_usual_wait = self.peers_with_usual_wait(&peers).await;
+            let no_wanted_configs = BTreeMap::new();
+            let observed = self.live.observe(&no_wanted_configs).await?;
+            peers.retain(|peer| {
+                !peers_with_usual_wait.contains(&peer.key)
+                    || !backup::has_caught_up(peer, &salvage.targets, &observed)
+            });
+            if peers.is_empty() {
+                let seconds = started_at.elapsed().as_secs();
+                self.progress
+                    .note(&format!("the peers have caught up, after {seconds}s"));
+                return Ok(());
+            }
+
+            for &peer in &peers {
+                let height = peer
+                    .channels
+                    .iter()
+                    .filter_map(|channel| observed.ledger(peer, channel))
+                    .map(|ledger| ledger.height)
+                    .fold(0, u64::saturating_add);
+                let best_height = best_heights.entry(&peer.key).or_insert(0);
+                // A peer that only follows a busy channel must not prolong the wait indefinitely.
+                if height > *best_height && !backup::has_caught_up(peer, &[], &observed) {
+                    *best_height = height;
+                    backoff = Backoff::new(self.timeout);
+                }
+            }
+            if !backoff.wait_for_retry().await {
+                self.progress.advise(&advice!(
+                    "warning: {} did not catch up; {} shows why",
+                    first_few(3, peers.iter().map(|peer| &peer.key.name)),
+                    command::on_cluster("status")
+                ));
+                return Ok(());
+            }
+        }
+    }
+
+    fn desired_peer(&self, workload: &Key) -> Option<&DesiredNode> {
+        self.live
+            .desired
+            .node(workload)
+            .filter(|node| node.role == Role::Peer)
+    }
+
+    /// The peers that are known to have their usual wait for private data. Readiness would not
+    /// show that, because a peer may lack a chaincode until `apply`.
+    async fn peers_with_usual_wait(&self, peers: &[&DesiredNode]) -> Vec<Key> {
+        let mut keys = Vec::new();
+        for peer in peers {
+            let script = Script {
+                pod: &peer.pod(),
+                container: Role::Peer.as_str(),
+                text: HAS_USUAL_WAIT_SCRIPT,
+                arguments: &[Paths::STANDARD.peer_data],
+            };
+            if self.live.cluster.exec(script).await.is_ok() {
+                keys.push(peer.key.clone());
+            }
+        }
+        keys
+    }
+}

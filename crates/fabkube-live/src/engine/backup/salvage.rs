@@ -1,0 +1,256 @@
+//! Verifies the volumes that a restore uses, and finds out what it can do without the unusable
+//! ones.
+
+use super::pool::pool_folder;
+use super::verify::VolumeVerifier;
+use super::{BackupStore, Error, ProgressRef};
+use crate::reconcile::backup::{BackupIndex, FlawKind, RestoreTarget, SavedVolume};
+use fabkube_generate::desired::DesiredWorkload;
+use fabkube_model::diag::{Code, Problem};
+use fabkube_model::network::names;
+use fabkube_model::{advice, command};
+use std::collections::BTreeSet;
+
+/// What a restore does if the copy of a peer or a Fabric CA is damaged, or was skipped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnusableCopies {
+    /// The restore fails before it changes a node.
+    Refuse,
+    /// Such a peer is emptied, and such a Fabric CA keeps its current data. The copy of an orderer
+    /// that did not come back is used.
+    Accept,
+}
+
+/// The part of a backup that can be restored.
+#[derive(Debug)]
+pub(crate) struct Salvage<'a> {
+    /// The backup's index, without the volumes of nodes whose copy is unusable.
+    pub index: BackupIndex,
+    /// The StatefulSets whose volumes are replaced. Those that `index` lacks are emptied.
+    pub targets: Vec<RestoreTarget<'a>>,
+}
+
+/// A peer or a Fabric CA that a restore cannot give its data.
+struct LostNode<'a> {
+    workload: &'a DesiredWorkload,
+    /// A clause that says why, and begins with "the backup".
+    reason: String,
+}
+
+impl LostNode<'_> {
+    fn is_fabric_ca(&self) -> bool {
+        self.workload.component == names::CA
+    }
+
+    fn describe(&self) -> String {
+        let consequence = if self.is_fabric_ca() {
+            "is left as it is, without its saved registrations and revocations"
+        } else {
+            "has to start empty, and loses all private data that no other peer has"
+        };
+        format!(
+            "`{}` {consequence}, because {}",
+            self.workload.key, self.reason
+        )
+    }
+}
+
+impl BackupStore {
+    /// Verifies the saved volumes of the `targets`, and no others. Fails if the store does, if the
+    /// ordering service cannot be restored, or if `unusable_copies` refuses the loss of a node.
+    pub(super) async fn salvage<'a>(
+        &self,
+        index: &BackupIndex,
+        targets: &[RestoreTarget<'a>],
+        unusable_copies: UnusableCopies,
+        progress: ProgressRef<'_>,
+    ) -> Result<Salvage<'a>, Error> {
+        if unusable_copies == UnusableCopies::Refuse {
+            check_orderer_came_back(index, targets)?;
+        }
+
+        let size = index
+            .volumes
+            .iter()
+            .filter(|volume| {
+                targets
+                    .iter()
+                    .any(|target| volume.belongs_to(target.stateful_set))
+            })
+            .map(SavedVolume::size)
+            .fold(0, u64::saturating_add);
+        progress.begin(&format!("verifying `{}`", index.name), size);
+
+        let mut verifier = VolumeVerifier::new(self, progress);
+        let mut lost_nodes = Vec::new();
+        for target in targets {
+            let workload = target.stateful_set;
+            let Some(reason) = unusable_reason(&mut verifier, index, workload).await? else {
+                continue;
+            };
+            if is_ordering_service(workload) {
+                // This marks all damaged parts in the store, so that the next backup reuses none.
+                let _ = self.verify(index, progress).await;
+                return Err(lost_ordering_service_problem(index, workload, &reason).into());
+            }
+            lost_nodes.push(LostNode { workload, reason });
+        }
+        if unusable_copies == UnusableCopies::Refuse && !lost_nodes.is_empty() {
+            let problem = self
+                .no_consent_problem(&mut verifier, index, targets, &lost_nodes)
+                .await?;
+            return Err(problem.into());
+        }
+
+        let mut salvage = Salvage {
+            index: index.clone(),
+            targets: targets.to_vec(),
+        };
+        for node in &lost_nodes {
+            progress.note(&format!("warning: {}", node.describe()));
+            // A peer's blocks and its CouchDB only work together, so it gets neither.
+            salvage
+                .index
+                .volumes
+                .retain(|volume| !volume.belongs_to(node.workload));
+            if node.is_fabric_ca() {
+                salvage
+                    .targets
+                    .retain(|target| target.stateful_set.key != node.workload.key);
+            }
+        }
+        Ok(salvage)
+    }
+
+    async fn no_consent_problem(
+        &self,
+        verifier: &mut VolumeVerifier<'_>,
+        index: &BackupIndex,
+        targets: &[RestoreTarget<'_>],
+        lost_nodes: &[LostNode<'_>],
+    ) -> Result<Problem, Error> {
+        let older_names = self.older_backup_names(index).await?;
+        let orderer = targets
+            .iter()
+            .map(|target| target.stateful_set)
+            .find(|workload| workload.is_orderer());
+
+        let mut help = "to accept that, add `--allow-destructive`".to_owned();
+        for node in lost_nodes {
+            let key = &node.workload.key;
+            let needed_workloads: Vec<_> = [node.workload].into_iter().chain(orderer).collect();
+            help += &match self
+                .first_intact_backup(verifier, &older_names, &needed_workloads)
+                .await?
+            {
+                Some(older) => format!(
+                    "; or restore the older backup `{}` of {}, which has `{key}`",
+                    older.name,
+                    older.formatted_time()
+                ),
+                None => format!("; no older backup can restore `{key}` instead"),
+            };
+        }
+
+        let losses: Vec<_> = lost_nodes.iter().map(LostNode::describe).collect();
+        Ok(Problem::new(Code::NoConsent, losses.join("; ")).help(help))
+    }
+
+    /// The names of the same network's earlier backups, newest first.
+    async fn older_backup_names(&self, index: &BackupIndex) -> Result<Vec<String>, Error> {
+        let mut names_by_time = BTreeSet::new();
+        for name in self.backup_names().await? {
+            match self.open_index(&name).await {
+                Ok(other) if other.pool == index.pool && other.created < index.created => {
+                    names_by_time.insert((other.created, name));
+                }
+                Ok(_) | Err(Error::Refused(_)) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(names_by_time
+            .into_iter()
+            .rev()
+            .map(|(_, name)| name)
+            .collect())
+    }
+
+    /// The first of these backups that has an intact copy of each workload. The copies are read,
+    /// because backups share their parts, and so their damage.
+    async fn first_intact_backup(
+        &self,
+        verifier: &mut VolumeVerifier<'_>,
+        backup_names: &[String],
+        workloads: &[&DesiredWorkload],
+    ) -> Result<Option<BackupIndex>, Error> {
+        'backups: for name in backup_names {
+            let index = self.open_index(name).await?;
+            for workload in workloads {
+                let is_intact = index.has_volumes_of(workload)
+                    && !index.has_flaw(workload, FlawKind::NotBack)
+                    && verifier.find_damage(&index, workload).await?.is_none();
+                if !is_intact {
+                    continue 'backups;
+                }
+            }
+            return Ok(Some(index));
+        }
+        Ok(None)
+    }
+}
+
+/// Why a backup cannot give a workload its data. `None` if it can, or if the workload was added
+/// later, and so had none.
+async fn unusable_reason(
+    verifier: &mut VolumeVerifier<'_>,
+    index: &BackupIndex,
+    workload: &DesiredWorkload,
+) -> Result<Option<String>, Error> {
+    if index.has_volumes_of(workload) {
+        return verifier.find_damage(index, workload).await;
+    }
+    let was_skipped = index.has_flaw(workload, FlawKind::Skipped);
+    Ok(was_skipped.then(|| format!("the backup `{}` has skipped it", index.name)))
+}
+
+/// Fails if the saved orderer did not work again. Its copy replaces the ledgers of all orderers.
+fn check_orderer_came_back(
+    index: &BackupIndex,
+    targets: &[RestoreTarget<'_>],
+) -> Result<(), Problem> {
+    let is_doubtful = targets
+        .iter()
+        .map(|target| target.stateful_set)
+        .any(|workload| workload.is_orderer() && index.has_flaw(workload, FlawKind::NotBack));
+    if !is_doubtful {
+        return Ok(());
+    }
+
+    let message = format!(
+        "the orderers may not start with their copy in `{}`",
+        index.name
+    );
+    Err(Problem::new(Code::NoConsent, message).help(advice!(
+        "{} shows other backups; to replace the ledgers with this one, add `--allow-destructive`",
+        command::on_cluster("backup list")
+    )))
+}
+
+fn is_ordering_service(workload: &DesiredWorkload) -> bool {
+    // A node that the files lack has neither an org nor a component.
+    workload.is_orderer() || (workload.is_broker() && !workload.component.is_empty())
+}
+
+fn lost_ordering_service_problem(
+    index: &BackupIndex,
+    workload: &DesiredWorkload,
+    reason: &str,
+) -> Problem {
+    let message = format!("cannot restore `{}`, because {reason}", workload.key);
+    Problem::new(Code::UnusableBackup, message).help(advice!(
+        "if you have another copy of the store, copy its folder `{}` back; if your orderers are \
+         healthy, restore only peers, with `--org ORG`; otherwise, {} shows other backups",
+        pool_folder(index.pool),
+        command::on_cluster("backup list")
+    ))
+}

@@ -1,0 +1,153 @@
+//! Tests of what a restore does without some of a backup's volumes.
+
+use super::{Fixture, add_volume};
+use crate::engine::backup::UnusableCopies::{self, Accept, Refuse};
+use crate::reconcile::backup::{BackupIndex, Flaw, FlawKind, RestoreTarget, SavedVolume};
+use fabkube_generate::desired::{DesiredWorkload, Key};
+use std::fs;
+
+const ALL_NODES: &str = "orderer0 peer0 peer1 ca0";
+
+fn workload(name: &str) -> DesiredWorkload {
+    DesiredWorkload {
+        key: Key::new("fabric", name),
+        org: "org".to_owned(),
+        component: name.trim_end_matches(['0', '1']).to_owned(),
+        stateful_pods: 1,
+        ..DesiredWorkload::default()
+    }
+}
+
+/// Saves the backup `dayDAY`. Each node has one volume with its name, and `peer0` a second one with
+/// the text `state`.
+async fn save(fixture: &Fixture, day: i64, state: &str) -> BackupIndex {
+    let pool = fixture.pool().await;
+    let mut index = BackupIndex {
+        name: format!("day{day}"),
+        created: day,
+        ..BackupIndex::default()
+    };
+    for (node, text) in ALL_NODES
+        .split(' ')
+        .map(|node| (node, node))
+        .chain([("peer0", state)])
+    {
+        index.volumes.push(SavedVolume {
+            owner: workload(node).backup_owner(0),
+            content: add_volume(&pool, &[text]).await,
+            ..SavedVolume::default()
+        });
+    }
+    pool.commit(&mut index).await.unwrap();
+    index
+}
+
+/// The nodes that a restore changes, with `-` before the emptied ones, or its whole error.
+async fn outcome(
+    fixture: &Fixture,
+    index: &BackupIndex,
+    nodes: &str,
+    copies: UnusableCopies,
+) -> String {
+    let workloads: Vec<_> = nodes.split(' ').map(workload).collect();
+    let targets: Vec<_> = workloads
+        .iter()
+        .map(|stateful_set| RestoreTarget {
+            stateful_set,
+            channels_without_logs: Vec::new(),
+        })
+        .collect();
+    let salvage = match fixture.store.salvage(index, &targets, copies, &()).await {
+        Ok(salvage) => salvage,
+        Err(error) => return format!("{error:?}"),
+    };
+
+    let mut names = Vec::new();
+    for target in &salvage.targets {
+        let is_saved = salvage.index.has_volumes_of(target.stateful_set);
+        let prefix = if is_saved { "" } else { "-" };
+        names.push(format!("{prefix}{}", target.stateful_set.key.name));
+    }
+    names.join(" ")
+}
+
+#[tokio::test]
+async fn a_missing_part_affects_only_its_node() {
+    let fixture = Fixture::new();
+    save(&fixture, 1, "oldest").await;
+    save(&fixture, 2, "old").await;
+    save(&fixture, 3, "new").await;
+    let index = save(&fixture, 4, "new").await;
+    let restore = async |nodes, copies| outcome(&fixture, &index, nodes, copies).await;
+
+    fs::remove_file(fixture.part("new")).unwrap();
+    assert_eq!(restore("peer1", Refuse).await, "peer1");
+    let refusal = restore(ALL_NODES, Refuse).await;
+    for words in ["private data", "--allow-destructive", "older backup `day2`"] {
+        assert!(refusal.contains(words), "{refusal}");
+    }
+
+    fs::remove_file(fixture.part("ca0")).unwrap();
+    assert_eq!(restore(ALL_NODES, Accept).await, "orderer0 -peer0 peer1");
+
+    fs::remove_file(fixture.part("orderer0")).unwrap();
+    assert!(
+        restore(ALL_NODES, Accept)
+            .await
+            .contains("cannot restore `orderer0`")
+    );
+}
+
+#[tokio::test]
+async fn emptying_needs_consent_for_a_skipped_peer_but_not_for_a_later_one() {
+    let fixture = Fixture::new();
+    let mut index = save(&fixture, 1, "state").await;
+    assert_eq!(outcome(&fixture, &index, "peer10", Refuse).await, "-peer10");
+
+    index.flaws.push(Flaw {
+        node: "peer10".to_owned(),
+        kind: FlawKind::Skipped,
+    });
+    assert!(
+        outcome(&fixture, &index, "peer10", Refuse)
+            .await
+            .contains("has skipped it")
+    );
+    assert_eq!(outcome(&fixture, &index, "peer10", Accept).await, "-peer10");
+}
+
+#[tokio::test]
+async fn the_copy_of_an_orderer_that_did_not_come_back_needs_consent() {
+    let fixture = Fixture::new();
+    let mut index = save(&fixture, 1, "state").await;
+    index.flaws.push(Flaw {
+        node: "orderer0".to_owned(),
+        kind: FlawKind::NotBack,
+    });
+    assert!(
+        outcome(&fixture, &index, ALL_NODES, Refuse)
+            .await
+            .contains("may not start")
+    );
+    assert_eq!(
+        outcome(&fixture, &index, ALL_NODES, Accept).await,
+        ALL_NODES
+    );
+}
+
+#[cfg(unix)]
+#[tokio::test]
+async fn a_failing_store_empties_no_peer() {
+    let fixture = Fixture::new();
+    let index = save(&fixture, 1, "state").await;
+    let restore = async || outcome(&fixture, &index, "peer0", Accept).await;
+
+    // Nobody can open a socket, although the store still accepts files.
+    let socket = fixture.dir.path().join("socket");
+    std::os::unix::net::UnixListener::bind(&socket).unwrap();
+    fs::rename(socket, fixture.part("state")).unwrap();
+    assert!(restore().await.starts_with("Store("));
+
+    fs::remove_dir_all(fixture.dir.path()).unwrap();
+    assert!(restore().await.starts_with("Store("));
+}
