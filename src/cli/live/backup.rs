@@ -223,9 +223,9 @@ impl Row {
             created: Some(index.created),
             created_text: index.formatted_time(),
             heights: index
-                .channels
+                .channel_heights()
                 .iter()
-                .map(|(name, channel)| format!("{name}={}", channel.height))
+                .map(|(name, height)| format!("{name}={height}"))
                 .collect(),
             name: index.name,
             volume_ids: index.volume_ids,

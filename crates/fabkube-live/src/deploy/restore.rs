@@ -241,13 +241,13 @@ fn describe_data_loss(
     if restores_fabric_ca {
         text += ", undo the later registrations and revocations of Fabric CAs";
     }
-    if !backup::restores_orderers(targets) || index.channels.is_empty() {
+    let heights = index.channel_heights();
+    if !backup::restores_orderers(targets) || heights.is_empty() {
         return text;
     }
 
-    let lost_blocks = index
-        .channels
+    let lost_blocks = heights
         .iter()
-        .map(|(name, channel)| format!("`{name}` from block {} on", channel.height));
+        .map(|(name, height)| format!("`{name}` from block {height} on"));
     format!("{text}, and lose {}", first_few(max_listed, lost_blocks))
 }

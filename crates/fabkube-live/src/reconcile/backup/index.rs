@@ -65,6 +65,10 @@ pub struct BackupIndex {
     pub fabric_version: String,
     /// The saved channels, by name. A channel is missing if its configuration could not be read.
     pub channels: BTreeMap<String, SavedChannel>,
+    /// The height of each channel, by name, which the CronJob also knows without an administrator.
+    /// Empty in format 3, so read it with [`Self::channel_heights`].
+    #[serde(default)]
+    pub heights: BTreeMap<String, u64>,
     /// The records that the channels had at the time of the backup.
     pub records: Vec<Record>,
     /// The digests that the channels had, which are the only record of a Job's work.
@@ -274,6 +278,15 @@ impl BackupIndex {
             .fold(0, u64::saturating_add)
     }
 
+    /// The number of blocks in each channel for which the backup has recorded it, by name.
+    pub fn channel_heights(&self) -> BTreeMap<String, u64> {
+        self.channels
+            .iter()
+            .map(|(name, channel)| (name.clone(), channel.height))
+            .chain(self.heights.clone())
+            .collect()
+    }
+
     /// The time at which the backup began, as text for messages.
     pub fn formatted_time(&self) -> String {
         let time = OffsetDateTime::from_unix_timestamp(self.created);
@@ -314,6 +327,7 @@ impl BackupIndex {
             .max()
             .unwrap_or(scope.desired.version)
             .to_string();
+        self.heights = super::channel_heights(observed);
         self.channels = observed
             .channels
             .iter()

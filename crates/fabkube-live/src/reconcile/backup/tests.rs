@@ -135,6 +135,16 @@ fn a_backup_that_has_skipped_the_orderers_restores_only_single_orgs() {
 }
 
 #[test]
+fn a_backup_without_an_administrator_records_the_heights() {
+    let (mut case, mut index) = saved();
+    let channel = case.observed.channels.get_mut("one").unwrap();
+    channel.config = None;
+    channel.height = 7;
+    index.record_observation(case.input.scope(), &case.observed);
+    assert_eq!(index.channel_heights()["one"], 7);
+}
+
+#[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");
