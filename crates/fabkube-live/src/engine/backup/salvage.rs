@@ -213,7 +213,7 @@ async fn unusable_reason(
     Ok(was_skipped.then(|| format!("the backup `{}` has skipped it", index.name)))
 }
 
-/// Fails if the saved orderer did not work again. Its copy replaces the ledgers of all orderers.
+/// Fails if the saved orderer or Kafka did not work again. All orderers depend on these copies.
 fn check_orderer_came_back(
     index: &BackupIndex,
     targets: &[RestoreTarget<'_>],
@@ -221,7 +221,8 @@ fn check_orderer_came_back(
     let is_doubtful = targets
         .iter()
         .map(|target| target.stateful_set)
-        .any(|workload| workload.is_orderer() && index.has_flaw(workload, FlawKind::NotBack));
+        .filter(|workload| is_ordering_service(workload))
+        .any(|workload| index.has_flaw(workload, FlawKind::NotBack));
     if !is_doubtful {
         return Ok(());
     }

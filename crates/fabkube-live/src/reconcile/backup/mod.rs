@@ -188,12 +188,12 @@ pub fn restore_targets<'a>(
     let scope = input.scope();
     index.check_network(input)?;
     let rolls_back_orderers = has_saved_orderers(scope, index);
-    let has_skipped_orderer = scope
-        .stateful_sets()
-        .any(|set| set.is_orderer() && index.has_flaw(set, FlawKind::Skipped));
+    // The mark need not name an orderer of the files: it can name Kafka, or a node removed since.
+    let may_have_skipped_orderers =
+        !index.flaws.is_empty() && scope.stateful_sets().any(DesiredWorkload::is_orderer);
     if rolls_back_orderers {
         check_orderers(scope)?;
-    } else if has_skipped_orderer && scope.limits.orgs.is_none() {
+    } else if may_have_skipped_orderers && scope.limits.orgs.is_none() {
         // In a new cluster, the peers would get blocks that the empty orderers lack.
         let help = advice!(
             "if your orderers still have their ledgers, restore only peers, with `--org ORG`; \

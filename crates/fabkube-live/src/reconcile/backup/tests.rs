@@ -124,11 +124,13 @@ fn a_restored_peer_has_caught_up_only_at_the_height_of_an_orderer() {
 fn a_backup_that_has_skipped_the_orderers_restores_only_single_orgs() {
     let (mut case, mut index) = saved();
     index.volumes.retain(|volume| volume.owner != "orderers");
-    index.flaws.push(Flaw {
-        node: "o0".to_owned(),
-        kind: FlawKind::Skipped,
-    });
-    assert!(restore_targets(&case.input, &index, &[]).is_err());
+    for node in ["o0", "kafka", "removed-orderer"] {
+        index.flaws = vec![Flaw {
+            node: node.to_owned(),
+            kind: FlawKind::Skipped,
+        }];
+        assert!(restore_targets(&case.input, &index, &[]).is_err(), "{node}");
+    }
 
     case.input.limits.orgs = Some(["a".into()].into());
     assert_eq!(restore_targets(&case.input, &index, &[]).unwrap().len(), 2);
