@@ -6,7 +6,7 @@ use super::cluster::Fake;
 use super::faults::{after, apply};
 use super::world::World;
 use crate::engine::LoadedAgent;
-use crate::engine::backup::{BackupStore, CopyProgress, VolumeRun};
+use crate::engine::backup::{BackupStore, CopyProgress, Error, VolumeRun};
 use crate::reconcile::RunMode;
 use crate::reconcile::backup::{BackupIndex, FlawKind};
 use fabkube_generate::crypto::BackupKey;
@@ -73,6 +73,10 @@ impl Outcome {
 }
 
 async fn back_up(fake: &Fake, on_line: impl Fn(&str)) -> Outcome {
+    try_to_back_up(fake, on_line).await.unwrap()
+}
+
+async fn try_to_back_up(fake: &Fake, on_line: impl Fn(&str)) -> Result<Outcome, Error> {
     let LoadedAgent { input, live, .. } = fake.process(Some(RunMode::WithoutManifests));
     let mut store = BackupStore::empty();
     store.key = Some(BackupKey::random());
@@ -81,16 +85,14 @@ async fn back_up(fake: &Fake, on_line: impl Fn(&str)) -> Outcome {
         on_line,
     };
     let run = VolumeRun::new(&live, &store, Duration::from_secs(30), &log);
-    Box::pin(run.create(&input, "one", pending::<()>()))
-        .await
-        .unwrap();
+    Box::pin(run.create(&input, "one", pending::<()>())).await?;
 
     let index = store.open_index("one").await.unwrap();
     store.verify(&index, &()).await.unwrap();
-    Outcome {
+    Ok(Outcome {
         index,
         lines: log.lines.take(),
-    }
+    })
 }
 
 #[test]
@@ -112,6 +114,17 @@ fn a_dead_peer_is_skipped() {
     assert_eq!(outcome.stops(), ["a1", "o0"]);
     assert_eq!(outcome.marked(FlawKind::Skipped), ["a0"]);
     assert!(outcome.position("a1 is the last working peer") < outcome.position("stopping a1"));
+}
+
+#[test]
+fn a_backup_that_can_save_no_node_is_refused_so_that_no_job_repeats_it() {
+    let fake = network(1);
+    fake.api()
+        .controller
+        .down
+        .extend(["a0", "a1", "o0"].map(str::to_owned));
+    let result = block_on(try_to_back_up(&fake, |_| {}));
+    assert!(matches!(result, Err(Error::Refused(_))));
 }
 
 #[test]

@@ -106,7 +106,13 @@ impl<'a> VolumeRun<'a> {
             }
             draft.index.flaws = draft.stops.flaws();
             if draft.index.volumes.is_empty() && !draft.index.flaws.is_empty() {
-                return Err(Error::TimedOut("no node can be saved".to_owned()));
+                // The Job does not repeat a refusal. Each attempt could lose two more nodes.
+                let problem = Problem::new(Code::UnusableBackup, "no node can be saved");
+                let help = advice!(
+                    "{} shows why; correct that, and make another backup",
+                    command::status()
+                );
+                return Err(problem.help(help).into());
             }
         }
         if !self.is_committed(draft).await? {
