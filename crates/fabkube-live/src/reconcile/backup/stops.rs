@@ -338,6 +338,13 @@ fn can_spare_a_consenter(
 ) -> bool {
     let membership = observed.membership(&channel.name);
     let quorum = Quorum::new(scope, observed, channel, membership);
+    let height = observed
+        .channels
+        .get(&channel.name)
+        .map_or(0, |channel| channel.height);
+    // A working BFT consenter can lack one block.
+    let min_height = height.saturating_sub(u64::from(channel.is_bft));
+
     // A run without an org's administrator knows its orderers only from their metrics.
     let unconfirmed_votes = quorum
         .consenters_with(Vote::Doubtful)
@@ -345,6 +352,11 @@ fn can_spare_a_consenter(
             observed
                 .pod(node)
                 .is_some_and(|pod| pod.state == PodState::Ready)
+        })
+        .filter(|node| {
+            observed
+                .ledger(node, &channel.name)
+                .is_some_and(|ledger| ledger.height >= min_height)
         })
         .filter_map(|node| observed.nodes.get(&node.key))
         .filter(|node| node.credentials_error.is_some())

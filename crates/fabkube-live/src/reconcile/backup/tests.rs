@@ -55,6 +55,18 @@ fn backup_takes_the_first_orderer_that_is_up_to_date() {
 }
 
 #[test]
+fn a_backup_without_an_administrator_does_not_rely_on_a_stuck_orderer() {
+    let (mut case, _) = saved();
+    case.observed.channels.get_mut("one").unwrap().config = None;
+    for node in case.observed.nodes.values_mut() {
+        node.credentials_error = Some("no key".into());
+    }
+    assert_eq!(orderer(&case), Ok("o0"));
+    case.ledger("o2").height -= 1;
+    assert!(orderer(&case).unwrap_err().contains("quorum"));
+}
+
+#[test]
 fn next_node_stops_only_after_the_previous_one_is_back() {
     let (mut case, _) = saved();
     let input = case.input.clone();
