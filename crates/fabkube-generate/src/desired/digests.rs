@@ -260,7 +260,7 @@ impl Digests {
 
     /// Whether the settings were hashed in another [`DIGEST_FORMAT`]. The scripts of a Job then
     /// accept no files.
-    pub fn has_other_format(&self) -> bool {
+    fn has_other_format(&self) -> bool {
         self.has_settings() && self.digest_of(FORMAT).parse() != Ok(DIGEST_FORMAT)
     }
 

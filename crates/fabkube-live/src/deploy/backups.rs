@@ -122,7 +122,7 @@ impl BackupSession {
                 self.options.project.env_path(path).display()
             ));
         }
-        check_whole(&index)
+        check_no_flaws(&index)
     }
 
     /// Generates the project's key for backups. Fails if the store already has a complete backup:
@@ -201,7 +201,10 @@ impl BackupSession {
         }
 
         if may_be_under_way {
-            user.note("note: if another cluster is still writing this backup, deleting it can make it fail");
+            user.note(
+                "note: if another cluster is still writing this backup, deleting it can make it \
+                 fail",
+            );
         }
         user.confirm(Question::DataLoss(&format!("delete the backup `{name}`")))
             .await?;
@@ -368,7 +371,7 @@ pub async fn run_scheduled_backup(
         Ok(index) => {
             let pruning = prune_backups(live, &store, &prefix, keep_count, user).await;
             // The Job repeats a run after other errors, which would stop all nodes again.
-            check_whole(&index).and(pruning)
+            check_no_flaws(&index).and(pruning)
         }
         // The store may be full of what failed runs have left. After any other failure, the next
         // run is better off reusing that.
@@ -436,7 +439,7 @@ async fn create_backup(
 }
 
 /// Fails if a new backup lacks a node, or if one has not come back.
-fn check_whole(index: &BackupIndex) -> Result<(), Error> {
+fn check_no_flaws(index: &BackupIndex) -> Result<(), Error> {
     if index.flaws.is_empty() {
         return Ok(());
     }

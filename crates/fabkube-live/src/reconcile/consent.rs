@@ -40,8 +40,8 @@ impl Consent {
         let shown_hazards = shown_plan.hazard_ids();
         let shown_members: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
         // A channel can seem new and yet exist, because new claims can get old volumes.
-        let unread_channels =
-            &(&shown_plan.unread_channels | &shown_plan.new_channels) - created_channels;
+        let unread_or_new_channels = &shown_plan.unread_channels | &shown_plan.new_channels;
+        let unread_channels = &unread_or_new_channels - created_channels;
 
         plan.steps.iter().all(|step| {
             let edits_read_channel =

@@ -11,7 +11,7 @@ use fabkube_model::{advice, command};
 /// Whether a channel is missing from the files, the records and the digests of Jobs.
 pub(super) fn is_unrecorded(channel: &str, desired: &Desired, inventory: &Inventory) -> bool {
     let digests_name = names::digests_config_map(&desired.name, channel);
-    desired.channels.iter().all(|listed| listed.name != channel)
+    desired.channel(channel).is_none()
         && !inventory.records.contains_key(channel)
         && inventory.digests.keys().all(|key| key.name != digests_name)
 }

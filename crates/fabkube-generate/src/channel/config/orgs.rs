@@ -4,7 +4,7 @@ use crate::crypto::{MspFolder, key_fingerprint};
 use fabkube_model::network::{MemberOrg, MspVersion};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::configuration::Capabilities;
-use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_IDEMIX, MspConfig};
+use fabric_proto::msp::{FabricMspConfig, IdemixMspConfig, MSP_FABRIC, MSP_IDEMIX, MspConfig};
 use prost::Message;
 use std::collections::BTreeSet;
 
@@ -23,6 +23,14 @@ pub(crate) fn stored_msp(
         .chain(section.groups.values())
         .filter_map(msp_of)
         .find(|msp| msp.name == org.msp_id)
+}
+
+/// Wraps an MSP in the value `MSP` of an org's group.
+pub(crate) fn to_msp_value(msp: &FabricMspConfig) -> MspConfig {
+    MspConfig {
+        r#type: MSP_FABRIC,
+        config: msp.encode_to_vec(),
+    }
 }
 
 /// The root certificates of an org's CAs and TLS CAs, as a block contains them.

@@ -2,7 +2,7 @@
 
 use super::genesis::{BlockContent, StoredGenesis, sha256};
 use crate::channel::config::consensus::{consenters, replace_consenters};
-use crate::channel::config::orgs::{all_orgs, msp_of};
+use crate::channel::config::orgs::{all_orgs, msp_of, to_msp_value};
 use crate::channel::inspect::summary::ConsensusFact;
 use crate::channel::update::changes::{self, ChangeKind, ChangedElement, ConfigChange};
 use crate::channel::update::control::{ForeignRight, OwnOrg, foreign_rights};
@@ -12,8 +12,6 @@ use crate::crypto::MspFolder;
 use fabkube_model::diag::{Code, Place, Problem};
 use fabkube_model::network::{Channel, Network};
 use fabric_proto::configtx::ConfigGroup;
-use fabric_proto::msp::{MSP_FABRIC, MspConfig};
-use prost::Message;
 
 impl BlockContent {
     /// The MSP ID and the certificates of each org in the block.
@@ -105,11 +103,7 @@ fn use_revocations_of_block(block: &ConfigGroup, desired_config: &mut ConfigGrou
         && desired_msp.revocation_list != block_msp.revocation_list
     {
         desired_msp.revocation_list = block_msp.revocation_list;
-        let value = MspConfig {
-            r#type: MSP_FABRIC,
-            config: desired_msp.encode_to_vec(),
-        };
-        desired_config.replace_value("MSP", &value);
+        desired_config.replace_value("MSP", &to_msp_value(&desired_msp));
     }
 
     for (name, desired_group) in &mut desired_config.groups {

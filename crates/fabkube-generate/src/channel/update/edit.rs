@@ -7,12 +7,11 @@ use super::signing::valid_signer;
 use super::wanted::WantedConfig;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
-use crate::channel::config::orgs::msp_of;
+use crate::channel::config::orgs::{msp_of, to_msp_value};
 use crate::channel::config::trial::Places;
 use crate::crypto::Revocations;
 use fabkube_model::diag::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
-use fabric_proto::msp::{MSP_FABRIC, MspConfig};
 use fabric_proto::smartbft::Consenter;
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -120,11 +119,7 @@ fn copy_revocations(serials: &BTreeSet<String>, from: &ConfigGroup, to: &mut Con
         }
     }
 
-    let config = MspConfig {
-        r#type: MSP_FABRIC,
-        config: target_msp.encode_to_vec(),
-    };
-    msp_entry.value = config.encode_to_vec();
+    msp_entry.value = to_msp_value(&target_msp).encode_to_vec();
 }
 
 /// A copy of `current` in which the settings `keys` are as in `target`. Those that `target` lacks

@@ -367,20 +367,17 @@ pub(super) fn tls_key_fingerprint(consenter: &Consenter) -> String {
 mod tests {
     use super::*;
     use crate::channel::AddressForm;
-    use crate::channel::config::orgs::{all_orgs, msp_of};
+    use crate::channel::config::orgs::{all_orgs, msp_of, to_msp_value};
     use crate::channel::testing::group;
     use fabkube_model::network::sample::raft_two_orgs;
-    use fabric_proto::msp::{FabricMspConfig, MSP_FABRIC, MspConfig};
+    use fabric_proto::msp::FabricMspConfig;
     use prost::Message;
 
     fn msp_digest(edit: impl Fn(&mut FabricMspConfig)) -> String {
         let root = group(&raft_two_orgs(), AddressForm::AsWritten);
         let mut msp = all_orgs(&root).find_map(msp_of).unwrap();
         edit(&mut msp);
-        let value = MspConfig {
-            r#type: MSP_FABRIC,
-            config: msp.encode_to_vec(),
-        };
+        let value = to_msp_value(&msp);
         SettingContent::from_value(&["Application", "a"], "MSP", &value.encode_to_vec()).digest()
     }
 

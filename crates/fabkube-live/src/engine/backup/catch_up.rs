@@ -79,8 +79,10 @@ impl VolumeRun<'_> {
                     .map(|ledger| ledger.height)
                     .fold(0, u64::saturating_add);
                 let best_height = best_heights.entry(&peer.key).or_insert(0);
+                let no_awaited_orderers = &[];
+                let is_behind = !backup::has_caught_up(peer, no_awaited_orderers, &observed);
                 // A peer that only follows a busy channel must not prolong the wait indefinitely.
-                if height > *best_height && !backup::has_caught_up(peer, &[], &observed) {
+                if height > *best_height && is_behind {
                     *best_height = height;
                     backoff = Backoff::new(self.timeout);
                 }
@@ -89,7 +91,7 @@ impl VolumeRun<'_> {
                 self.progress.advise(&advice!(
                     "warning: {} did not catch up; {} shows why",
                     first_few(3, peers.iter().map(|peer| &peer.key.name)),
-                    command::on_cluster("status")
+                    command::status()
                 ));
                 return Ok(());
             }

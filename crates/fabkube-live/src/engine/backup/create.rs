@@ -220,10 +220,10 @@ impl<'a> VolumeRun<'a> {
             }
             self.wait_for_nodes(&mut draft.stops).await?;
             // A node that has died during its copy is skipped like one that was dead before.
-            if !workloads
+            let has_died = workloads
                 .iter()
-                .any(|workload| draft.stops.is_dead(workload))
-            {
+                .any(|workload| draft.stops.is_dead(workload));
+            if !has_died {
                 result?;
             }
         }

@@ -129,6 +129,11 @@ impl<'a> Pool<'a> {
         self.needed_parts.borrow_mut().extend(ids);
     }
 
+    /// The size in bytes of a part's file; `None` if the pool lacks it.
+    fn file_size(&self, id: KeyedHash) -> Option<u64> {
+        self.files.borrow().parts.get(&id).copied()
+    }
+
     /// Notes that the backup has the volume of this claim, which has this token.
     pub(super) fn note_volume(&self, claim: &str, token: &str) {
         let claim = KeyedHash::for_claim(self.key, claim);
@@ -146,14 +151,7 @@ impl<'a> Pool<'a> {
         index.file_sizes = index
             .parts
             .iter()
-            .map(|id| {
-                self.files
-                    .borrow()
-                    .parts
-                    .get(id)
-                    .copied()
-                    .unwrap_or_default()
-            })
+            .map(|id| self.file_size(*id).unwrap_or_default())
             .collect();
 
         // The exact sizes may differ, because another cluster can have written the same parts.
@@ -252,13 +250,13 @@ impl BackupStore {
     /// Deletes the parts of a network's pool that no backup needs. The caller must hold all Leases
     /// of the network. Fails without deleting anything if an index may belong to this pool, but
     /// cannot be authenticated, or if another cluster may be writing a backup.
-    pub(crate) async fn free_unused_parts(&self, here: &Origin) -> Result<(), Error> {
+    pub(crate) async fn free_unused_parts(&self, own_origin: &Origin) -> Result<(), Error> {
         let key = self.required_key()?;
-        let pool = here.pool;
+        let pool = own_origin.pool;
         let mut unused_files = self.pool_files(pool).await?;
         for name in self.backup_names().await? {
             let Some(index_file) = self.find_index(&name).await? else {
-                if self.author(&name, here).await? == Author::OtherCluster {
+                if self.author(&name, own_origin).await? == Author::OtherCluster {
                     return Err(Error::Failed(format!(
                         "another cluster may still be writing `{name}`; if not, delete that backup"
                     )));

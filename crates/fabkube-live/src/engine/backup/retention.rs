@@ -67,7 +67,7 @@ impl BackupStore {
     }
 
     /// Compares the origin of the backup `name` with that of the current run.
-    pub(super) async fn author(&self, name: &str, here: &Origin) -> Result<Author, Error> {
+    pub(super) async fn author(&self, name: &str, own_origin: &Origin) -> Result<Author, Error> {
         let path = format!("{name}/{ORIGIN_FILE}");
         let Some(bytes) = self.get(&path, MAX_ORIGIN_BYTES).await? else {
             return Ok(Author::Unrelated);
@@ -80,8 +80,8 @@ impl BackupStore {
         let shares_a_claim = origin
             .claims
             .iter()
-            .any(|(claim, uid)| here.claims.get(claim) == Some(uid));
-        Ok(if origin.pool != here.pool {
+            .any(|(claim, uid)| own_origin.claims.get(claim) == Some(uid));
+        Ok(if origin.pool != own_origin.pool {
             Author::Unrelated
         } else if shares_a_claim {
             Author::ThisCluster
@@ -97,7 +97,7 @@ impl BackupStore {
         &self,
         prefix: &str,
         keep_count: usize,
-        here: &Origin,
+        own_origin: &Origin,
     ) -> Result<Pruned, Error> {
         let mut names = self.backup_names().await?;
         names.retain(|name| name.starts_with(prefix));
@@ -105,7 +105,7 @@ impl BackupStore {
         let mut expiry = Expiry::default();
         let mut pruned = Pruned::default();
         for name in names.into_iter().rev() {
-            let is_own = self.author(&name, here).await? == Author::ThisCluster;
+            let is_own = self.author(&name, own_origin).await? == Author::ThisCluster;
             let verdict = match self.find_index(&name).await {
                 Ok(Some(file)) if is_own && file.authenticate(&name, self.key.as_ref()).is_ok() => {
                     file.summary.map_or(Verdict::OtherSeries, |summary| {

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 /// How many parts are requested at once, so that the latency of the API server matters little.
 const PARTS_PER_REQUEST: usize = 32;
 
-/// How the name of the empty file begins that has a volume's token in the rest of its name.
+/// A volume's token is stored in the name of an empty file, after this prefix.
 const TOKEN_FILE_PREFIX: &str = "fabkube-series-";
 
 /// The folder with a peer's blocks. It has the token, because emptying a peer keeps other folders.

@@ -73,7 +73,8 @@ impl Expiry {
         if self.series.assign(&backup.volumes) > 0 {
             return Verdict::OtherSeries;
         }
-        if backup.is_marked != *self.is_newest_marked.get_or_insert(backup.is_marked) {
+        let is_newest_marked = *self.is_newest_marked.get_or_insert(backup.is_marked);
+        if backup.is_marked != is_newest_marked {
             return Verdict::Kept;
         }
 

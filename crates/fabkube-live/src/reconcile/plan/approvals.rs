@@ -49,7 +49,7 @@ impl<'a> Planner<'a> {
                 continue;
             }
 
-            let digests = self.digests_beside(peer, view);
+            let digests = self.digests_in_namespace_of(peer, view);
             let own = approvals_by_org.entry(org.clone()).or_insert_with(|| {
                 let predates_packages = record_predates_packages
                     || digests.is_some_and(|digests| digests.predates_packages(name));
@@ -95,7 +95,10 @@ impl<'a> Planner<'a> {
             .into_iter()
             .filter_map(|org| Some((org, self.approver(rollout, org, recorded.get(org)?))))
             .collect();
-        if !approvers.values().any(|who| *who == Approver::Foreign) {
+        if !approvers
+            .values()
+            .any(|approver| *approver == Approver::Foreign)
+        {
             return BTreeMap::new();
         }
 
@@ -141,7 +144,7 @@ impl<'a> Planner<'a> {
             };
         };
 
-        let digests = self.digests_beside(rollout.peers_by_org[org][0], rollout.view);
+        let digests = self.digests_in_namespace_of(rollout.peers_by_org[org][0], rollout.view);
         let is_foreign = |approval: &Definition| {
             let package = package_id(approval);
             let is_from_job = digests
@@ -220,7 +223,11 @@ impl<'a> Planner<'a> {
 
     /// The channel's digests in a peer's namespace. The Jobs of other namespaces can finish without
     /// having seen the approvals of its org.
-    fn digests_beside(&self, peer: &DesiredNode, view: &ChannelView<'a>) -> Option<&'a Digests> {
+    fn digests_in_namespace_of(
+        &self,
+        peer: &DesiredNode,
+        view: &ChannelView<'a>,
+    ) -> Option<&'a Digests> {
         let name = names::digests_config_map(&self.desired.name, view.name());
         self.observed
             .inventory

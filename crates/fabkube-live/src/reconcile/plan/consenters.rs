@@ -14,7 +14,6 @@ use super::draft::Draft;
 use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
 use crate::reconcile::action::{Effect, Step, Wait};
-use crate::reconcile::observed::PodState;
 use crate::reconcile::quorum::Vote;
 use fabkube_generate::channel::{Operation, SettingPart};
 use fabkube_generate::desired::DesiredNode;
@@ -322,11 +321,10 @@ impl<'a> Planner<'a> {
             return false;
         };
 
-        let is_down = workload.pods.iter().all(|pod| pod.state != PodState::Ready);
         let has_other_key = view
             .stored_record
             .is_some_and(|record| record.has_other_key(&key.name, tls_key));
-        is_down || has_other_key
+        !workload.is_ready() || has_other_key
     }
 
     /// Why a consenter may not be added yet; `None` if it may. A new consenter raises the quorum at

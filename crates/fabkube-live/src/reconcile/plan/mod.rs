@@ -34,9 +34,9 @@ mod restarts;
 mod rollout;
 mod secrets;
 mod signatures;
-mod unread;
 #[cfg(test)]
 pub(super) mod tests;
+mod unread;
 mod unrecorded;
 
 pub use draft::Plan;

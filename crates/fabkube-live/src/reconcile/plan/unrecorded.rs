@@ -88,12 +88,12 @@ impl<'a> ChannelView<'a> {
             || (is_ensured_by_job && were_deployed_with(wanted_digest))
             || (!is_addition && self.wants_default_anchor_peers(key));
 
-        // A member that the genesis block lacks may have come and gone since.
-        // Without that block, only anchor peers are known to be absent at first.
+        // Without the genesis block, only anchor peers are known to be absent at first.
         let was_absent_at_first = match self.genesis_settings {
             Some(_) => genesis_digest.is_none(),
             None => key.is_value("AnchorPeers"),
         };
+        // A member that the genesis block lacks may have come and gone since.
         let is_new_value = is_addition && was_absent_at_first && !key.is_member_or_consenter();
         if are_files_unchanged {
             DifferenceOrigin::Channel
