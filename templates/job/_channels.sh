@@ -183,11 +183,7 @@ compare_unrecorded() {
   if has channel.is_followed; then
     compare_configuration
   elif has channel.is_bft; then
-    # This Job cannot read an update, which may only have the first anchor peers of others.
-    holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)' || return 0
-    fetch_block config "$work/config.block"
-    cmp --silent --bytes 36 "$work/config.block" "$work/$channel.first" ||
-      refuse_unrecorded "this Job cannot read the updates of a BFT channel"
+    compare_unrecorded_bft
   else
     # The configuration must be at least as new as this block.
     newest=$(newest_block)
@@ -202,6 +198,27 @@ compare_unrecorded() {
     fi
     refuse_unrecorded "it may be newer than your files in $conflict"
   fi
+}
+
+# configtxlator cannot read a BFT channel, so this compares the bytes of its blocks.
+compare_unrecorded_bft() {
+  fetch_block config "$work/config.block"
+  if cmp --silent --bytes 36 "$work/config.block" "$work/$channel.first"; then return; fi
+  if holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)'; then
+    refuse_unrecorded "this Job cannot read the updates of a BFT channel"
+  fi
+
+  # Others may have set their first anchor peers in a new channel, but that removes no certificate.
+  pem_lines "$work/$channel.first" >"$work/genesis.pem"
+  pem_lines "$work/config.block" >"$work/config.pem"
+  if grep --quiet --invert-match --fixed-strings --file "$work/config.pem" "$work/genesis.pem"; then
+    refuse_unrecorded "it has lost a member, a consenter or a certificate since its genesis block"
+  fi
+}
+
+# Prints the full lines of the certificates in a block. Usage: pem_lines FILE
+pem_lines() {
+  LC_ALL=C grep --text --only-matching --extended-regexp '^[A-Za-z0-9+/]{64}' "$1"
 }
 
 # Stops, unless `fabkube apply` has carried out the same files meanwhile. Usage: refuse_unrecorded REASON

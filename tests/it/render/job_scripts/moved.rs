@@ -64,7 +64,7 @@ impl Job {
         let ran = self.run(commands);
         assert_eq!(ran.code, 3, "{reason}: {ran:?}");
         assert_contains!(ran.stdout, reason);
-        let has_written = ran.stdout.contains("PATCH") || ran.stdout.contains("sent");
+        let has_written = ran.stdout.contains("PATCH") || ran.stdout.contains(" sent ");
         assert!(!has_written, "{ran:?}");
     }
 
@@ -155,6 +155,30 @@ fn an_updated_bft_channel_is_left_to_apply_with_jq() {
     let with_config = |block: &str| format!("fetch_block() {{ cp {block} $2; }}\n{}", bft.set_up());
     job.refuses(&with_config("checksum"), "updates of a BFT channel");
     assert_contains!(job.prints(&with_config("files/mychannel.block")), "PATCH");
+}
+
+#[test]
+#[ignore = "needs jq"]
+fn others_may_update_a_bft_channel_but_remove_no_certificate_with_jq() {
+    for entry in [
+        ".is_bft = true | .is_shared = true",
+        ".is_bft = true | .parts[0].is_set_here = false",
+    ] {
+        let job = Job::new();
+        let bft = Past {
+            entry,
+            ..Past::after(".")
+        };
+        let updated_by = |filter: &str| {
+            formatdoc! {"
+                line=$(pem_lines files/mychannel.block | tail -n 1)
+                fetch_block() {{ (echo updated; {filter} files/mychannel.block) >$2; }}
+                {}
+            ", bft.set_up()}
+        };
+        job.refuses(&updated_by("grep -avF $line"), "has lost a member");
+        assert_contains!(job.prints(&updated_by("cat")), "PATCH");
+    }
 }
 
 #[test]
