@@ -52,7 +52,8 @@ fn format_plan(plan: &Plan) -> Text {
         let channels = first_few(usize::MAX, plan.unread_channels.iter());
         text.paint(AnsiColor::Cyan.on_default(), "? not read yet")
             .push(format!(": {channels}\n"))
-            .push("    if the ledgers lead to a destructive step or a new member, `apply` asks again\n");
+            .push("    if the ledgers lead to a destructive step or a new member, `apply` asks again\n")
+            .push("    an organization with anchor peers in neither the channel nor configtx.yaml gets its first peer as one\n");
     }
     text
 }
