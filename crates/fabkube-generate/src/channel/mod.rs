@@ -13,8 +13,8 @@ mod stored;
 mod testing;
 
 pub use config::consensus::OrdererType;
-pub use config::membership::Membership;
-pub(crate) use config::membership::{bft_quorum, raft_quorum};
+pub(crate) use config::membership::raft_quorum;
+pub use config::membership::{Membership, bft_quorum};
 pub use config::outline::Outline;
 pub use config::policy::{
     commit_policy, encode_endorsement, endorsement_rule, implicit_collection_policies, msp_ids,

@@ -107,6 +107,6 @@ pub(crate) fn raft_quorum(consenters: usize) -> usize {
 
 /// How many of this number of BFT consenters must agree (fabric `common/policies/bft.go`,
 /// ComputeBFTQuorum).
-pub(crate) fn bft_quorum(consenters: usize) -> usize {
+pub fn bft_quorum(consenters: usize) -> usize {
     (consenters + consenters.saturating_sub(1) / 3 + 1).div_ceil(2)
 }

@@ -4,6 +4,7 @@ use super::{Flaw, FlawKind, Heights, consenters_of_all_channels};
 use crate::reconcile::observed::{ObservedPod, PodState, Runnable};
 use crate::reconcile::quorum::{Quorum, Vote};
 use crate::reconcile::{Observed, RunScope};
+use fabkube_generate::channel::bft_quorum;
 use fabkube_generate::desired::{DesiredChannel, DesiredNode, DesiredWorkload, Key};
 use fabkube_model::network::Role;
 use std::collections::BTreeSet;
@@ -364,6 +365,10 @@ fn can_spare_a_consenter(
     let votes = quorum.available_votes + unconfirmed_votes;
 
     // Without the configuration, `Quorum` assumes a majority, which is too few for BFT.
-    let is_quorum_known = membership.is_some() || !channel.is_bft;
-    votes >= quorum.size || (is_quorum_known && votes > quorum.needed_votes)
+    let has_spare_vote = if membership.is_none() && channel.is_bft {
+        !channel.has_other_consenters && votes > bft_quorum(quorum.size)
+    } else {
+        votes > quorum.needed_votes
+    };
+    votes >= quorum.size || has_spare_vote
 }

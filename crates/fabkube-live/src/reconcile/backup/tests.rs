@@ -4,6 +4,7 @@ use super::*;
 use crate::reconcile::observed::{PodState, Runnable};
 use crate::reconcile::plan::tests::Case;
 use crate::reconcile::record::Record;
+use crate::simulation::World;
 use fabkube_generate::desired::Desired;
 use std::time::Duration;
 
@@ -64,6 +65,20 @@ fn a_backup_without_an_administrator_does_not_rely_on_a_stuck_orderer() {
     assert_eq!(orderer(&case), Ok("o0"));
     case.ledger("o2").height -= 1;
     assert!(orderer(&case).unwrap_err().contains("quorum"));
+}
+
+#[test]
+fn six_bft_orderers_can_spare_a_second_one_without_the_configuration() {
+    for count in [5, 6] {
+        let mut world = World::default();
+        world.files.orderers = count;
+        world.converge();
+        let mut case = Case::of(world);
+        case.input.desired.channels[0].is_bft = true;
+        case.observed.channels.get_mut("one").unwrap().config = None;
+        case.observed.nodes.retain(|key, _| key.name != "o2");
+        assert_eq!(orderer(&case).is_ok(), count == 6, "{count}");
+    }
 }
 
 #[test]

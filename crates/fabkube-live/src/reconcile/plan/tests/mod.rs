@@ -51,7 +51,7 @@ impl Case {
         Self::of(world)
     }
 
-    fn of(mut world: World) -> Self {
+    pub(crate) fn of(mut world: World) -> Self {
         let input = world.input();
         Self {
             observed: world.observe(&input),
