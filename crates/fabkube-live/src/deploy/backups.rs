@@ -369,7 +369,15 @@ pub async fn run_scheduled_backup(
     let name = format!("{prefix}{}-{:04x}", timestamp(), OsRng.next_u32() & 0xffff);
     match create_backup(live, input, &store, &name, user).await {
         Ok(index) => {
-            let pruning = prune_backups(live, &store, &prefix, keep_count, user).await;
+            let pruning = match prune_backups(live, &store, &prefix, keep_count, user).await {
+                Err(Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error))) => {
+                    user.note(&format!(
+                        "warning: expired backups stay until the next run: {error}"
+                    ));
+                    Ok(())
+                }
+                result => result,
+            };
             // The Job repeats a run after other errors, which would stop all nodes again.
             check_no_flaws(&index).and(pruning)
         }
