@@ -60,6 +60,14 @@ impl<'a> VolumeRun<'a> {
         let verify_and_replace = async {
             let observed = self.observe_objects().await?;
             backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
+            if !backup::restores_orderers(targets)
+                && restoration.unusable_copies == UnusableCopies::Refuse
+            {
+                let no_wanted_configs = BTreeMap::new();
+                let observed = Box::pin(self.live.observe(&no_wanted_configs)).await?;
+                backup::check_orderers_have_blocks(&self.live.desired, &observed, index, targets)?;
+            }
+
             let salvage = self
                 .store
                 .salvage(index, targets, restoration.unusable_copies, self.progress)

@@ -17,7 +17,7 @@ pub enum UnusableCopies {
     /// The restore fails before it changes a node.
     Refuse,
     /// Such a peer is emptied, and such a Fabric CA keeps its current data. The copy of an orderer
-    /// that did not come back is used.
+    /// that did not come back is used, and peers may get blocks that the orderers lack.
     Accept,
 }
 

@@ -296,6 +296,57 @@ pub(crate) fn check_unrestored_nodes(
     Err(Problem::new(Code::PartialOrdererRestore, message).help(help))
 }
 
+/// Fails if restored peers would get blocks that all orderers are known to lack. These would make
+/// other blocks with the same numbers. It is for `targets` without orderers.
+pub(crate) fn check_orderers_have_blocks(
+    desired: &Desired,
+    observed: &Observed,
+    index: &BackupIndex,
+    targets: &[RestoreTarget<'_>],
+) -> Result<(), Problem> {
+    let saved_heights = index.channel_heights();
+    let lacks_blocks = |orderer: &DesiredNode, channel: &str| {
+        let Some(saved_height) = saved_heights.get(channel) else {
+            return false;
+        };
+        match observed.ledgers(orderer) {
+            Some(ledgers) => ledgers.get(channel).is_none_or(|ledger| {
+                ledger
+                    .as_ref()
+                    .is_ok_and(|ledger| ledger.height < *saved_height)
+            }),
+            None => {
+                !observed.workloads.contains_key(&orderer.key)
+                    && !observed
+                        .hidden_namespaces
+                        .contains_key(&orderer.key.namespace)
+            }
+        }
+    };
+    let lost_channel = targets
+        .iter()
+        .filter_map(|target| desired.node(&target.stateful_set.key))
+        .flat_map(|peer| &peer.channels)
+        .filter_map(|name| desired.channel(name))
+        .filter(|channel| !channel.has_other_consenters)
+        .find(|channel| {
+            let mut orderers = desired.orderers_of(channel).peekable();
+            orderers.peek().is_some() && orderers.all(|node| lacks_blocks(node, &channel.name))
+        });
+    let Some(channel) = lost_channel else {
+        return Ok(());
+    };
+
+    let message = format!(
+        "the peers would get blocks of `{}` that no orderer in this cluster has",
+        channel.name
+    );
+    let help = "restore a backup of the whole network, without `--org`; to restore the peers \
+                anyway, which forks the channel if the orderers go on without these blocks, add \
+                `--allow-destructive`";
+    Err(Problem::new(Code::NoConsent, message).help(help))
+}
+
 /// Whether a restore replaces the ledgers of orderers.
 pub(crate) fn restores_orderers(targets: &[RestoreTarget<'_>]) -> bool {
     targets

@@ -174,6 +174,28 @@ fn a_backup_without_an_administrator_records_the_heights() {
 }
 
 #[test]
+fn the_peers_of_one_org_are_not_restored_ahead_of_all_orderers() {
+    let (mut case, mut index) = saved();
+    index.record_observation(case.input.scope(), &case.observed);
+    case.input.limits.orgs = Some(["a".into()].into());
+    let is_allowed = |case: &Case| {
+        let targets = restore_targets(&case.input, &index, &[]).unwrap();
+        check_orderers_have_blocks(&case.input.desired, &case.observed, &index, &targets).is_ok()
+    };
+    for name in ["o0", "o1", "o2"] {
+        assert!(is_allowed(&case));
+        case.ledger(name).height -= 1;
+    }
+    assert!(!is_allowed(&case));
+
+    // Silent orderers may have the blocks, unlike those of an empty cluster.
+    case.observed.nodes.clear();
+    assert!(is_allowed(&case));
+    case.observed.workloads.clear();
+    assert!(!is_allowed(&case));
+}
+
+#[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");
