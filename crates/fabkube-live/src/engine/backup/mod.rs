@@ -6,7 +6,7 @@
 //! goes from `copies` through `volume`, which reads with a `shell`, into the `pool` of
 //! `parts`. A `restore` uses `verify` to `salvage` the intact volumes, sends the archives of
 //! `unpack`, and lets the peers `catch_up`. The `catalog` has the indexes, `retention` expires
-//! backups, and `store` and `claim` keep the files.
+//! backups of the same `origin`, and `store` and `claim` keep the files.
 
 mod catalog;
 mod catch_up;
@@ -14,6 +14,7 @@ mod claim;
 mod copies;
 mod create;
 mod missing;
+mod origin;
 mod outage;
 mod parts;
 mod pool;

@@ -1,7 +1,7 @@
 //! The pool in a store: the parts that all backups of one network and key share.
 
+use super::origin::{Author, Origin};
 use super::parts::{self, MAX_PART_FILE_BYTES};
-use super::retention::{Author, Origin};
 use super::{BackupStore, Error};
 use crate::reconcile::backup::{BackupIndex, KeyedHash, VolumeIds};
 use fabkube_generate::crypto::BackupKey;

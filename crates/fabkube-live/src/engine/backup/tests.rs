@@ -1,7 +1,7 @@
 //! Tests of a store with backups. Their volumes are folders, and their scripts run on this machine.
 
+use super::origin::Origin;
 use super::pool::{Pool, part_path};
-use super::retention::Origin;
 use super::*;
 use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, KeyedHash};
 use crate::reconcile::backup::{SavedVolume, VolumeContent};

@@ -1,19 +1,10 @@
 //! The digests of channels in a backup. Without them, a restored network that only Jobs have
 //! deployed would look like a foreign one.
 
-use super::BackupIndex;
+use super::{BackupIndex, SavedDigests};
 use fabkube_generate::desired::{Desired, Digests, Key};
 use fabkube_model::network::names;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-
-/// The digests that one namespace had for a channel.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SavedDigests {
-    channel: String,
-    namespace: String,
-    text: String,
-}
 
 impl BackupIndex {
     /// Saves the digests of the network's channels. `stored` has those in the cluster, by ConfigMap.

@@ -1,7 +1,6 @@
 //! The list of a backup's content. It is written last, so a backup without it is incomplete.
 
 use super::KeyedHash;
-use super::digests::SavedDigests;
 use super::series::{Summary, VolumeIds};
 use crate::reconcile::record::Record;
 use crate::reconcile::{Observed, PlanInput, RunScope};
@@ -78,6 +77,14 @@ pub struct BackupIndex {
     /// The reasons why the backup is marked. Empty if it is whole.
     #[serde(default)]
     pub flaws: Vec<Flaw>,
+}
+
+/// The digests that one namespace had for a channel.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SavedDigests {
+    pub(super) channel: String,
+    pub(super) namespace: String,
+    pub(super) text: String,
 }
 
 /// A node for which a backup cannot be relied on.

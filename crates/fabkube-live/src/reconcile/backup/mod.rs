@@ -15,8 +15,7 @@ mod stops;
 #[cfg(test)]
 mod tests;
 
-pub use digests::SavedDigests;
-pub use index::{BackupIndex, Flaw, FlawKind, IndexFile, SavedVolume, VolumeContent};
+pub use index::{BackupIndex, Flaw, FlawKind, IndexFile, SavedDigests, SavedVolume, VolumeContent};
 pub use keyed_hash::KeyedHash;
 pub(crate) use list::PART_SIZE;
 pub use list::{Entry, EntryKind};

@@ -39,6 +39,13 @@ pub struct ObservedChaincode {
 }
 
 impl ObservedChaincode {
+    /// Whether an org has approved the committed definition.
+    pub fn is_committed_with_approval_of(&self, msp_id: &str) -> bool {
+        self.committed
+            .as_ref()
+            .is_some_and(|committed| committed.approvals.get(msp_id) == Some(&true))
+    }
+
     /// Whether no other version has run before the committed one, so that it started without data.
     pub fn is_first_version(&self) -> bool {
         let sequence = self

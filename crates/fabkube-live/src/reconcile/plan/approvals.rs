@@ -133,10 +133,7 @@ impl<'a> Planner<'a> {
     fn approver(&self, rollout: &Rollout<'_, 'a>, org: &str, own: &OwnApprovals) -> Approver {
         let observed = rollout.observed;
         let Some(approvals) = observed.approvals_by_org.get(org) else {
-            let has_approved = observed
-                .committed
-                .as_ref()
-                .is_some_and(|committed| committed.approvals.get(org) == Some(&true));
+            let has_approved = observed.is_committed_with_approval_of(org);
             return if has_approved && !own.is_adopted {
                 Approver::Unseen
             } else {

@@ -281,10 +281,7 @@ impl<'a> Planner<'a> {
         let mut steps = Vec::new();
         for org in self.managed_msp_ids(rollout) {
             let desired_approval = self.definition_to_approve(rollout, org, sequence);
-            let has_approved = observed
-                .committed
-                .as_ref()
-                .is_some_and(|committed| committed.approvals.get(org) == Some(&true));
+            let has_approved = observed.is_committed_with_approval_of(org);
             // Only its own peers know an org's package, but all know whether it has approved.
             let has_other_package = match observed.approvals_by_org.get(org) {
                 Some(approvals) => approvals
