@@ -113,8 +113,11 @@ fn switch_to_a_claim(project: &mut Project, page: &mut Page) {
         "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "backups"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
     }));
+    project.write();
     project.edit("values.yaml", |values| values["backup"]["s3"] = json!({}));
-    project.procedure(&page.section("Choose a store"));
+    project.follow(&page.section("Choose a store"));
+    project.check();
+
     run_cron_job(project, "nightly");
     project.going_back(|project| {
         let backup = scheduled_backups(project).remove(0);
