@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-24ad78b22421adc40f1e
+    checksum/manifest: sha256-48dab0ab2af0390c6b62
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - compass-record-6c1a493db1
       - compass-job
       - compass-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - compass-record-6c1a493db1
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

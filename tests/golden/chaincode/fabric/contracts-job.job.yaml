@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: contracts-job-3b76da7a38
+  name: contracts-job-59a6ae09f4
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "99efaf26d90ea79286ba7dabc234438f6cb3451241068b04ac9ac6c537a78495"
+              value: "53d5ae594eef81d12b7ce4d7e247d893ac9efb43995d28c3a0999a9c4876ffca"
           resources:
             requests:
               cpu: 50m

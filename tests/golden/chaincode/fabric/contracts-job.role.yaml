@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-579d72e3eca278f22334
+    checksum/manifest: sha256-3fd93b241ee0ff9d45e4
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - contracts-record-6c1a493db1
       - contracts-job
       - contracts-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - contracts-record-6c1a493db1
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: workshop-job-b23ce3a017
+  name: workshop-job-9109ce392a
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fe39708fa46a5f1b51358536d9a90c755f01b26cdda037d2690288c392379e5c"
+              value: "4d983171a2ddb684ed24402ded2541754b229da0216d7b88ce37db47e947d393"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: jobs-job-27245288e1
+  name: jobs-job-d2314ce063
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "eedb5d4bf1548983d924866dbc32de12d2313672785572d4a24daeedbd6ca3d3"
+              value: "7d003e6934b7d0c692b08c20555d0139de118cdefc8f8f627e8ebc9a5e79451f"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-5da728afa8
+  name: ordered-by-kafka-job-496fff7abb
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: ord
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "998707071930f4d2821680cb51af9eaf08b4cb3250dda21b867bd1ad5025000f"
+              value: "a6645f5d3c8261253489ab573e06ab25f2a7d13db620a08bf0f9742e569f4001"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-958f65740b81d6c3c844
+    checksum/manifest: sha256-b882f6728e9114c217e5
 rules:
   - apiGroups:
       - ""
@@ -58,12 +58,20 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - ordered-by-kafka-record-3c06096203
-      - ordered-by-kafka-record-6c1a493db1
       - ordered-by-kafka-job
       - ordered-by-kafka-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - ordered-by-kafka-record-3c06096203
+      - ordered-by-kafka-record-6c1a493db1
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-66d04cff129fdba4a511
+    checksum/manifest: sha256-dd0f59c37a0b191094ae
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -172,6 +172,7 @@ spec:
             - /opt/fabkube/scripts/start.sh
             - "512b2c8ccc663ea5308096c992c4d291cc33039ddb666faec0fa75a42a7f8942"
             - /var/hyperledger/production/orderer
+            - no-repair
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

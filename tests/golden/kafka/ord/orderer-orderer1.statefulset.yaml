@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1ae18ecc049cff04142a
+    checksum/manifest: sha256-09d0fe3dd80d2136ac80
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -172,6 +172,7 @@ spec:
             - /opt/fabkube/scripts/start.sh
             - "512b2c8ccc663ea5308096c992c4d291cc33039ddb666faec0fa75a42a7f8942"
             - /var/hyperledger/production/orderer
+            - no-repair
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: ordered-by-kafka-job-41f8749f2b
+  name: ordered-by-kafka-job-ce88da8afa
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: org1
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5a2f5ffb46240231a92e3a0c23968e66df85ea02601ce5b1d1bb1ba4b074b40e"
+              value: "50478574472eb9f12188842aefd31f7975d363f8a49e01ef0c5d2bc0b3a64801"
           resources:
             requests:
               cpu: 50m

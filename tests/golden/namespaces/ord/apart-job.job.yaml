@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-f87e044c38
+  name: apart-job-3c533c7807
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: ord
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "00625f388452d680fe63e409c0ae7f60a417fb0676cc95a0c777f46fb8842967"
+              value: "fbb46e825c93feb23db0439a8f723f44bc9c43a81e0f12bbf98e4a70a02d6dd2"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: apart-job-c3adb3aeb7
+  name: apart-job-7d22bb832f
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: org1
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "36c135eb099e1c005780c77f2d43d26cdc94aa2d8d2f4577a32f735529704fd5"
+              value: "35fc37ab5656705506de87d5565239cd7e73c666833ac861a7a3e4c3b0bfa351"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9e02afbd33601f455b99
+    checksum/manifest: sha256-f1d8e538fd571f216d72
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - apart-record-6c1a493db1
       - apart-job
       - apart-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - apart-record-6c1a493db1
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

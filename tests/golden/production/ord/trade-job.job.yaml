@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-199811ec68
+  name: trade-job-a06e01b07b
   namespace: ord
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: ord
@@ -92,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "dd8bd664860cc62224d19cd2a4f1a8bed251f75307a1522ec746e0e433810e8b"
+              value: "3aef346e34ced6ff1a9ae72897abc2c54ba65844ce98d50f87cf746e08318a82"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-8429692f49d28abfa61f
+    checksum/manifest: sha256-45c4caa58b25b5d4693b
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - trade-record-6c1a493db1
       - trade-job
       - trade-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - trade-record-6c1a493db1
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-c581b6da4e
+  name: trade-job-79ae22c550
   namespace: org1
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: org1
@@ -92,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "342ca6da875d6aaa1bbbb29eabdf1d114a93c1c699e0c02331b3d88b916fa2c9"
+              value: "2323c957d88ce9f40d58a8069d2787c6d4cc201872b4122daa60b1e907aad476"
           resources:
             requests:
               cpu: 50m

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: trade-job-4aa5627c5e
+  name: trade-job-74199eae1d
   namespace: org2
   labels:
     app.kubernetes.io/component: flow
@@ -80,7 +80,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: org2
@@ -92,7 +92,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "fa7e1f0e77b1fb9f078f59675b9c56db6d096ba7ef9b54e7c0ed0d542d6fb8fc"
+              value: "7284e997df8276c2fbc252de2aac0e3c2bef10d4a79c264104b77bbaf039e06e"
           resources:
             requests:
               cpu: 50m

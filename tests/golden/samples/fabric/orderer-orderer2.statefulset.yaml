@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-6be1d5119986441e463c
+    checksum/manifest: sha256-54ea2433e39a482c2aa2
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -149,7 +149,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "29e1fe08cc69c62c34ed5c257f6de2aa41babffa0256eda96dcd29ead5f3249c"
+            - "da930e111a8f7e6d3389e37ba0aa286688e8342831b279942274885a9fbeb8e1"
             - /var/hyperledger/production/orderer
             - remove-old-logs
           env:
@@ -266,7 +266,7 @@ spec:
                   fieldPath: metadata.annotations['config/orderer.yaml']
         - name: fabkube-scripts
           configMap:
-            name: orderer-orderer-scripts-3fd80f5c86
+            name: orderer-orderer-scripts-85b11bb90f
         - name: msp
           secret:
             secretName: orderer-orderer2-msp

@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1dbfcad7e5b2691baba4
+    checksum/manifest: sha256-bbe9c5be478b12060e6e
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -142,7 +142,7 @@ spec:
               [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
               shift; eval "$text"
             - /opt/fabkube/scripts/start.sh
-            - "8060de3b6a6da6cfc17202484c0c3aeb5db87bec01f5456c1d26141e76f68566"
+            - "0d85f5d0e4692cdade921a7040d8427a0a8db9babbf3c02060b064dcedfd8371"
             - /var/hyperledger/production
             - /var/hyperledger/production/rebuild
             - /var/hyperledger/production/unjoin
@@ -235,7 +235,7 @@ spec:
                   [ "$(printf %s "$text" | sha256sum)" = "$1  -" ] || { echo "$0 has another digest"; exit 1; }
                   shift; eval "$text"
                 - /opt/fabkube/scripts/startup-probe.sh
-                - "b28a700fcb6e1e04109fd0710ce13a04a87b5103f37165bed6edbeca6cddf3eb"
+                - "04788e76bc54185f7cea4921a9d2e379d15d01a9df129cf7782e6896af1feb6b"
                 - org2-peer0.fabric.svc.cluster.local
                 - "7051"
                 - /var/hyperledger/production
@@ -295,7 +295,7 @@ spec:
                 path: awaited
         - name: fabkube-scripts
           configMap:
-            name: org2-peer-scripts-f8eaf6d0a7
+            name: org2-peer-scripts-4713371fc0
         - name: msp
           secret:
             secretName: org2-peer0-msp

@@ -20,29 +20,36 @@ data:
 
     # Installs each package of `org` on each of its peers.
     install_packages() {
-      local address id file chaincode=''
-      get 'org | .peers[] + " " + (.packages[] | "\(.id) \(.file)")' | while read -r address id file; do
+      local address index id file chaincode=''
+      for index in $(fact org.packages); do
+        id=$(fact "org.packages.$index.id")
+        file=$files/$(fact "org.packages.$index.file")
         chaincode=${id%%:*}
-        await "the peer at $address did not install $id" install_package "$address" "$id" "$files/$file"
+        for address in $(fact org.peers); do
+          await "the peer at $address did not install $id" install_package "$address" "$id" "$file"
+        done
       done
     }
 
     # Installs a package on a peer, unless the peer has it. Usage: install_package ADDRESS ID FILE
     install_package() {
       local installed
-      if holds .instantiates; then
-        installed=$(peer_at "$1" chaincode list --installed)
-        [[ $installed == *"Name: ${2/:/, Version: },"* ]] || peer_at "$1" chaincode install "$3"
+      if has instantiates; then
+        installed=$(reuse_list "$1" packages peer_at "$1" chaincode list --installed)
+        [[ $installed != *"Name: ${2/:/, Version: },"* ]] || return 0
+        peer_at "$1" chaincode install "$3"
       else
-        installed=$(peer_at "$1" lifecycle chaincode queryinstalled)
-        [[ $installed == *"Package ID: $2,"* ]] || peer_at "$1" lifecycle chaincode install "$3"
+        installed=$(reuse_list "$1" packages peer_at "$1" lifecycle chaincode queryinstalled)
+        [[ $installed != *"Package ID: $2,"* ]] || return 0
+        peer_at "$1" lifecycle chaincode install "$3"
       fi
+      forget_lists "$1"
     }
 
     # Prints the channel's definition as JSON; `{}` if it has none. Usage: query_committed ADDRESS
     query_committed() {
       local answer
-      if holds .instantiates; then
+      if has instantiates; then
         query_instantiated "$1"
       elif answer=$(peer_at "$1" lifecycle chaincode querycommitted --channelID "$channel" \
         --name "$chaincode" --output json 2>&1); then
@@ -62,28 +69,39 @@ data:
       jq -Rs --arg name "$chaincode" 'capture("Name: \($name), Version: (?<version>[^,]+)") // {}' <<<"$answer"
     }
 
-    # Sets its caller's `committed` to the channel's definition, and stops if the files must not replace it.
-    # Sets `instantiated` to what Fabric 1.4 has left, if that matters for `Init`.
+    # Reads the channel's definition, and stops if the files must not replace it. Sets its caller's variables:
+    #   committed     the definition
+    #   current       its sequence, or 0
+    #   is_wanted     whether it is that of the files
+    #   unapproved    its `lacking_approvals`
+    #   instantiated  what Fabric 1.4 has left, if that matters for `Init`
     compare_definition() {
-      local org='' address found obstacle
-      for org in $(get 'chaincode.orgs[]'); do
-        for address in $(get 'org.peers[]'); do
+      local org='' address findings calls_init found obstacle
+      for org in $(fact chaincode.orgs); do
+        for address in $(fact org.peers); do
           if committed=$(query_committed "$address"); then break 2; fi
         done
       done
       [[ -n $committed ]] || return
 
       instantiated='{}'
-      if holds '.lists_instantiated and chaincode.definition.init_required'; then
+      if has lists_instantiated && has chaincode.definition.init_required; then
         instantiated=$(query_instantiated "$address")
       fi
-      if holds 'chaincode | calls_init_again($committed; $instantiated; $network.instantiates)' \
-        --argjson committed "$committed" --argjson instantiated "$instantiated"; then
-        upgrade_arguments >/dev/null
-      fi
+      findings=$(get 'chaincode | ($committed | definition) as $found
+        | ($committed.sequence | numbers) // 0, .definition == $found, line(lacking_approvals($committed)),
+          calls_init_again($committed; $instantiated; $network.instantiates), $found' \
+        --argjson committed "$committed" --argjson instantiated "$instantiated")
+      {
+        read -r current
+        read -r is_wanted
+        IFS= read -r unapproved
+        read -r calls_init
+        read -r found
+      } <<<"$findings"
+      [[ $calls_init == false ]] || upgrade_arguments >/dev/null
 
-      found=$(get '$committed | definition | select(. != chaincode.definition) // empty' --argjson committed "$committed")
-      [[ -n $found ]] || return 0
+      [[ $is_wanted == false && $found != null ]] || return 0
       check_origin "chaincode $chaincode" "$found"
       # Fabric 1.4 always calls Init.
       obstacle=$(with_record 'chaincode | .definition.init_required |= (. or $network.instantiates)
@@ -93,16 +111,16 @@ data:
 
     # Prints the input of `Init` for an upgrade. Stops if the files have no `upgradeArguments`.
     upgrade_arguments() {
-      holds 'chaincode.upgrade != null' || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
+      has chaincode.upgrade || stop "Fabric calls \`Init\` again, on the chaincode's data: write \
     \`upgradeArguments: []\` in network.yaml, or arguments with which \`Init\` keeps the data"
-      get chaincode.upgrade
+      fact chaincode.upgrade
     }
 
     # Stops if an edited chaincode must not replace the channel's definition. Peers are asked this early
     # only about an edit, because they may need a restart before they answer.
     check_chaincode() {
-      local committed='' instantiated
-      holds 'chaincode.orgs != []' || return 0
+      local committed='' current is_wanted unapproved instantiated
+      has chaincode.orgs || return 0
       if [[ $(with_record '"chaincode \($chaincode)" as $it | $record[$it] and is_changed($record; $it)') == true ]]; then
         await "no peer returned the definition" compare_definition
       fi
@@ -111,18 +129,18 @@ data:
     # Waits for the servers of `chaincode`, and then until it is committed and initialized in `channel`.
     set_up_chaincode() {
       local org=''
-      org=$(get 'chaincode.orgs[0] // empty')
+      org=$(fact chaincode.orgs.0)
       [[ -n $org ]] || return 0
       await "the server did not start" reach_servers
       await "the definition was not committed or initialized" define
-      say "$channel: $chaincode $(get chaincode.definition.version) is ready"
+      say "$channel: $chaincode $(fact chaincode.definition.version) is ready"
     }
 
     # Fails unless each server of the chaincode accepts connections. This comes first, because peers no
     # longer call the old server after an approval or a commit.
     reach_servers() {
       local address
-      for address in $(get 'chaincode.servers[]'); do
+      for address in $(fact chaincode.servers); do
         timeout 5 bash -c ': <"/dev/tcp/$0"' "${address/://}" ||
           fail "no chaincode server accepts connections at $address yet"
       done
@@ -130,30 +148,33 @@ data:
 
     # Takes the next step towards the definition in the files. Succeeds once none is left.
     define() {
-      local committed='' instantiated current sequence options approvals lacking
+      local committed='' current is_wanted unapproved instantiated sequence options=() readiness lacking
       compare_definition
-      current=$(jq '.sequence // 0' <<<"$committed")
       # Sequences have no gaps, so a new definition with `sequence: 2` takes two commits.
       sequence=$((current + 1))
-      if holds 'chaincode.definition == ($committed | definition)' --argjson committed "$committed"; then
-        ((current < $(get chaincode.sequence))) || sequence=$current
+      if [[ $is_wanted == true ]]; then
+        ((current < $(fact chaincode.sequence))) || sequence=$current
         # After a further commit, a first version would look like an upgrade.
         if ((current == 1 && sequence == 2)); then initialize; fi
       fi
-      mapfile -t options < <(get 'chaincode | .options[], "--collections-config=\($files)/\(.collections // empty)"')
-      if holds .instantiates; then
+      append_facts options chaincode.options
+      if has chaincode.collections; then options+=("--collections-config=$files/$(fact chaincode.collections)"); fi
+      if has instantiates; then
         ((sequence == current)) || instantiate
         return
       fi
 
       options+=(--sequence "$sequence")
-      approvals=$committed
       if ((sequence > current)); then
-        approvals=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
+        readiness=$(own_peer lifecycle chaincode checkcommitreadiness --channelID "$channel" --output json "${options[@]}")
+        unapproved=$(get 'chaincode | lacking_approvals($readiness)' --argjson readiness "$readiness")
       fi
-      lacking=$(for_each_org 'chaincode.orgs[]' print_unless_approved | jq -Rn '[inputs]')
-      if [[ $lacking != '[]' ]]; then
-        exclusively change_chaincode for_each_org "$lacking | .[]" approve
+      lacking=$(for_each_org chaincode.orgs print_unless_approved)
+      if [[ -n $lacking ]] || ((current > 0 && sequence > current)) || has chaincode.needs_new_version; then
+        for_each_org chaincode.orgs check_approvals
+      fi
+      if [[ -n $lacking ]]; then
+        exclusively change_chaincode for_each_org chaincode.orgs approve
         fail "the approvals are not confirmed yet"
       fi
       ((sequence == current)) || commit
@@ -174,26 +195,64 @@ data:
     # Prints the name of `org`, unless it has approved the definition with the right package.
     print_unless_approved() {
       local approved
-      if ! holds '$found.approvals[org.msp_id]' --argjson found "$approvals"; then
+      if [[ ", $unapproved, " == *", $(fact org.msp_id), "* ]]; then
         echo "$org"
       # Fabric 2.0 and 2.1 cannot say which package an org has approved.
-      elif ! holds chaincode.needs_new_version; then
-        if ! approved=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
-          --name "$chaincode" --sequence "$sequence" --output json 2>&1); then
-          ((waited < 60)) || [[ $approved != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
-          fail "$approved"
-        fi
-        get 'select($found.source.Type.LocalPackage.package_id != chaincode.packages[$org]) | $org' \
-          --argjson found "$approved"
+      elif ! has chaincode.needs_new_version; then
+        approved=$(approved_package "$sequence")
+        [[ $approved == "$(fact "chaincode.packages.$org")" ]] || echo "$org"
       fi
     }
 
-    # Approves the definition for `org`. All peers of the org endorse, so that each has the approval's
-    # private data without gossip.
+    # Prints the ID of the package that `org` has approved, if any. Usage: approved_package SEQUENCE
+    approved_package() {
+      local answer
+      if answer=$(own_peer lifecycle chaincode queryapproved --channelID "$channel" \
+        --name "$chaincode" --sequence "$1" --output json 2>&1); then
+        if [[ $answer =~ \"package_id\":\ *\"([^\"]+) ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; fi
+      elif [[ $answer != *"could not fetch approved"* ]]; then
+        ((waited < 60)) || [[ $answer != *"public hash"* ]] || refuse "the peers of $org have lost its approval"
+        fail "$answer"
+      fi
+    }
+
+    # Stops if `org` has approved a package that neither the files nor the record know. Peers outside the
+    # files may run it, and would stop endorsing after another approval or definition.
+    check_approvals() {
+      local recorded approved
+      recorded=$(with_record 'recorded($record; package_subject($chaincode; org.msp_id))[]')
+      if has chaincode.needs_new_version; then
+        if [[ $recorded == none ]] && holds '$found.approvals[org.msp_id]' --argjson found "$committed"; then
+          refuse "no record says which package $org has approved"
+        fi
+      elif [[ $recorded == none ]]; then
+        approved=$( ((current == 0)) || approved_package "$current")
+        check_package "$approved"
+        approved=$(approved_package $((current + 1)))
+        check_package "$approved"
+      elif ((current == 0)); then
+        return 0
+      elif approved=$(waited=0 approved_package "$current" 2>&1); then
+        check_package "$approved"
+      else
+        # A new definition is the remedy for a recorded approval that the peers have lost.
+        [[ $approved == *"public hash"* ]] || fail "$approved"
+      fi
+    }
+
+    # Stops unless a package ID is empty, that of the files, or among its caller's `recorded` digests.
+    check_package() {
+      [[ -z $1 || $1 == "$(fact "chaincode.packages.$org")" || $recorded == *"$(digest "$1")"* ]] ||
+        refuse "$org has approved the package $1, which fabkube has no record of, and other peers may still run it"
+    }
+
+    # Approves the definition for `org`, if that is `lacking`. All peers of the org endorse, so that each has
+    # the approval's private data without gossip.
     approve() {
       local error=''
-      if ! transact 'org | [{address: .peers[], root}]' lifecycle chaincode approveformyorg \
-        --package-id "$(get 'chaincode.packages[$org] // ""')" "${options[@]}"; then
+      has_line "$lacking" "$org" || return 0
+      if ! transact org.endorsers lifecycle chaincode approveformyorg \
+        --package-id "$(fact "chaincode.packages.$org")" "${options[@]}"; then
         [[ $error != *"different parameters"* ]] || refuse "the channel has another definition"
         return 1
       fi
@@ -203,14 +262,13 @@ data:
     # Commits the definition, and then fails, so that the next attempt reads it back. An org approves when
     # its peers and its server are ready, so the commit waits for the whole project.
     commit() {
-      local lacking
-      if holds channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
-      holds 'chaincode.committers != []' || refuse "only other companies can commit it"
-      lacking=$(get '[chaincode.approvers[] | select($found.approvals[.] | not)] | join(", ")' --argjson found "$approvals")
-      [[ -z $lacking ]] || fail "$chaincode lacks the approval of $lacking"
-      if holds chaincode.is_sent_here; then
-        exclusively change_chaincode transact 'chaincode.committers[]' lifecycle chaincode commit "${options[@]}"
-        if [[ $(with_record 'chaincode | is_rollback($record; $committed)' --argjson committed "$committed") == true ]]; then
+      if has channel.is_followed; then refuse "it is approved, but no member has committed it"; fi
+      has chaincode.committers || refuse "only other companies can commit it"
+      [[ -z $unapproved ]] || fail "$chaincode lacks the approval of $unapproved"
+      if has chaincode.is_sent_here; then
+        exclusively change_chaincode transact chaincode.committers lifecycle chaincode commit "${options[@]}"
+        if ((current > 0)) &&
+          [[ $(with_record 'chaincode | is_rollback($record; $committed)' --argjson committed "$committed") == true ]]; then
           say "$channel: $chaincode is committed as a rollback from version $(jq -r .version <<<"$committed")"
         fi
       fi
@@ -221,12 +279,12 @@ data:
     # it back.
     instantiate() {
       local verb=instantiate input
-      input=$(get chaincode.init)
+      input=$(fact chaincode.init)
       if [[ $committed != '{}' ]]; then
         verb=upgrade
         input=$(upgrade_arguments)
       fi
-      if holds chaincode.is_sent_here; then
+      if has chaincode.is_sent_here; then
         exclusively change_chaincode at_any_orderer chaincode "$verb" --ctor "$input" "${options[@]}"
         # This command cannot wait for its transaction.
         sleep 5
@@ -238,8 +296,8 @@ data:
     # peer passes a query on to it, whatever it then answers.
     initialize() {
       local org='' input error
-      holds 'chaincode | .definition.init_required and .runner != null' || return 0
-      org=$(get chaincode.runner)
+      has chaincode.definition.init_required && has chaincode.runner || return 0
+      org=$(fact chaincode.runner)
       if error=$(own_peer chaincode query --channelID "$channel" --name "$chaincode" --ctor '{"Args": [""]}' 2>&1) ||
         [[ $error == *"endorsement failure"* && $error != *@(error in simulation|make sure the chaincode)* ]] ||
         [[ $error == *"chaincode stream terminated"* ]]; then
@@ -247,10 +305,10 @@ data:
       fi
       # For example, the chaincode's server may not answer yet.
       [[ $error == *"has not been initialized"* ]] || fail "$error"
-      if holds channel.is_followed; then refuse "no member has initialized it"; fi
+      if has channel.is_followed; then refuse "no member has initialized it"; fi
 
       if ((current == 1)) && [[ $instantiated == '{}' ]]; then
-        input=$(get chaincode.init)
+        input=$(fact chaincode.init)
       else
         input=$(upgrade_arguments)
       fi
@@ -260,15 +318,26 @@ data:
 
     # Sends the `Init` transaction, and also succeeds if another came first. Usage: send_init OPTION...
     send_init() {
-      transact 'chaincode.initializers[]' chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
+      transact chaincode.initializers chaincode invoke --isInit "$@" || [[ $error == *"already initialized"* ]]
     }
   _channels.sh: |
     # Creates and updates channels, and joins nodes to them.
 
+    # Runs a command unless `channel` is untouched: its record and its configuration match the files, and no
+    # peer was found without its newest block.
+    if_touched() {
+      [[ -e $work/$channel.untouched ]] || "$@"
+    }
+
     # Stops for whatever a running channel does not allow. It changes nothing.
     check_channel() {
       await "could not read the configuration" check_configuration
-      for_each_chaincode check_chaincode
+      if ! is_finished; then
+        for_each_chaincode check_chaincode
+      # Only an attempt to set them shows whether a BFT channel has its first anchor peers.
+      elif [[ ! -s $work/parts.json ]] && ! has channel.first_anchors; then
+        touch "$work/$channel.untouched"
+      fi
     }
 
     check_configuration() {
@@ -279,17 +348,22 @@ data:
     # Stops if an orderer lacks a channel that is in use. Orderers that do not answer are ignored: one may
     # be down, or know only the administrator's old certificate until it restarts.
     check_orderers() {
-      for_each_org 'channel.ordering_orgs[]' ask_orderers 2>/dev/null || true
+      for_each_org channel.ordering_orgs ask_orderers 2>/dev/null || true
       check_empty_orderers
     }
 
     # Writes a line `address height` for each orderer of an org that answers, and fails if one does not.
-    # The height is 0 without the channel. It must be a number, because bash executes text in arithmetic.
+    # The height is 0 without the channel.
     ask_orderers() {
-      local address status=0
-      for address in $(get 'own_nodes.admin // empty'); do
-        ask_orderer "$address" "/$channel" |
-          jq -r --arg address "$address" '"\($address) \(if . then [(.height | numbers), 1] | max else 0 end)"' || status=1
+      local address answer status=0
+      for address in $(fact org.admin_endpoints); do
+        if ! answer=$(ask_orderer "$address" "/$channel"); then
+          status=1
+        elif [[ $answer == null ]]; then
+          echo "$address 0"
+        else
+          echo "$address $(height_in "$answer" || echo 1)"
+        fi
       done >"$work/$channel@$org.heights"
       return "$status"
     }
@@ -300,7 +374,7 @@ data:
       local heights empty url
       heights=$(cat /dev/null "$work/$channel"@*.heights)
       empty=$(grep --max-count 1 ' 0$' <<<"$heights") || return 0
-      is_recorded || for url in $(get '.metrics[]'); do
+      is_recorded || for url in $(fact metrics); do
         heights+=$'\n'$(http "$url" | sed -n "/^ledger_blockchain_height{channel=\"$channel\"}/p")
       done
       if is_recorded || grep --quiet --invert-match -e ' [01]$' -e '^$' <<<"$heights"; then
@@ -312,11 +386,11 @@ data:
     join_orderers() {
       await "an orderer did not respond" ask_all_orderers
       await "the nodes did not say whether they have the channel" check_empty_orderers
-      for_each_org 'channel.ordering_orgs[]' await "an orderer did not join" join_own_orderers
+      for_each_org channel.ordering_orgs await "an orderer did not join" join_own_orderers
     }
 
     ask_all_orderers() {
-      for_each_org 'channel.ordering_orgs[]' ask_orderers || fail_for_missing orderer
+      for_each_org channel.ordering_orgs ask_orderers || fail_for_missing orderer
     }
 
     # Sends the genesis block to each orderer of `org` that lacks the channel.
@@ -336,31 +410,55 @@ data:
     # Creates and configures `channel` if it is new, sets its first anchor peers, and joins its peers.
     set_up_channel() {
       local is_new=true
-      if is_recorded; then is_new=false; else join_orderers; fi
+      if [[ -e $work/$channel.untouched ]] && peers_have_newest_block 2>/dev/null; then return; fi
+      rm -f "$work/$channel.untouched"
+
+      if is_recorded; then is_new=false; fi
       await "the channel was not created" create_channel
       if $is_new; then
-        # The record must not claim a definition that the other companies have written differently.
-        if holds channel.is_followed; then await "could not read the configuration" compare_configuration; fi
+        await "could not read the configuration" compare_unrecorded
         await "the record could not be written" exclusively announce_configuration
-        await "the configuration was not updated" update_configuration
+        [[ ! -s $work/parts.json ]] || await "the configuration was not updated" update_configuration
       fi
-      for_each_org 'channel.first_anchors[]' await "the anchor peers were not set" send_anchor_peers
-      for_each_org 'channel.peer_orgs[]' join_peers
+      for_each_org channel.first_anchors await "the anchor peers were not set" send_anchor_peers
+      for_each_org channel.peer_orgs join_peers
+    }
+
+    # Succeeds if each peer's ledger ends where that of the orderers does. A ledger of another channel with
+    # this name could have the same height, so this compares the hash with which the last block names the one
+    # before it. A genesis block has none.
+    peers_have_newest_block() {
+      local block=$work/newest.block length hash
+      fetch_block newest "$block" || return
+      # The second byte is the length of the header, which ends with this hash and 34 more bytes.
+      printf -v length %d "'$(head --bytes 2 "$block" | tail --bytes 1)"
+      ((length > 34)) || return
+      hash=$(head --bytes $((2 + length - 34)) "$block" | tail --bytes 32 | base64)
+      for_each_org channel.peer_orgs own_peers_report "\"previousBlockHash\":\"$hash\""
+    }
+
+    # Succeeds if each peer of `org` describes its ledger with a text. Usage: own_peers_report TEXT
+    own_peers_report() {
+      local address
+      for address in $(fact org.peers); do
+        [[ $(peer_at "$address" channel getinfo --channelID "$channel") == *"$1"* ]] || return
+      done
     }
 
     # Writes the genesis block to $work/CHANNEL.first. The channel must stay unused until all of its
     # consenters have it, which matters if they are in several namespaces.
     create_channel() {
       local org='' index
-      org=$(get 'channel.creator // channel.orgs[0]')
+      if has channel.creator; then org=$(fact channel.creator); else org=$(fact channel.orgs.0); fi
       if [[ -e $files/$channel.block ]]; then
         cat "$files/$channel.block" >"$work/$channel.first"
         $is_new || return 0
-        for index in $(get 'channel.orderers | to_entries[] | select(.value.is_awaited).key'); do
+        for index in $(fact channel.orderers); do
+          has "channel.orderers.$index.is_awaited" || continue
           at_orderer "$index" channel fetch 0 /dev/null || (($(newest_block) > 0))
         done
       elif ! fetch_block 0 "$work/$channel.first"; then
-        holds 'channel.creator != null' || return
+        has channel.creator || return
         submit create --file "$files/$channel.tx" --outputBlock "$work/$channel.first"
       fi
     }
@@ -379,11 +477,10 @@ data:
     compare_configuration() {
       local subject found
       : >"$work/parts.json"
-      if holds channel.is_bft; then return; fi
+      if has channel.is_bft; then return; fi
 
       fetch_block config "$work/config.block"
-      configtxlator proto_decode --type common.Block --input "$work/config.block" |
-        jq '.data.data[0].payload.data.config' >"$work/config.json"
+      decode_configuration "$work/config.block" >"$work/config.json"
       check_own_definitions
       with_record 'differing_parts(edited_subjects($record); $config[0])' \
         --slurpfile config "$work/config.json" >"$work/parts.json"
@@ -397,9 +494,66 @@ data:
         refuse "the channel has a member that your files lack"
     }
 
+    # Prints the configuration in a block as JSON. Usage: decode_configuration FILE
+    decode_configuration() {
+      configtxlator proto_decode --type common.Block --input "$1" | jq '.data.data[0].payload.data.config'
+    }
+
+    # Stops if a channel without a record has a past that the files lack. This comes before the first
+    # record, with which the next Job would take the channel for its own.
+    compare_unrecorded() {
+      local newest conflict
+      if has channel.is_followed; then
+        compare_configuration
+      elif has channel.is_bft; then
+        compare_unrecorded_bft
+      else
+        # The configuration must be at least as new as this block.
+        newest=$(newest_block)
+        compare_configuration
+        decode_configuration "$work/$channel.first" >"$work/genesis.json"
+        conflict=$(get 'channel | first(conflicts($genesis[0]; $config[0]; $parts; $newest))' --argjson newest "$newest" \
+          --slurpfile genesis "$work/genesis.json" --slurpfile config "$work/config.json" --slurpfile parts "$work/parts.json")
+        [[ -n $conflict ]] || return 0
+        # The Job of another namespace may have a record, and be about to make the edit.
+        if ((waited < 120)) && holds '$parts != [] and all($parts[]; .is_set_here | not)' --slurpfile parts "$work/parts.json"; then
+          fail "the channel differs from your files in $conflict"
+        fi
+        refuse_unrecorded "it may be newer than your files in $conflict"
+      fi
+    }
+
+    # configtxlator cannot read a BFT channel, so this compares the bytes of its blocks.
+    compare_unrecorded_bft() {
+      fetch_block config "$work/config.block"
+      if cmp --silent --bytes 36 "$work/config.block" "$work/$channel.first"; then return; fi
+      if holds 'channel | (.is_shared | not) and all(.parts[]; .is_set_here)'; then
+        refuse_unrecorded "this Job cannot read the updates of a BFT channel"
+      fi
+
+      # Others may have set their first anchor peers in a new channel, but that removes no certificate.
+      pem_lines "$work/$channel.first" >"$work/genesis.pem"
+      pem_lines "$work/config.block" >"$work/config.pem"
+      if grep --quiet --invert-match --fixed-strings --file "$work/config.pem" "$work/genesis.pem"; then
+        refuse_unrecorded "it has lost a member, a consenter or a certificate since its genesis block"
+      fi
+    }
+
+    # Prints the full lines of the certificates in a block. Usage: pem_lines FILE
+    pem_lines() {
+      LC_ALL=C grep --text --only-matching --extended-regexp '^[A-Za-z0-9+/]{64}' "$1"
+    }
+
+    # Stops, unless `fabkube apply` has carried out the same files meanwhile. Usage: refuse_unrecorded REASON
+    refuse_unrecorded() {
+      exclusively check_no_other_writer
+      is_recorded || refuse "the running channel has no record, and $1"
+    }
+
     # Stops if $work/config.json defines one of our members of a followed channel differently from the files.
     check_own_definitions() {
       local difference
+      has channel.definitions || return 0
       difference=$(with_record 'first(differing_definitions($config[0]; $copy[0] != null))' \
         --slurpfile config "$work/config.json")
       [[ -z $difference ]] || refuse "the channel differs from your files in $difference"
@@ -434,8 +588,8 @@ data:
         jq '{payload: {header: {channel_header: {channel_id, type: 2}}, data: {config_update: .}}}' |
         configtxlator proto_encode --type common.Envelope >update.tx
 
-      for org in $(get 'channel.signers[]'); do own_peer channel signconfigtx --file update.tx; done
-      for org in $(get 'channel.signers[]'); do
+      for org in $(fact channel.signers); do own_peer channel signconfigtx --file update.tx; done
+      for org in $(fact channel.signers); do
         if submit update --file update.tx; then return; fi
         [[ $error == *FORBIDDEN* ]] || return
       done
@@ -454,25 +608,28 @@ data:
 
     join_peers() {
       local address
-      for address in $(get 'org.peers[]'); do await "the peer at $address did not join" join_peer "$address"; done
+      for address in $(fact org.peers); do await "the peer at $address did not join" join_peer "$address"; done
     }
 
     # Joins a peer to the channel. If it has joined, stops if its genesis block differs. Usage: join_peer
     # ADDRESS
     join_peer() {
       local channels error block=$work/block.$BASHPID
-      channels=$(peer_at "$1" channel list) || fail_for_missing peer
-      if ! grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+      channels=$(joined_channels "$1") || fail_for_missing peer
+      if ! has_line "$channels" "$channel"; then
         $is_new || check_no_snapshot "$1"
+        forget_lists "$1"
         peer_at "$1" channel join --blockpath "$work/$channel.first"
         say "$channel: the peer at $1 has joined the channel"
       elif error=$(peer_at "$1" channel fetch 0 "$block" --channelID "$channel" 2>&1); then
         # The first bytes of a block contain its hash.
-        cmp --silent --bytes 36 "$block" "$work/$channel.first" ||
-          stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
+        cmp --silent --bytes 36 "$block" "$work/$channel.first" && return
+        [[ ! -e $files/$channel.block ]] || stop_for_other_block "the peer at $1"
+        stop "the peer at $1 has joined another channel with the same name: see \`fabkube explain FK0915\`"
       else
-        # A peer that joined from a snapshot has no genesis block.
+        # A peer that joined from a snapshot has no genesis block. Nor has one that has just lost its volume.
         [[ $error == *"can't read the block"* ]] || fail "$error"
+        has_line "$(peer_at "$1" channel list)" "$channel" || fail "$error"
       fi
     }
 
@@ -480,10 +637,10 @@ data:
     # would have to start with that one's state. Usage: check_no_snapshot ADDRESS
     check_no_snapshot() {
       local address channels
-      holds 'any(own_nodes; .address == $peer and .joins_by_snapshot)' --arg peer "$1" || return 0
-      for address in $(get 'org.peers[]'); do
-        channels=$(peer_at "$address" channel list)
-        if grep --quiet --line-regexp --fixed-strings "$channel" <<<"$channels"; then
+      has_line "$(fact org.snapshot_peers)" "$1" || return 0
+      for address in $(fact org.peers); do
+        channels=$(joined_channels "$address")
+        if has_line "$channels" "$channel"; then
           refuse "the peer at $1 has \`joinBy: snapshot\`, and this Job cannot copy a snapshot"
         fi
       done
@@ -503,13 +660,13 @@ data:
     await_blocks() {
       local newest
       newest=$(await "no orderer returned its newest block" newest_block)
-      for_each_org 'channel.peer_orgs[]' await_own_peers "$newest"
+      for_each_org channel.peer_orgs await_own_peers "$newest"
     }
 
     # Waits until each peer of `org` has a block. Usage: await_own_peers BLOCK_NUMBER
     await_own_peers() {
       local address height
-      for address in $(get 'org.peers[]'); do
+      for address in $(fact org.peers); do
         height=0
         while ((height <= $1)); do
           height=$(await "the peer at $address got no block" height_above "$height" "$address")
@@ -519,12 +676,14 @@ data:
 
     # Prints a peer's ledger height, or fails unless it is above HEIGHT. Usage: height_above HEIGHT ADDRESS
     height_above() {
-      local info
+      local info height
       info=$(peer_at "$2" channel getinfo --channelID "$channel")
-      jq --exit-status ".height | select(. > $1)" <<<"${info#*: }" || fail "the peer at $2 is fetching blocks"
+      height=$(height_in "$info") || height=0
+      ((height > $1)) || fail "the peer at $2 is fetching blocks"
+      echo "$height"
     }
   _common.sh: |
-    # Errors, retries, and access to network.json.
+    # Errors, retries, and answers that are reused.
     #
     # The variables `channel`, `org` and `chaincode` name what a function works on. The `for_each_…`
     # functions set them. Upper-case variables come from the Job's manifest.
@@ -583,12 +742,14 @@ data:
     # Repeats a command until it succeeds. It can read in `waited` for how many seconds it has failed.
     # Usage: await PROBLEM COMMAND...
     await() {
-      local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 limit=$TIMEOUT reported=0 hopeful=$SECONDS reason
+      local problem=$1 errors=$work/errors.$BASHPID since='' waited=0 limit=$TIMEOUT reported=0 hopeful=$SECONDS
+      local attempts=0 reason
       while true; do
         # In a condition, bash would ignore `set -e` for the whole command.
         "${@:2}" 2>"$errors" &
         if wait $!; then return; fi
         [[ ! -e $work/failed ]] || exit 3
+        forget_lists
 
         waited=$((SECONDS - ${since:=$SECONDS}))
         if ((waited >= limit)); then
@@ -604,68 +765,29 @@ data:
           say "waiting: ${channel:+$channel: }$(tail -n 1 "$errors")"
           reported=$waited
         fi
-        sleep "$PAUSE"
+        # The first repetitions usually just read a change back.
+        if ((++attempts <= 2)); then sleep 0.1; else sleep "$PAUSE"; fi
       done
     }
 
-    # Splits network.json into $work/network.json and a file $work/CHANNEL.entry for each channel, because
-    # most lookups need only one channel.
-    split_document() {
-      local channel='' index=0 name
-      jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
-        split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
-      mv "$work/line.00000" "$work/network.json"
-      for name in $(get '.channels[].name'); do
-        index=$((index + 1))
-        mv "$work/line.$(printf %05d "$index")" "$work/$name.entry"
-      done
+    # Prints a node's list of channels or packages, and runs the command only if no earlier answer is left.
+    # Usage: reuse_list ADDRESS channels|packages COMMAND...
+    reuse_list() {
+      local file=$work/$1.$2.list draft=$work/draft.$BASHPID
+      if cat "$file" 2>/dev/null; then return; fi
+      "${@:3}" >"$draft" || return
+      cat "$draft"
+      mv "$draft" "$file"
     }
 
-    # Runs a jq filter on network.json. The filter can use `channel`, `org` and `chaincode` for their
-    # entries, and the functions of the jq files. Usage: get FILTER [JQ_OPTION...]
-    get() {
-      local entry=${channel:+$work/$channel.entry}
-      jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
-        --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
-        include "_nodes"; include "_record"; include "_compare"; include "_volumes";
-        . as $network
-        | def org: $network.orgs[$org];
-          def channel: $entry[0];
-          def chaincode: channel.chaincodes[] | select(.name == $chaincode);
-          def own_nodes: $network.nodes[] | select(.namespace == env.NAMESPACE and .org == $org);
-        '"$1" "$work/network.json"
+    # Discards the answers of `reuse_list`, for one node or for all. Usage: forget_lists [ADDRESS]
+    forget_lists() {
+      rm -f "$work/${1:-}"*.list
     }
 
-    # Succeeds if a filter for `get` gives `true`. Exits if jq fails, because that does not mean "no".
-    # Usage: holds FILTER [JQ_OPTION...]
-    holds() {
-      local answer
-      answer=$(get "$@") || exit
-      [[ $answer == true ]]
-    }
-
-    for_each_channel() {
-      local channel='' names
-      names=$(get '.channels[].name')
-      for channel in $names; do "$@"; done
-    }
-
-    for_each_chaincode() {
-      local chaincode='' names
-      names=$(get 'channel.chaincodes[].name')
-      for chaincode in $names; do "$@"; done
-    }
-
-    # Runs a command for some orgs at the same time. Usage: for_each_org FILTER COMMAND...
-    for_each_org() {
-      local org='' names worker workers=() status=0
-      names=$(get "$1")
-      for org in $names; do
-        "${@:2}" &
-        workers+=($!)
-      done
-      for worker in "${workers[@]}"; do wait "$worker" || status=$?; done
-      return "$status"
+    # Usage: has_line TEXT LINE
+    has_line() {
+      [[ $'\n'$1$'\n' == *$'\n'"$2"$'\n'* ]]
     }
 
     # Prints one SHA-256 for the names and contents of the files in a folder. Usage: checksum FOLDER
@@ -694,6 +816,34 @@ data:
         elif $config | getpath($part.path[:-2]) == null then select($is_edited)
         else select(($found | content) != (.element | content)) end
       | .found = ($found | content);
+
+    # The paths of the groups, values and policies that differ between two configurations. A group that
+    # only one of them has stands for its content.
+    def changed_paths($old; $new):
+      [$old, $new | paths(type == "object" and has("mod_policy"))] | unique
+      | map(. as $path
+        | select(all($old, $new; getpath($path[:-2])))
+        | select([$old | getpath($path) | values | content] != [$new | getpath($path) | values | content]));
+
+    # The settings in which a channel without a record may be newer than the files, in words. $differing has
+    # its `differing_parts`, and $newest is the number of its newest block.
+    def conflicts($genesis; $config; $differing; $newest):
+      def is_absent: . as $path | $config | getpath($path) == null;
+      ($config.sequence != $genesis.sequence) as $is_updated
+      | (if $is_updated then changed_paths($genesis; $config) else [] end) as $changed
+      # The Jobs of other namespaces update a new channel too. Each of their blocks sets at least one part.
+      | [.parts[] | select(.is_set_here | not).path | select(IN($changed[]))] as $set_by_others
+      | ($is_updated and $newest > ($set_by_others | length)) as $has_past
+      | .is_shared as $is_shared
+      | (
+        # Edits of a channel with a past, except first anchor peers, which replace nothing.
+        ($differing[] | select($has_past and (.found != null or .path[-1] != "AnchorPeers")).path),
+        # Members that the channel lacks, although a transaction of these files would create it with them.
+        (([.parts[] | select(.is_org).path] - [$differing[].path])[] | select(is_absent)),
+        # Updates that no Job makes. Other companies do make them, so there only an expulsion counts.
+        (($changed - [.parts[].path])[] | select(($is_shared | not) or (.[-2] == "groups" and is_absent)))
+      )
+      | ["/Channel", .[range(2; length; 2)]] | join("/");
 
     # An MSP without the differences that tools cause: the order of lists, and white space in PEM.
     def msp_content:
@@ -744,6 +894,9 @@ data:
         | with_entries(select(.value and .value != []))
       end;
 
+    # The MSP IDs of a chaincode's approvers that an answer of `peer` lacks, with commas between them.
+    def lacking_approvals($answer): [.approvers[] | select($answer.approvals[.] | not)] | join(", ");
+
     # Whether a list of versions can be ordered, as `1.10` and `v2` can, and commit hashes cannot.
     def have_order:
       all(test("^v*[0-9]+(\\.[0-9]+)*$"));
@@ -771,15 +924,155 @@ data:
       (.definition.init_required or $always)
       and if $committed == {} then $instantiated != {}
         else .definition.version != $committed.version or ($always or $committed.init_required | not) end;
+  _document.sh: |
+    # Reads network.json. jq takes long to start, so the values are loaded once, as facts. jq runs again
+    # only to compare the files with an answer.
+    #
+    # A fact has a path, such as `cluster_domain`, `org.peers` or `channel.orderers.0.address`. Only this
+    # file uses the array, and never in arithmetic, `unset` or `-v`, where bash would execute a subscript.
+    declare -A facts
+
+    # Splits network.json into $work/network.json and a file $work/CHANNEL.entry for each channel, because
+    # most lookups need only one channel.
+    split_document() {
+      local channel='' index=0 name
+      jq --compact-output '(.channels |= map({name})), .channels[]' "$files/network.json" |
+        split --lines 1 --numeric-suffixes --suffix-length 5 - "$work/line."
+      mv "$work/line.00000" "$work/network.json"
+      for name in $(get '.channels[].name'); do
+        index=$((index + 1))
+        mv "$work/line.$(printf %05d "$index")" "$work/$name.entry"
+      done
+    }
+
+    # Loads the facts from the files of `split_document`. They differ from network.json in these ways:
+    #   - They lack what only jq needs: `nodes`, `claims`, and a channel's `digests`, `start` and `parts`.
+    #     `channel.definitions` only says whether there are any.
+    #   - An org also has `admin_endpoints`, `snapshot_peers`, and its peers as one group of `endorsers`.
+    #   - Each group of `endorsers`, `committers` and `initializers` is a list of options for `peer`.
+    #   - Texts lose their NULs, which bash cannot store, and which end each key and value here.
+    load_facts() {
+      local key value
+      jq --join-output --arg files "$files" '
+        def as_options: map("--peerAddresses=\(.address)", "--tlsRootCertFiles=\($files)/\(.root)");
+        def text:
+          if type == "array" and all(type == "string") then join("\n")
+          else (iterables | keys | map(tostring) | join("\n")) // tostring end;
+        def facts($key): select(.) | $key, text, (iterables | keys[] as $name | .[$name] | facts("\($key).\($name)"));
+
+        .nodes as $nodes
+        | (del(.orgs, .nodes, .claims) + {orgs: (.orgs | keys), channels: [.channels[].name]} | facts("network")),
+          (.orgs | keys[] as $org | .[$org]
+            | [$nodes[] | select(.namespace == env.NAMESPACE and .org == $org)] as $own
+            | .admin_endpoints = [$own[].admin | values]
+            | .snapshot_peers = [$own[] | select(.joins_by_snapshot).address]
+            | .endorsers = [[{address: .peers[], root}] | as_options]
+            | facts("\($org)/org")),
+          (inputs | .name as $channel
+            | (del(.digests, .start, .parts) | .chaincodes |= map(.name) | .definitions |= (. != null)
+              | facts("\($channel)/channel")),
+              (.chaincodes[] | del(.definition.collections) | (.committers, .initializers) |= map(as_options)
+              | facts("\($channel)/\(.name)/chaincode")))
+        | (split("\u0000") | join("")) + "\u0000"' "$work/network.json" "$work"/*.entry >"$work/facts"
+
+      facts=()
+      while IFS= read -r -d '' key && IFS= read -r -d '' value; do facts[$key]=$value; done <"$work/facts"
+    }
+
+    # Sets its caller's `key` to the key of a fact. Usage: locate_fact PATH
+    locate_fact() {
+      case $1 in
+        org.*) key=$org/$1 ;;
+        channel.*) key=$channel/$1 ;;
+        chaincode.*) key=$channel/$chaincode/$1 ;;
+        *) key=network.$1 ;;
+      esac
+    }
+
+    # Prints a fact; nothing for `null` and `false`. A list of names has a line for each name, and a list of
+    # objects or lists has one for each index. Usage: fact PATH
+    fact() {
+      local key
+      locate_fact "$1"
+      printf '%s' "${facts[$key]:-}"
+    }
+
+    # Succeeds unless a fact is `null`, `false` or empty. Usage: has PATH
+    has() {
+      local key
+      locate_fact "$1"
+      [[ -n ${facts[$key]:-} ]]
+    }
+
+    # Appends a list of texts to an array, whatever characters they have. Usage: append_facts ARRAY PATH
+    append_facts() {
+      local -n array=$1
+      local key index=0
+      locate_fact "$2"
+      while [[ -n ${facts[$key.$index]+exists} ]]; do
+        array+=("${facts[$key.$index]}")
+        index=$((index + 1))
+      done
+    }
+
+    # Runs a jq filter on network.json. The filter can use `channel`, `org` and `chaincode` for their
+    # entries, and the functions of the jq files. `line` prints exactly one line, for `read`.
+    # Usage: get FILTER [JQ_OPTION...]
+    get() {
+      local entry=${channel:+$work/$channel.entry}
+      jq --raw-output --compact-output --sort-keys -L "$scripts" "${@:2}" --arg files "$files" \
+        --slurpfile entry "${entry:-/dev/null}" --arg org "$org" --arg chaincode "$chaincode" '
+        include "_nodes"; include "_record"; include "_compare"; include "_volumes";
+        . as $network
+        | def org: $network.orgs[$org];
+          def channel: $entry[0];
+          def chaincode: channel.chaincodes[] | select(.name == $chaincode);
+          def line(text): [text][0] // "" | split("\n") | join(" ");
+          def own_nodes: $network.nodes[] | select(.namespace == env.NAMESPACE and .org == $org);
+        '"$1" "$work/network.json"
+    }
+
+    # Succeeds if a filter for `get` gives `true`. Exits if jq fails, because that does not mean "no".
+    # Usage: holds FILTER [JQ_OPTION...]
+    holds() {
+      local answer
+      answer=$(get "$@") || exit
+      [[ $answer == true ]]
+    }
+
+    for_each_channel() {
+      local channel=''
+      for channel in $(fact channels); do "$@"; done
+    }
+
+    for_each_chaincode() {
+      local chaincode=''
+      for chaincode in $(fact channel.chaincodes); do "$@"; done
+    }
+
+    # Runs a command for some orgs at the same time. Usage: for_each_org PATH_OF_NAMES COMMAND...
+    for_each_org() {
+      local org='' worker workers=() status=0 key
+      locate_fact "$1"
+      # Otherwise, a mistake in an ejected script would skip a step unnoticed.
+      [[ -n ${facts[$key]+exists} ]] || stop "network.json has no list \`$1\`: update your copies in templates/job"
+
+      for org in $(fact "$1"); do
+        "${@:2}" &
+        workers+=($!)
+      done
+      for worker in "${workers[@]}"; do wait "$worker" || status=$?; done
+      return "$status"
+    }
   _fabric.sh: |
     # Calls Fabric's nodes as the administrator of `org`.
 
     # Runs Fabric's `peer`, and prints only its error on stderr. Usage: peer_at ADDRESS ARGUMENT...
     peer_at() {
-      local variables output log=${peer_log:-$work/log.$BASHPID} program=(peer)
+      local variables=() output log=${peer_log:-$work/log.$BASHPID} program=(peer)
       # It would wait for a block without any limit.
       [[ $3 != fetch ]] || program=(timeout 60 peer)
-      mapfile -t variables < <(get 'org.environment[]')
+      append_facts variables org.environment
       env "${variables[@]}" ${1:+CORE_PEER_ADDRESS="$1"} ${peer_root:+CORE_PEER_TLS_ROOTCERT_FILE="$peer_root"} \
         "${program[@]}" "${@:2}" 2>"$log" </dev/null && return
       # The error of a build quotes Docker's output, with its binary headers.
@@ -798,9 +1091,8 @@ data:
     # Like `own_peer`, with the options for one of the channel's orderers. Usage: at_orderer INDEX
     # ARGUMENT...
     at_orderer() {
-      local options
-      mapfile -t options < <(get 'channel.orderers[$index]
-        | "--orderer=\(.address)", "--cafile=\($files)/\(.root)", org.tls_options[]' --argjson index "$1")
+      local options=("--orderer=$(fact "channel.orderers.$1.address")" "--cafile=$files/$(fact "channel.orderers.$1.root")")
+      append_facts options org.tls_options
       own_peer "${@:2}" --channelID "$channel" "${options[@]}"
     }
 
@@ -808,7 +1100,7 @@ data:
     at_any_orderer() {
       local index
       error="the files name no orderer"
-      for index in ${only_orderer:-$(get 'channel.orderers | keys[]')}; do
+      for index in ${only_orderer:-$(fact channel.orderers)}; do
         error=$(at_orderer "$index" "$@" 2>&1) && return
         # The others would say the same about a transaction, but may still deliver a block.
         [[ $error != *@(status: BAD_REQUEST|FORBIDDEN|proposal|endorse|invalidated)* ]] || break
@@ -818,19 +1110,32 @@ data:
     }
 
     # Sends a chaincode's transaction with the first group of peers that endorses it.
-    # Usage: transact FILTER_FOR_GROUPS ARGUMENT...
+    # Usage: transact PATH_OF_GROUPS ARGUMENT...
     transact() {
-      local group
-      while read -r -a group; do
+      local index group
+      for index in $(fact "$1"); do
+        group=()
+        append_facts group "$1.$index"
         if at_any_orderer "${@:2}" --waitForEvent "${group[@]}"; then return; fi
-      done < <(get "$1"' | map("--peerAddresses=\(.address) --tlsRootCertFiles=\($files)/\(.root)") | join(" ")')
+      done
       return 1
+    }
+
+    # Prints a heading, and a line for each channel of a peer. Usage: joined_channels ADDRESS
+    joined_channels() {
+      reuse_list "$1" channels peer_at "$1" channel list
+    }
+
+    # Prints the height in a node's answer, or fails. It must be a number, because bash executes text in
+    # arithmetic. Usage: height_in JSON
+    height_in() {
+      [[ $1 =~ \"height\":\ *([1-9][0-9]*) ]] && echo "${BASH_REMATCH[1]}"
     }
 
     # Calls the channel participation API. Usage: ask_orderer ADDRESS PATH [CURL_OPTION...]
     ask_orderer() {
       local tls
-      tls=$(get org.folder)/tls
+      tls=$(fact org.folder)/tls
       http "https://$1/participation/v1/channels$2" \
         --cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key" "${@:3}"
     }
@@ -838,7 +1143,7 @@ data:
     # Fetches a block as any org that may read the channel. Usage: fetch_block WHICH FILE [INDEX_OF_ORDERER]
     fetch_block() {
       local org='' error only_orderer=${3:-}
-      for org in $(get 'channel.orgs[]'); do
+      for org in $(fact channel.orgs); do
         if at_any_orderer channel fetch "$1" "$2"; then return; fi
         [[ $error == *FORBIDDEN* ]] || return
       done
@@ -898,7 +1203,7 @@ data:
       local wanted found pattern='[[:space:]]svc\.([^[:space:]]+)'
       [[ -r $1 && $(<"$1") =~ $pattern ]] || return 0
       found=${BASH_REMATCH[1]%.}
-      wanted=$(get .cluster_domain)
+      wanted=$(fact cluster_domain)
       if [[ $found != "$wanted" ]] && resolves "$found" && ! resolves "$wanted"; then
         stop "the cluster has another DNS domain: set \`clusterDomain: $found\` in values.yaml. If the \
     network has never run, delete all its ledgers with \`fabkube destroy --delete-volumes\`, and deploy \`fabkube render --new-network\`"
@@ -935,7 +1240,7 @@ data:
       local -A versions=()
       local lease leases restore worker renewed=$SECONDS
       trap release_leases EXIT
-      leases=$(get '.leases[] | "/apis/coordination.k8s.io/v1/namespaces/\(.)/leases"')
+      leases=$(fact leases | sed 's|.*|/apis/coordination.k8s.io/v1/namespaces/&/leases|')
       for lease in $leases; do take_lease "$lease"; done
 
       restore=$(api GET "$config_maps/$NETWORK-restore")
@@ -961,7 +1266,8 @@ data:
     take_lease() {
       local found version holder seen='' since
       while true; do
-        found=$(api GET "$1/fabkube" | jq -r '[.metadata.resourceVersion, .spec.holderIdentity] | join(" ")')
+        found=$(api GET "$1/fabkube")
+        found=$([[ $found == null ]] || jq -r '[.metadata.resourceVersion, .spec.holderIdentity] | join(" ")' <<<"$found")
         read -r version holder <<<"$found"
         [[ $version == "$seen" ]] || since=$SECONDS
         if [[ -z $holder ]] || ((SECONDS - since > 15)); then break; fi
@@ -1000,6 +1306,7 @@ data:
     # shellcheck source-path=SCRIPTDIR
     scripts=$(dirname "${BASH_SOURCE[0]}")
     source "$scripts/_common.sh"
+    source "$scripts/_document.sh"
     source "$scripts/_kubernetes.sh"
     source "$scripts/_volumes.sh"
     source "$scripts/_nodes.sh"
@@ -1015,8 +1322,10 @@ data:
       trap 'exit 143' TERM
       await "the earlier Jobs were not replaced" replace_jobs
       await "the ConfigMaps did not get the right files" copy_files
+      load_facts
       check_domain /etc/resolv.conf
       await "the volumes could not be listed" check_owner
+      correct_notes
       await "the records could not be read" exclusively for_each_channel check_record
       await "the manifests were not applied" has_manifests
       await "the StatefulSets could not be listed" check_sizes
@@ -1031,19 +1340,23 @@ data:
     }
 
     # Sets up volumes, channels and chaincodes. Edits of running channels need only a quorum, so they come
-    # before the steps that need each node.
+    # before the steps that need each node. Packages, definitions and approvals are read even for untouched
+    # channels, because neither the record nor the configuration shows a change of them by hand.
     set_up() {
       for_each_channel if_recorded check_channel
-      for_each_org '.orgs | keys[]' await "the volumes were not compared" compare_unmarked_volumes
+      for_each_org orgs await "the volumes were not compared" compare_volumes unmarked
       await "the volumes were not marked" mark_volumes
       await "the records could not be written" exclusively for_each_channel if_recorded announce_configuration
       touch "$work/may-restart"
 
-      for_each_channel if_recorded await "the configuration was not updated" update_configuration
-      for_each_channel set_up_channel
-      for_each_org '.orgs | keys[]' install_packages
-      for_each_channel await_blocks
-      if holds .lacks_package; then
+      for_each_channel if_recorded if_touched await "the configuration was not updated" update_configuration
+      for_each_channel if_recorded set_up_channel
+      # The orderers get all new channels first, so that these elect their leaders at the same time.
+      for_each_channel unless_recorded join_orderers
+      for_each_channel unless_recorded set_up_channel
+      for_each_org orgs install_packages
+      for_each_channel if_touched await_blocks
+      if has lacks_package; then
         stop "the channels are set up, but a chaincode could not be packed: \`fabkube check\` says why"
       fi
       for_each_channel for_each_chaincode set_up_chaincode
@@ -1190,7 +1503,7 @@ data:
     # Writes the states of all nodes (see _nodes.jq) to $work/nodes.
     list_nodes() {
       local namespace file=$work/nodes.$BASHPID selector='labelSelector=app.kubernetes.io/component+in+(peer,orderer)'
-      for namespace in $(get '.namespaces[]'); do
+      for namespace in $(fact namespaces); do
         api GET "/apis/apps/v1/namespaces/$namespace/statefulsets?$selector"
         api GET "/api/v1/namespaces/$namespace/pods?$selector"
       done | get '.nodes | with_states($lists)' --slurpfile lists /dev/stdin >"$file"
@@ -1208,6 +1521,8 @@ data:
       list_nodes
       : >"$work/answers"
       if $is_set_up || [[ $(with_nodes 'any(.namespace == env.NAMESPACE and .state == "outdated")') == true ]]; then
+        with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current")
+          | "\(.org) \(.name) \(.address) \(.uid)"' >"$work/current"
         for_each_channel if_recorded ask_for_blocks >"$work/answers"
       fi
       with_nodes 'next_node(env.NAMESPACE; $answers) // empty | "\(.state) \(.namespace) \(.name) \(.uid)"' \
@@ -1218,19 +1533,19 @@ data:
     ask_for_blocks() {
       local index answer org='' name address uid
       {
-        for index in $(get 'channel.orderers | keys[]'); do
+        for index in $(fact channel.orderers); do
           answer=$(waited=0 newest_block "$index" 2>&1) || true
           echo "${answer##*$'\n'}"
         done
-        with_nodes '.[] | select(.namespace == env.NAMESPACE and .state == "current" and (.org | IN(channel.peer_orgs[])))
-          | "\(.org) \(.name) \(.address) \(.uid)"' | while read -r org name address uid; do
+        while read -r org name address uid; do
           [[ ! -e $work/$uid.delivers ]] || continue
+          has_line "$(fact channel.peer_orgs)" "$org" || continue
           # A peer from a snapshot says that it lacks the genesis block, but would wait for the newest.
           case $(peer_at "$address" channel fetch 0 /dev/null --channelID "$channel" 2>&1 && echo yes) in
             yes) touch "$work/$uid.delivers" ;;
             *BAD_REQUEST*) echo "$name" ;;
           esac
-        done
+        done <"$work/current"
       } | get 'channel | with_answers($lines | split("\n"))' --rawfile lines /dev/stdin
     }
 
@@ -1243,7 +1558,7 @@ data:
       [[ -z $name ]] || ((waited < 20)) ||
         stop_for_other_volumes "Kubernetes has not accepted the StatefulSet $name, probably because its volumes differ"
       [[ -z $name ]] || fail "the StatefulSet $name differs from the manifests of this Job"
-      [[ $(checksum "$CERTIFICATES") == "$(get .certificates)" ]] ||
+      [[ $(checksum "$CERTIFICATES") == "$(fact certificates)" ]] ||
         fail "the Secrets of the nodes have other certificates than your files"
     }
 
@@ -1267,7 +1582,7 @@ data:
     # Prints the ledger height in `channel` of each peer that is still starting.
     ask_new_peers() {
       local org='' address root
-      org=$(get 'channel.orgs[0]')
+      org=$(fact channel.orgs.0)
       with_nodes '.[] | select(.role == "peer" and .state == "starting") | "\(.address) \(.root)"' |
         while read -r address root; do
           peer_root=$files/$root peer_at "$address" channel getinfo --channelID "$channel"
@@ -1303,9 +1618,14 @@ data:
           peers_catch_up || give_up "the network did not become ready within $TIMEOUT seconds: $name is $state"
           progress=$SECONDS
         fi
-        # Unlike a plain `sleep`, this lets a deleted Job end at once.
-        sleep 2 &
-        wait $!
+        # While no node needs this loop, it leaves the CPU to the set-up, but wakes when that ends. Unlike a
+        # command in the foreground, `wait` lets a deleted Job end at once.
+        if ! $is_set_up && [[ -z $state || $state == starting ]]; then
+          timeout 10 tail --pid "$1" --sleep-interval 0.1 --follow /dev/null &
+        else
+          sleep 2 &
+        fi
+        wait $! || true
       done
     }
 
@@ -1344,6 +1664,7 @@ data:
       read -r _ _ name uid <<<"$next"
       say "restarting $name, which has old settings or certificates"
       delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+      forget_lists
     }
   _record.jq: |
     # The record of a channel says what was last carried out. It maps each subject, such as
@@ -1353,13 +1674,14 @@ data:
     #   identity of SUBJECT   if this is unchanged, a change of SUBJECT needs no update
     #   version V of NAME     this version of a chaincode has run
     #   retired keys of MSP   a number that grows with each revocation and each new CA
+    #   format                digests of different formats cannot be compared
     #   unfinished            `fabkube apply` has begun a change
     #
     # Functions with the parameter $record take a channel of network.json as their input.
 
     # Turns the lines `DIGEST,DIGEST SUBJECT` of a ConfigMap into a record. `print_record` is the reverse.
     def parse_record:
-      [splits("\n") | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
+      [split("\n")[] | capture("^(?<value>[^ ]+) (?<key>.+)") | .value /= ","] | from_entries;
 
     def print_record: [to_entries[] | "\(.value | join(",")) \(.key)\n"] | add;
 
@@ -1377,6 +1699,10 @@ data:
 
     # The name of the chaincode that a subject belongs to, or null.
     def chaincode_of: capture("^(value of )?chaincode (?<name>[^ ]+)").name // null;
+
+    # The subject with the package ID that fabkube has approved for an org.
+    def package_subject($name; $msp_id):
+      "value of chaincode \($name) package of \($msp_id)" | gsub("[^A-Za-z0-9 /.:_()-]"; "?");
 
     def is_history: startswith("version ");
 
@@ -1456,8 +1782,9 @@ data:
 
     # Prints the channel's record from the cluster as JSON, or `null` if it has none.
     fetch_record() {
-      fetch_note "$(get channel.record)" |
-        get '$map[0].data.digests | if . then parse_record else null end' --slurpfile map /dev/stdin
+      local record
+      record=$(with_note channel.record '$note.data.digests | values | parse_record')
+      echo "${record:-null}"
     }
 
     # Like `get`, with the channel as input, and with $record.
@@ -1473,32 +1800,48 @@ data:
       if is_recorded; then "$@"; fi
     }
 
+    unless_recorded() {
+      is_recorded || "$@"
+    }
+
+    # Succeeds if the record says that exactly these files were carried out, and no change has begun since.
+    is_finished() {
+      cmp --silent "$work/$channel.record" "$work/$channel.finished"
+    }
+
     # Stops if the files differ from the record in anything but everyday edits.
     check_record() {
-      local newer obstacle of_apply removed edits
+      local findings newer is_unfinished has_other_format of_apply removed edits
       fetch_record >"$work/$channel.record"
+      findings=$(with_record 'line(newer_keys($record)), $record.unfinished != null, is_changed($record; "format"),
+        line(removed_collections($record)), line(refused_edits($record)), finished($record)')
+      {
+        read -r newer
+        read -r is_unfinished
+        read -r has_other_format
+        IFS= read -r removed
+        IFS= read -r edits
+        cat >"$work/$channel.finished"
+      } <<<"$findings"
 
       # Files that lack a revocation or a new CA must not be carried out, not even by `apply`.
-      newer=$(with_record 'first(newer_keys($record))')
       [[ -z $newer ]] || stop "these files are older than the network, which has revoked or replaced keys \
     of $newer since: get the newest files, or undo the \`git revert\`, and run \`fabkube apply\` with those"
 
-      obstacle=$(with_record '$network.obstacle // (select($record.unfinished)
-        | "an earlier change is unfinished: run `fabkube apply` with the newest files")')
-      [[ -z $obstacle ]] || stop "$obstacle"
+      if has obstacle; then stop "$(fact obstacle)"; fi
+      [[ $is_unfinished == false ]] || stop "an earlier change is unfinished: run \`fabkube apply\` with the newest files"
+      [[ $has_other_format == false ]] || refuse "another version of fabkube has written the record"
       if ! is_recorded; then
-        of_apply=$(fetch_note "$(get channel.record_of_apply)")
-        [[ $of_apply == null ]] || refuse "no record says that your files were carried out"
-        if holds 'channel | .is_followed and .is_bft'; then
+        of_apply=$(with_note channel.record_of_apply true)
+        [[ -z $of_apply ]] || refuse "no record says that your files were carried out"
+        if has channel.is_followed && has channel.is_bft; then
           refuse "this Job cannot read how a BFT channel defines your organization"
         fi
       fi
 
-      removed=$(with_record 'first(removed_collections($record))')
       [[ -z $removed ]] || stop "Fabric cannot remove the collection $removed: put it back into network.yaml"
-      edits=$(with_record 'refused_edits($record)')
       [[ -n $edits ]] || return 0
-      is_recorded || holds channel.is_followed || stop_for_genesis_block "$edits"
+      is_recorded || has channel.is_followed || stop_for_genesis_block "$edits"
       refuse "your files change $edits, which this Job cannot do"
     }
 
@@ -1506,7 +1849,7 @@ data:
     stop_for_genesis_block() {
       local remedy="deploy \`fabkube render --new-network\`"
       # Orderers read the genesis block of a system channel when they start, so their volumes have it.
-      if holds 'channel.first_bytes != null' && [[ ! -e $files/$channel.block ]]; then
+      if has channel.first_bytes && [[ ! -e $files/$channel.block ]]; then
         remedy="run \`fabkube destroy --delete-volumes\`, and $remedy"
       fi
       stop "your files change $1 since the genesis block, which this Job cannot do: if the network has \
@@ -1535,19 +1878,26 @@ data:
       get '{apiVersion: "v1", kind: "ConfigMap", metadata: {name: channel.record, labels: .record_labels, annotations: .record_annotations},
         data: {format: "1", "first-blocks": (.first_blocks | join(" ")), digests: ($new[0] | print_record)}}' \
         --slurpfile new "$work/$channel.sent" |
-        api PATCH "$config_maps/$(get channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
+        api PATCH "$config_maps/$(fact channel.record)?fieldManager=fabkube&force=true" --data @- >/dev/null
       cp "$work/$channel.sent" "$work/$channel.record"
+    }
+
+    # Like `write_record`, for a filter that would leave a finished record as it is.
+    write_unless_finished() {
+      if is_finished; then check_no_other_writer; fi
+      # The check has refreshed the copy.
+      is_finished || write_record "$1"
     }
 
     # Records both sides of a configuration change before the change is made. So if this Job is killed, the
     # next one knows the value that it finds, even with other files.
     announce_configuration() {
-      write_record 'announced($record; null)'
+      write_unless_finished 'announced($record; null)'
     }
 
     # Records that the files have been carried out completely in `channel`.
     record_end() {
-      write_record 'finished($record)'
+      write_unless_finished 'finished($record)'
     }
   _volumes.jq: |
     # A node's volume claim has a mark that says whose ledgers it has: the genesis blocks of the network,
@@ -1568,18 +1918,25 @@ data:
           | {key: $name, value: ((.blocks | overlaps($files.first_blocks)) and (.authorities | overlaps($authorities)))} ]
       | from_entries;
 
+    # The claims whose marks have a CA of the files, but none of their genesis blocks. Their ledgers decide.
+    def doubtful_claims($claims):
+      . as $files | select(.first_blocks != []) | $claims.items[] | ($files.claims[.metadata.name] // empty) as $authorities
+      | select(mark | (.authorities | overlaps($authorities)) and (.blocks | overlaps($files.first_blocks) | not));
+
     # The names of the claims with another network. Its nodes may all have other names.
     def foreign_claims($claims):
-      .first_blocks as $blocks | select($blocks != []) | matches($claims)
-      | if . != {} then to_entries[] | select(.value | not).key
+      [doubtful_claims($claims).metadata.name] as $doubtful
+      | .first_blocks as $blocks | select($blocks != []) | matches($claims)
+      | if . != {} then to_entries[] | select(.value or (.key | IN($doubtful[])) | not).key
         else $claims.items[] | select(.metadata.labels["fabkube/network"] == env.NETWORK)
           | select(mark.blocks | overlaps($blocks) | not).metadata.name end;
 
-    # The patches for the claims whose marks lack something.
+    # The patches for the claims whose marks lack something, or have wrong blocks.
     def new_marks($claims):
       . as $files | $claims.items[] | .metadata.name as $name | (mark // {}) as $old
       | select($files.claims[$name])
-      | {blocks: ($old.blocks + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique)}
+      | ($old.blocks // [] | if overlaps($files.first_blocks) then . else [] end) as $kept
+      | {blocks: ($kept + $files.first_blocks | unique), authorities: ($old.authorities + $files.claims[$name] | unique)}
       | select(. != $old)
       | {apiVersion: "v1", kind: "PersistentVolumeClaim",
          metadata: {name: $name, labels: {"fabkube/network": env.NETWORK}, annotations: {"fabkube/ledgers": tojson}}};
@@ -1589,6 +1946,19 @@ data:
       ($map.data["first-blocks"] // "" | split(" ")) as $blocks
       | .first_blocks != [] and $blocks != []
         and (.first_blocks + [$claims.items[] | mark.blocks[]] | overlaps($blocks) | not);
+
+    # The patch for a ConfigMap with a record of $channel that has wrong genesis blocks, or nothing. The
+    # digest of the channel's own block changes only if a ledger has $confirmed it. A channel that a
+    # transaction has created gets a block when the system channel is removed, which is left to `apply`.
+    def corrected_note($map; $channel; $confirmed):
+      ($map.data // empty) as $old | ($old.digests // "" | split("\n")) as $lines
+      | (if $confirmed and all($lines[]; endswith(" identity of the first block") | not) then
+          $lines | map(if test("^[^ ]+ the first block$") then "\($channel.digests["the first block"]) the first block" else . end)
+        else $lines end) as $corrected
+      | ($old["first-blocks"] // "" | split(" ")) as $blocks
+      | select($corrected != $lines or ($blocks != [] and .first_blocks != [] and (.first_blocks | overlaps($blocks) | not)))
+      | {apiVersion: "v1", kind: "ConfigMap", metadata: {name: $map.metadata.name},
+         data: ({"first-blocks": (.first_blocks | join(" "))} + if $old.digests then {digests: ($corrected | join("\n"))} else {} end)};
 
     # The number of bytes in a Kubernetes quantity, such as `10Gi`.
     def bytes:
@@ -1633,6 +2003,16 @@ data:
       stop "$1 of another network (FK0920): to keep that network, deploy its files again; $start_again"
     }
 
+    # Stops for a node whose ledger of `channel` has another genesis block. Usage: stop_for_other_block NODE
+    stop_for_other_block() {
+      local file=$channel.block
+      # Only a system channel has a genesis block that the Job does not get.
+      [[ -e $files/$file ]] || file=genesis.block
+      stop "$1 has joined another channel with the same name, of another network (FK0920): to fetch the real \
+    genesis block, delete $file and its entry under \`channels\` in fabkube.lock, run \`fabkube channel fetch 0 \
+    --channel $channel -o channel-artifacts/$file\`, and deploy again; $start_again"
+    }
+
     stop_for_other_volumes() {
       stop "$1 (FK0921): undo the edit, or run \`fabkube apply\` to enlarge volumes or change the state database"
     }
@@ -1646,38 +2026,84 @@ data:
       [[ -z $unfit ]] || stop_for_other_volumes "the volume $unfit has another size or class than your files say"
     }
 
-    # Prints a ConfigMap with a record, or `null` if it does not count. Usage: fetch_note NAME
-    fetch_note() {
-      api GET "$config_maps/$1" |
-        with_claims 'if is_abandoned($map[0]; $claims) then null else $map[0] end' --slurpfile map /dev/stdin
+    # Like `get`, with a record's ConfigMap as $note. Prints nothing if that is missing or does not count.
+    # Usage: with_note PATH_OF_NAME FILTER
+    with_note() {
+      local map
+      map=$(api GET "$config_maps/$(fact "$1")") || return
+      [[ $map == null ]] ||
+        with_claims '$map[0] as $note | select(is_abandoned($note; $claims) | not) | '"$2" --slurpfile map /dev/stdin <<<"$map"
     }
 
-    # Stops if a node of `org` has an unmarked volume with ledgers, unless one of them has the genesis block
-    # of the files. A volume without a mark is new, or was restored from a snapshot.
-    compare_unmarked_volumes() {
+    # If marks or records have other genesis blocks than the files, asks the ledgers who is right. Then it
+    # stops, or corrects the records and the marks.
+    correct_notes() {
+      local doubtful patches
+      doubtful=$(with_claims 'first(doubtful_claims($claims)).metadata.name')
+      patches=$(await "the records could not be read" for_each_channel correction_of record true)
+      [[ -n $doubtful$patches ]] || return 0
+
+      # No node answers during a restore, for which `exclusively` stops.
+      await "the Lease was not free" exclusively true
+      TIMEOUT=$((TIMEOUT / 3)) for_each_org orgs \
+        await "the volumes may have another network (FK0920), and were not compared" compare_volumes all
+      if ! compgen -G "$work/*.confirmed" >/dev/null; then
+        [[ -z $doubtful ]] || stop_for_other_network "the volume $doubtful has the ledgers"
+        return 0
+      fi
+
+      # The records come first: they count only while a mark or the files have their blocks.
+      await "the records could not be written" exclusively for_each_channel correct_records
+      await "the volumes were not marked" mark_volumes
+      await "the volumes could not be listed" check_owner
+      say "the ledgers have the genesis blocks of your files: corrected the marks and records"
+    }
+
+    # Prints the patch for a record of `channel` that has other genesis blocks, or nothing.
+    # Usage: correction_of record|record_of_apply IS_CONFIRMED
+    correction_of() {
+      with_note "channel.$1" "corrected_note(\$note; channel; $2)"
+    }
+
+    # Corrects the genesis blocks in both records of `channel`. With a field manager of its own, a patch
+    # leaves all other fields as they are.
+    correct_records() {
+      local record patch is_confirmed=false
+      [[ ! -e $work/$channel.confirmed ]] || is_confirmed=true
+      for record in record record_of_apply; do
+        patch=$(correction_of "$record" "$is_confirmed")
+        [[ -z $patch ]] || api PATCH "$config_maps/$(fact "channel.$record")?fieldManager=fabkube-blocks&force=true" \
+          --data @- <<<"$patch" >/dev/null
+      done
+    }
+
+    # Compares the ledgers of the nodes of `org` with the files. A volume without a mark is new, or was
+    # copied or restored from a snapshot. Usage: compare_volumes all|unmarked
+    compare_volumes() {
       local name address admin channels
-      with_claims '[$claims.items[] | select(any(mark; true)).metadata.name] as $marked
-        | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($claim | IN($marked[]) | not))
-        | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' |
+      with_claims 'matches($claims) as $marked
+        | own_nodes | "data-\(.name)-0" as $claim | select($network.claims[$claim] and ($which == "all" or ($marked[$claim] | not)))
+        | "\(.name) \(.address) \(if .role == "peer" then "peer" else .admin // "none" end)"' --arg which "$1" |
         while read -r name address admin; do
           case $admin in
-            peer) channels=$(peer_at "$address" channel list | sed 1d) ;;
+            peer) channels=$(joined_channels "$address" | sed 1d) ;;
             # Without an admin endpoint, it has a system channel, which comes first.
-            none) channels=$(get '.channels[0].name') ;;
+            none) channels=$(fact channels.0) ;;
             *) channels=$(ask_orderer "$admin" '' | jq -r '(.systemChannel, .channels[]?).name // empty') ;;
           esac
           [[ -z $channels ]] || compare_ledgers "$name" "$address" "$admin" "$channels"
         done
     }
 
-    # Stops unless the first of a node's ledgers that can be compared has the genesis block of the files.
+    # Stops if one of a node's ledgers has another genesis block than the files, or if none can be compared.
+    # Creates $work/CHANNEL.confirmed for those that match.
     # Usage: compare_ledgers NODE ADDRESS ADMIN_ENDPOINT CHANNELS
     compare_ledgers() {
-      local channel='' wanted index error block=$work/block.$BASHPID
+      local channel='' wanted index error is_compared=false block=$work/block.$BASHPID
       for channel in $4; do
         [[ -e $work/$channel.entry ]] || continue
-        wanted=$(get 'channel.first_bytes // empty')
-        index=$(get 'channel.orderers | map(.address) | index($address) // empty' --arg address "$2")
+        wanted=$(fact channel.first_bytes)
+        index=$(orderer_index "$2")
         [[ -n $wanted && ($3 == peer || -n $index) ]] || continue
         if ! error=$(fetch_first_block "$2" "$index" "$block" 2>&1); then
           [[ $error != *SERVICE_UNAVAILABLE* ]] || ((waited < 60)) ||
@@ -1685,12 +2111,24 @@ data:
           [[ $error == *@(FORBIDDEN|NOT_FOUND)* ]] || fail "$error"
           continue
         fi
-        [[ $(head --bytes 36 "$block" | base64) != "$wanted" ]] || return 0
-        channel=''
-        stop_for_other_network "the volume data-$1-0 has the ledgers"
+        [[ $(head --bytes 36 "$block" | base64) == "$wanted" ]] || stop_for_other_block "$1"
+        touch "$work/$channel.confirmed"
+        is_compared=true
       done
       channel=''
-      refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files"
+      $is_compared ||
+        refuse "the volume data-$1-0 has ledgers that this Job cannot compare with your files, maybe of another network (FK0920)"
+    }
+
+    # Prints the index of a node among the orderers of `channel`, or nothing. Usage: orderer_index ADDRESS
+    orderer_index() {
+      local index
+      for index in $(fact channel.orderers); do
+        if [[ $(fact "channel.orderers.$index.address") == "$1" ]]; then
+          echo "$index"
+          return
+        fi
+      done
     }
 
     # Writes a node's genesis block of `channel` to a file.
@@ -1733,6 +2171,7 @@ data:
           stop_for_other_network "$name runs with the keys"
         say "restarting $name, which runs with the keys of another network"
         exclusively delete "/api/v1/namespaces/$NAMESPACE/pods/$name-0" "\"uid\": \"$uid\""
+        forget_lists
       done <"$work/running"
     }
 
@@ -1740,7 +2179,7 @@ data:
     # Usage: has_foreign_key NODE URL ROOT_FILE
     has_foreign_key() {
       local key status=0 probe=(curl --silent --globoff --noproxy '*' --max-time 3 --output /dev/null "$2")
-      key=$(get '.consenter_keys[$node] // empty' --arg node "$1")
+      key=$(fact "consenter_keys.$1")
       if [[ -n $key ]]; then
         # The records have shown that the channels know this consenter by the key in the files.
         "${probe[@]}" --insecure --pinnedpubkey "$key" || status=$?

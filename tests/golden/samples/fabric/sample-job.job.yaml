@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: sample-job-c06ca1de84
+  name: sample-job-5d40b9c17d
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -66,7 +66,7 @@ spec:
               mkdir /tmp/scripts && cp /scripts/* /tmp/scripts && cd /tmp/scripts || exit 4
               [[ $(sha256sum -- * | LC_ALL=C sort | sha256sum) == "$0  -" ]] || { echo "the scripts differ from those of this Job"; exit 4; }
               PATH=/tmp/bin:$PATH exec bash -c 'source /tmp/scripts/_main.sh; main'
-            - "1fee16aca59b5ae8ff75b02fa0606cb88ecff7aecd39d484b97b15050718cd51"
+            - "c94ef9b71fdd95840aa3d48b3df80cff2782cf68dc8e57d1ce7101dc55bf3f54"
           env:
             - name: NAMESPACE
               value: fabric
@@ -78,7 +78,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "5843e0f50f88428ab8aed018d06183caf4c69d5436d0fa280df6736b01194ad0"
+              value: "d7cb6e7938b37a058e7605fc7e5eadaffd5bcfe17b1470f0d5c0438f557e108a"
           resources:
             requests:
               cpu: 50m

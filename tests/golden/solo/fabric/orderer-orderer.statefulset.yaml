@@ -18,7 +18,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-a9b4733e54dd53c80373
+    checksum/manifest: sha256-f76d85d3b1437d824ab7
 spec:
   replicas: 1
   podManagementPolicy: Parallel
@@ -138,6 +138,7 @@ spec:
             - /opt/fabkube/scripts/start.sh
             - "512b2c8ccc663ea5308096c992c4d291cc33039ddb666faec0fa75a42a7f8942"
             - /var/hyperledger/production/orderer
+            - no-repair
           env:
             - name: FABRIC_CFG_PATH
               value: /etc/hyperledger/config

@@ -13,4 +13,4 @@ metadata:
     app.kubernetes.io/part-of: solo
     fabkube/job: solo
 data:
-  current: solo-job-e1236f6b45
+  current: solo-job-5de7130d47

@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: solo-job-e1236f6b45
+  name: solo-job-5de7130d47
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "7e576784242aa29406e809c1646121ec4896f1a19be001f86c00244aa5bb217e"
+              value: "a292b02f9c5cb49de8bd58f1b35a371792f4198d389ea0c5f6c4c809e1cb9404"
           resources:
             requests:
               cpu: 50m

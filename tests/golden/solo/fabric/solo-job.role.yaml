@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-3c3151dd9affaa19d344
+    checksum/manifest: sha256-2f881275a0e1448b8d10
 rules:
   - apiGroups:
       - ""
@@ -58,12 +58,20 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - solo-record-bbc5e661e1
-      - solo-record-6c1a493db1
       - solo-job
       - solo-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - solo-record-bbc5e661e1
+      - solo-record-6c1a493db1
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

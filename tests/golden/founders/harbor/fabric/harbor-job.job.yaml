@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: harbor-job-8e2816898e
+  name: harbor-job-7078e75c41
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "ad31b335d052678a41fda125424b313b015a2ae6a7da4fbd0698ec55fc5637bf"
+              value: "345fb9d6d58072abbd3eaa08777325a7dd6b5b9449cdcf05dd81d572f13097b7"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-44184b4c82bd30f70151
+    checksum/manifest: sha256-784a349a224b10c0f5cd
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - harbor-record-276446ba01
       - harbor-job
       - harbor-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - harbor-record-276446ba01
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

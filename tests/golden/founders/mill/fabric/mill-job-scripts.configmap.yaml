@@ -21,6 +21,8 @@ data:
     masked job/_common.sh
   _compare.jq: |
     masked job/_compare.jq
+  _document.sh: |
+    masked job/_document.sh
   _fabric.sh: |
     masked job/_fabric.sh
   _kubernetes.sh: |

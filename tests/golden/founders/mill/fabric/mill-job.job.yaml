@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-2f8980df1d
+  name: mill-job-c109768c89
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "a2bd27c57f2f91667da87ff1a06859d4e6e247efe3ebd176f03173413accf661"
+              value: "07065a90e3154cb86f66eb6415786f22be6fe3c31727a5d993cc0a7168ab1b86"
           resources:
             requests:
               cpu: 50m

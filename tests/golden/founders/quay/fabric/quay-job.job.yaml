@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: quay-job-85b8088cd9
+  name: quay-job-e41eef3006
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "229fa6c8de9955c037823d4ce093b0b785337987b983a168be29189c4a253847"
+              value: "e55fb46f5982883b701cbf1b88ee4a56c4231ef17c2d505e8ad97040a6e5a502"
           resources:
             requests:
               cpu: 50m

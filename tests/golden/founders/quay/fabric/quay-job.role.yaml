@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-fad8e791b7f109025fd0
+    checksum/manifest: sha256-19dd2e0129adb1334a6c
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - quay-record-276446ba01
       - quay-job
       - quay-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - quay-record-276446ba01
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

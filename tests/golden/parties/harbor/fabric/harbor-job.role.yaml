@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-80743d59981e96a470be
+    checksum/manifest: sha256-79265d9b1a6add4510a8
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - harbor-record-276446ba01
       - harbor-job
       - harbor-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - harbor-record-276446ba01
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

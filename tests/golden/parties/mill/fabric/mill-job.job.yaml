@@ -3,7 +3,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: mill-job-40c09dd066
+  name: mill-job-f27044b33e
   namespace: fabric
   labels:
     app.kubernetes.io/component: flow
@@ -64,7 +64,7 @@ spec:
             - -c
             - |
               masked job/_start.sh
-            - "38a16f18c80bdf525320861497b69a2ddc7901a27d7db9476c26f38edbca0c56"
+            - "c5b825973523598d5c948ac2d931153f2f41bf9ad36a0e983f99b8828f23fe3f"
           env:
             - name: NAMESPACE
               value: fabric
@@ -76,7 +76,7 @@ spec:
                   apiVersion: v1
                   fieldPath: metadata.labels['job-name']
             - name: CHECKSUM
-              value: "9adc920c3c67e8c9358af0fd96843e66128c4132211bf80a32f783b7802bd09e"
+              value: "3d620b1f3a8053dd6cf90b08f532f039d1f3933c1e57c439123ca2dff46408b5"
           resources:
             requests:
               cpu: 50m

@@ -17,7 +17,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-1851dd52c13611a14045
+    checksum/manifest: sha256-9ad1ac05281dc6e11576
 rules:
   - apiGroups:
       - ""
@@ -58,11 +58,19 @@ rules:
     resources:
       - configmaps
     resourceNames:
-      - mill-record-276446ba01
       - mill-job
       - mill-restore
     verbs:
       - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - mill-record-276446ba01
+    verbs:
+      - get
+      - patch
   - apiGroups:
       - ""
     resources:

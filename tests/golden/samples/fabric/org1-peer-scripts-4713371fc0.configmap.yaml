@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: org2-peer-scripts-f8eaf6d0a7
+  name: org1-peer-scripts-4713371fc0
   namespace: fabric
   labels:
     app.kubernetes.io/component: peer
@@ -11,17 +11,31 @@ metadata:
     app.kubernetes.io/managed-by: fabkube
     app.kubernetes.io/name: fabric-peer
     app.kubernetes.io/part-of: sample
-    org: org2
+    org: org1
   annotations:
     argocd.argoproj.io/compare-options: IgnoreExtraneous
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9ecb4a14594267309a1e
+    checksum/manifest: sha256-80b3c7b4733b8ddb3ea1
 data:
   start.sh: |
     ledgers=$1/ledgersData marker=$1/state-database rebuild_file=$2 unjoin_folder=$3 database=$4
-    catching_up=$1/catching-up
+    catching_up=$1/catching-up restored=$1/restored short_wait=$1/short-wait
+
+    check_block_folder() {
+      for block_file in "$2"/*/blockfile_[0-9]*; do
+        [ ! -e "$block_file" ] || return 0
+      done
+
+      block_file=$(find "$1" -mindepth 1 \( -name '.*' -o -name lost+found \) -prune \
+        -o -name 'blockfile_[0-9]*' -print 2>/dev/null | head -n 1)
+      [ -n "$block_file" ] || return 0
+      echo "the volume has block files in $(dirname "$block_file"), but this node reads them from $2/CHANNEL"
+      exit 1
+    }
+
+    check_block_folder "$1" "$ledgers/chains/chains"
     shift 4
 
     has_blocks() { ls -d "$ledgers"/chains/chains/* >/dev/null 2>&1; }
@@ -56,7 +70,12 @@ data:
 
     for step; do
       case $step in
-        catch-up) has_blocks || { rm -rf "$catching_up"; mkdir "$catching_up"; } ;;
+        catch-up)
+          if [ -d "$restored" ]; then
+            touch "$short_wait" "$restored/.has-blocks"
+            rm -rf "$catching_up"; mv "$restored" "$catching_up"
+          fi
+          has_blocks || { rm -rf "$catching_up"; mkdir "$catching_up"; } ;;
         upgrade) peer node upgrade-dbs ;;
         unjoin)
           find "$unjoin_folder" -type f -mmin +3 -delete 2>/dev/null
@@ -67,10 +86,25 @@ data:
           done ;;
       esac
     done
+
+    if [ -e "$short_wait" ] && [ -d "$catching_up" ]; then
+      CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD=2s peer node start &
+      trap 'kill $!; wait $!; exit' TERM
+      while [ -d "$catching_up" ]; do
+        kill -0 $! 2>/dev/null || { wait $!; exit; }
+        sleep 1
+      done
+      kill $!; wait $!
+      echo "the restored peer has caught up; starting it again with the usual wait for private data" >&2
+    fi
+    rm -f "$short_wait"
     exec peer node start
   startup-probe.sh: |
     host=$1 port=$2 data=$3 awaited=$4
-    if [ -e "$awaited" ]; then
+    progress=$data/catching-up
+    verdict=0
+    [ ! -e "$data/short-wait" ] || verdict=1
+    if [ -e "$awaited" ] && [ ! -e "$progress/.has-blocks" ]; then
       while read -r folder; do ls -d "$data/$folder"/* >/dev/null 2>&1 || exit 1; done <"$awaited"
     fi
     export CORE_PEER_ADDRESS="127.0.0.1:$port" CORE_PEER_TLS_SERVERHOSTOVERRIDE="$host"
@@ -78,8 +112,8 @@ data:
     export CORE_PEER_TLS_CLIENTKEY_FILE="$CORE_PEER_TLS_KEY_FILE"
     export CORE_PEER_CLIENT_CONNTIMEOUT=30s FABRIC_LOGGING_SPEC=error
     peer channel list >/dev/null || exit
-    progress=$data/catching-up
-    [ -d "$progress" ] || exit 0
+    [ ! -e "$data/short-wait" ] || verdict=1
+    [ -d "$progress" ] || exit $verdict
 
     read_config() {
       peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"GetChannelConfig\",\"$channel\"]}" 2>"$progress/.error" |
@@ -121,4 +155,4 @@ data:
       [ -e "$progress/$channel" ] || has_caught_up || { echo "the peer has not caught up with the orderers of $channel"; exit 1; }
       touch "$progress/$channel"
     done
-    rm -r "$progress"
+    rm -r "$progress" && exit $verdict
