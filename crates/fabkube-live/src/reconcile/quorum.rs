@@ -124,6 +124,13 @@ impl<'a> Quorum<'a> {
         }
     }
 
+    /// How many of the consenters that the files lack are inactive, by the leader's count.
+    pub(super) fn missing_external_votes(&self) -> usize {
+        let external_consenters = self.size - self.own_consenters.len();
+        let expected_votes = self.consenters_with(Vote::Reliable).count() + external_consenters;
+        expected_votes.saturating_sub(self.available_votes)
+    }
+
     /// The project's consenters with this vote.
     pub(super) fn consenters_with(
         &self,

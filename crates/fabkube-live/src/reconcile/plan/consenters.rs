@@ -15,7 +15,7 @@ use super::planner::{LedgerPresence, Planner};
 use super::view::ChannelView;
 use crate::reconcile::action::{Effect, Step, Wait};
 use crate::reconcile::quorum::Vote;
-use fabkube_generate::channel::{Operation, SettingPart};
+use fabkube_generate::channel::{Operation, SettingKey, SettingPart};
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::first_few;
@@ -24,7 +24,7 @@ use fabkube_model::words::first_few;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct ConsenterChange {
     /// Whether the consenter works. Those that do not come first, because changing them costs no
-    /// vote. One that fabkube cannot ask counts as working, which is the cautious assumption.
+    /// vote. One that fabkube cannot ask counts as working, unless the leader misses it.
     is_working: bool,
     operation: Operation,
     /// Whether the consenter is the leader, which comes last so that there is only one election.
@@ -294,9 +294,9 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
     ) -> ConsenterChange {
         let ledger = node.and_then(|node| self.ordering_ledger(node, view));
-        let is_unobservable = node.is_none();
+        let may_work_unseen = node.is_none() && !self.is_missed_by_leader(difference, view);
         ConsenterChange {
-            is_working: is_unobservable || ledger.is_some(),
+            is_working: may_work_unseen || ledger.is_some(),
             operation: difference.operation(),
             is_leader: ledger.is_some_and(|ledger| ledger.is_leader == Some(true)),
         }
@@ -310,21 +310,53 @@ impl<'a> Planner<'a> {
             .map_or(address, |(key, _)| key.name.as_str())
     }
 
-    /// Whether a consenter that the files no longer have, and that is therefore not asked, seems to
-    /// have no vote: its pod is not ready, or last ran with another key than the channel has.
-    fn has_lost_vote(&self, difference: &Difference<'a>, view: &ChannelView<'a>) -> bool {
-        let key = workload_at(difference.consenter_address());
+    /// What its pod and the record say about a consenter that the files lack, and that is therefore
+    /// not asked. It has no vote if it is not ready, or last ran with another key than the channel's.
+    fn apparent_vote(&self, entry: &SettingKey, address: &str, view: &ChannelView<'a>) -> Vote {
+        let key = workload_at(address);
         let Some(workload) = self.observed.workloads.get(&key) else {
-            return false;
+            return Vote::Unknown;
         };
-        let SettingPart::Consenter(tls_key) = &difference.key.part else {
-            return false;
-        };
+        if !workload.is_ready() {
+            return Vote::Missing;
+        }
 
-        let has_other_key = view
+        let record_with_key = view
             .stored_record
-            .is_some_and(|record| record.has_other_key(&key.name, tls_key));
-        !workload.is_ready() || has_other_key
+            .filter(|record| record.keys.contains_key(&key.name));
+        let (Some(record), SettingPart::Consenter(tls_key)) = (record_with_key, &entry.part) else {
+            return Vote::Unknown;
+        };
+        if record.has_other_key(&key.name, tls_key) {
+            Vote::Missing
+        } else {
+            Vote::Doubtful
+        }
+    }
+
+    /// Whether the leader misses the vote of a consenter that the files lack. The leader only
+    /// counts votes, so it must miss as many as there are such consenters without a sign of life.
+    fn is_missed_by_leader(&self, difference: &Difference<'a>, view: &ChannelView<'a>) -> bool {
+        let quorum = &view.quorum;
+        let is_own = |key: &SettingKey| {
+            quorum
+                .own_consenters
+                .iter()
+                .any(|node| is_consenter_entry_for(key, node))
+        };
+        let suspects: Vec<_> = view
+            .comparison
+            .into_iter()
+            .flat_map(|comparison| &comparison.running)
+            .filter_map(|(key, setting)| {
+                let vote = self.apparent_vote(key, setting.consenter_address()?, view);
+                (!is_own(key) && matches!(vote, Vote::Missing | Vote::Unknown)).then_some(key)
+            })
+            .collect();
+
+        view.is_raft()
+            && suspects.contains(&difference.key)
+            && suspects.len() <= quorum.missing_external_votes()
     }
 
     /// Why a consenter may not be added yet; `None` if it may. A new consenter raises the quorum at
@@ -380,7 +412,11 @@ impl<'a> Planner<'a> {
             Some(node) => self.ordering_ledger(node, view).is_some(),
             // The signs can be out of date. Only Raft refuses a removal that costs the quorum
             // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
-            None => !view.is_raft() || !self.has_lost_vote(difference, view),
+            None if view.is_raft() => {
+                let vote = self.apparent_vote(difference.key, difference.consenter_address(), view);
+                vote != Vote::Missing && !self.is_missed_by_leader(difference, view)
+            }
+            None => true,
         };
         // The leader's count includes the consenters of others, but can be some seconds old.
         let reported_votes = if is_working {

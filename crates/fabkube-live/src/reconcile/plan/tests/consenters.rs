@@ -289,6 +289,16 @@ fn a_consenter_is_removed_if_the_others_are_the_new_quorum() {
 }
 
 #[test]
+fn a_dropped_consenter_that_is_gone_does_not_wait_for_restarts() {
+    let mut world = World::default();
+    world.converge();
+    world.workloads.remove("o2");
+    world.files.orderers = 2;
+    world.files.setting += 1;
+    world.converge();
+}
+
+#[test]
 fn of_two_dropped_consenters_the_one_without_a_vote_is_removed() {
     let faults: [fn(&mut World); 2] = [
         |world| world.down.extend(["o2".to_owned()]),
