@@ -328,7 +328,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-4b58985f567cbc8f26c0
+    checksum/manifest: sha256-1618a2d3b3e849cc483a
 spec:
   schedule: "@daily"
   concurrencyPolicy: Forbid
@@ -342,6 +342,13 @@ spec:
         app.kubernetes.io/part-of: apart
     spec:
       backoffLimit: 2
+      podFailurePolicy:
+        rules:
+          - action: FailJob
+            onExitCodes:
+              operator: In
+              values:
+                - 1
       template:
         metadata:
           labels:

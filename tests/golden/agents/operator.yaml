@@ -651,7 +651,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-9b0bfd5b8c9b8ab1b3c0
+    checksum/manifest: sha256-7a6ba33392271ff44144
 spec:
   replicas: 1
   strategy:
@@ -765,7 +765,7 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
-    checksum/manifest: sha256-daa2a8001bb050d745cd
+    checksum/manifest: sha256-c7f6ba82718dd45aa003
 spec:
   replicas: 1
   strategy:
