@@ -49,6 +49,9 @@ enum Verdict {
     GenesisUnusable,
     /// A consenter that the files no longer have is empty, and fabkube cannot ask it.
     EmptyConsenterLeaves,
+    /// One of several consenters that the files no longer have lacks its vote. fabkube cannot ask
+    /// them, and the record that would name it was lost.
+    UnknownLeaverLacksVote,
     /// The channel cannot spare a consenter while that changes its key.
     TooFewForNewKey,
     /// The files drop a channel that the other company still uses.
@@ -243,6 +246,25 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
             .iter()
             .any(|node| !nodes.contains(node) && world.height(node, name).is_none())
     });
+    let has_unknown_silent_leaver = channels.clone().any(|(name, channel)| {
+        let unrecorded_leavers: Vec<_> = channel
+            .config
+            .consenters
+            .iter()
+            .filter(|node| !nodes.contains(node))
+            .filter(|node| {
+                world
+                    .records
+                    .get(name)
+                    .is_none_or(|record| !record.keys.contains_key(*node))
+            })
+            .collect();
+        world.has_lost_records
+            && unrecorded_leavers.len() > 1
+            && unrecorded_leavers
+                .iter()
+                .any(|node| !world.can_vote(node, name))
+    });
     let cannot_spare_one = channels.clone().any(|(_, channel)| {
         channel.config.keys != world.files.config().keys
             && channel.config.consenters.len() == channel.quorum()
@@ -262,6 +284,8 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
         Verdict::EmptyConsenterLeaves
     } else if has_lost_quorum {
         Verdict::QuorumLost
+    } else if has_unknown_silent_leaver {
+        Verdict::UnknownLeaverLacksVote
     } else {
         assert!(cannot_spare_one, "stuck: {waits:?}");
         Verdict::TooFewForNewKey
