@@ -65,7 +65,7 @@ impl NodeCopy<'_> {
 }
 
 impl<'a> VolumeRun<'a> {
-    /// Copies running StatefulSets, several at a time. A pod that cannot be read is no error yet:
+    /// Copies running StatefulSets, several at a time. A pod that cannot be read is skipped for now:
     /// by the time of its stop, it may work again, or be known to be dead.
     pub(super) async fn copy_concurrently(
         &self,

@@ -1,6 +1,6 @@
 //! Groups backups into series, and decides which of them expire.
 //!
-//! A newer backup can only stand in for an older one if it was made from the same volumes. After a
+//! A newer backup can only replace an older one if it was made from the same volumes. After a
 //! volume was replaced, emptied or restored, the older ones may have the last copy of its data.
 
 use super::KeyedHash;
