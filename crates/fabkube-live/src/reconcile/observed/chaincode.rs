@@ -46,6 +46,13 @@ impl ObservedChaincode {
             .is_some_and(|committed| committed.approvals.get(msp_id) == Some(&true))
     }
 
+    /// The sequence of the committed definition; 0 if the channel has none.
+    pub fn committed_sequence(&self) -> i64 {
+        self.committed
+            .as_ref()
+            .map_or(0, |committed| committed.content.sequence)
+    }
+
     /// Whether no other version has run before the committed one, so that it started without data.
     pub fn is_first_version(&self) -> bool {
         let sequence = self

@@ -168,10 +168,7 @@ impl<'a> Planner<'a> {
             observed,
             ..
         } = *rollout;
-        let sequence = observed
-            .committed
-            .as_ref()
-            .map_or(0, |committed| committed.content.sequence);
+        let sequence = observed.committed_sequence();
 
         let harm = Harm::ReplacesApproval {
             msp_id: org.to_owned(),

@@ -273,10 +273,7 @@ impl<'a> Planner<'a> {
             observed,
             ..
         } = *rollout;
-        let sequence = observed
-            .committed
-            .as_ref()
-            .map_or(0, |committed| committed.content.sequence);
+        let sequence = observed.committed_sequence();
 
         let mut steps = Vec::new();
         for org in self.managed_msp_ids(rollout) {
