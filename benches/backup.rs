@@ -5,14 +5,14 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 
+mod shared;
+
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
-
-const FABKUBE: &str = env!("CARGO_BIN_EXE_fabkube");
 
 /// A project with one peer and one orderer.
 struct Network {
@@ -57,18 +57,8 @@ impl Network {
         network
     }
 
-    /// Runs a script in the project, and returns its stdout.
     fn sh(&self, script: &str) -> String {
-        let script = format!("fabkube() {{ \"$FABKUBE\" \"$@\"; }}\n{script}");
-        let output = Command::new("sh")
-            .args(["-ec", &script])
-            .envs([("FABKUBE", FABKUBE), ("NS", &self.namespace)])
-            .current_dir(&self.folder)
-            .stderr(Stdio::inherit())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "`{script}` has failed");
-        String::from_utf8(output.stdout).unwrap()
+        shared::sh(&self.folder, &self.namespace, script)
     }
 
     /// Sends at least this many transactions of 500 kB each, and returns their number.
@@ -101,7 +91,7 @@ impl Network {
 
         let before = self.stored();
         let begun = Instant::now();
-        let mut backup = Command::new(FABKUBE)
+        let mut backup = Command::new(shared::program())
             .args(["backup", "create", name])
             .current_dir(&self.folder)
             .spawn()

@@ -4,12 +4,11 @@
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, clippy::disallowed_methods)]
 
+mod shared;
+
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
 use std::time::Instant;
 use std::{env, fs};
-
-const FABKUBE: &str = env!("CARGO_BIN_EXE_fabkube");
 
 const APPLY: &str = "fabkube apply -q --yes --timeout 1h";
 const PIPE: &str = r#"
@@ -68,20 +67,8 @@ impl Network {
         network
     }
 
-    /// Runs a script in the project, and returns its stdout.
     fn sh(&self, script: &str) -> String {
-        let program = env::var("FABKUBE_PROGRAM").unwrap_or(FABKUBE.to_owned());
-        let script = format!("fabkube() {{ \"$FABKUBE\" \"$@\"; }}\n{script}");
-        let output = Command::new("sh")
-            .args(["-ec", &script])
-            .env("FABKUBE", program)
-            .env("NS", self.namespace)
-            .current_dir(&self.folder)
-            .stderr(Stdio::inherit())
-            .output()
-            .unwrap();
-        assert!(output.status.success(), "`{script}` has failed");
-        String::from_utf8(output.stdout).unwrap()
+        shared::sh(&self.folder, self.namespace, script)
     }
 
     fn seconds(&self, script: &str) -> f64 {

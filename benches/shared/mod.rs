@@ -4,6 +4,7 @@
 #![allow(dead_code, unreachable_pub)]
 
 use indoc::indoc;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
@@ -29,6 +30,31 @@ pub fn crypto_config(orgs: usize, peers: usize, users: usize) -> String {
         ));
     }
     text
+}
+
+/// `FABKUBE_PROGRAM`, or the fabkube of this checkout. The path is absolute, because the benches run
+/// it in other folders.
+pub fn program() -> PathBuf {
+    match std::env::var_os("FABKUBE_PROGRAM") {
+        Some(path) => std::path::absolute(path).unwrap(),
+        None => PathBuf::from(env!("CARGO_BIN_EXE_fabkube")),
+    }
+}
+
+/// Runs a script in a project, and returns its stdout. There, `fabkube` is the [`program`], and `$NS`
+/// the namespace.
+pub fn sh(folder: &Path, namespace: &str, script: &str) -> String {
+    let script = format!("fabkube() {{ \"$FABKUBE\" \"$@\"; }}\n{script}");
+    let output = Command::new("sh")
+        .args(["-ec", &script])
+        .env("FABKUBE", program())
+        .env("NS", namespace)
+        .current_dir(folder)
+        .stderr(Stdio::inherit())
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "`{script}` has failed");
+    String::from_utf8(output.stdout).unwrap()
 }
 
 /// How long a command takes. Its output is discarded.
