@@ -7,6 +7,13 @@ use std::collections::BTreeSet;
 
 const TIMEOUT: &str = "/groups/Orderer/values/BatchTimeout/value/timeout";
 
+fn one_peer() -> Files {
+    Files {
+        orgs: [(1, 1)].into(),
+        ..Files::default()
+    }
+}
+
 /// Kills the Job as soon as it logs a step that is not in `seen`, and returns that step. `None` if
 /// the Job is done first.
 fn kill_after_step(network: &Network, seen: &mut BTreeSet<String>) -> Option<String> {
@@ -35,13 +42,7 @@ fn kill_after_step(network: &Network, seen: &mut BTreeSet<String>) -> Option<Str
 }
 
 pub fn long_job_killed_after_each_step() {
-    let mut network = Network::new(
-        "killed",
-        Files {
-            orgs: [(1, 1)].into(),
-            ..Files::default()
-        },
-    );
+    let mut network = Network::new("killed", one_peer());
     let run = |network: &Network| {
         let mut seen = BTreeSet::new();
         while kill_after_step(network, &mut seen).is_some() {}
@@ -66,13 +67,7 @@ pub fn long_job_killed_after_each_step() {
 }
 
 pub fn long_two_pipes_and_a_change_by_hand() {
-    let mut network = Network::piped(
-        "hand",
-        Files {
-            orgs: [(1, 1)].into(),
-            ..Files::default()
-        },
-    );
+    let mut network = Network::piped("hand", one_peer());
     for (seconds, second) in [(0, "200ms"), (4, "120ms")] {
         network.files.timeout = "110ms".into();
         network.start_pipe().unwrap();
@@ -91,15 +86,7 @@ pub fn long_two_pipes_and_a_change_by_hand() {
 
     let before = network.files.clone();
     network.files.endorsement = "ANY";
-    network.write();
-    let fetch = "peer channel fetch config config.block -c trade $ORDERER";
-    eventually(|| network.try_as_admin(fetch));
-    network
-        .try_as_admin(
-            "fabkube channel update --envelope --from config.block --output update.tx
-        peer channel update -c trade -f update.tx $ORDERER; sleep 2",
-        )
-        .unwrap();
+    update_by_hand(&network);
     network.files = Files {
         batch_size: 7,
         ..before
@@ -121,4 +108,59 @@ pub fn long_two_pipes_and_a_change_by_hand() {
     network.apply("").unwrap_err();
     network.apply("--allow-destructive").unwrap();
     network.transact("car");
+}
+
+/// All Jobs have the same files, so only the cluster can tell them that there is work.
+pub fn long_same_files_after_each_surprise() {
+    let mut network = Network::piped("surprises", one_peer());
+    let assert_job_resets_timeout = |network: &Network| {
+        assert_eq!(network.config().pointer(TIMEOUT).unwrap(), "150ms");
+        network.green();
+        assert_eq!(network.config().pointer(TIMEOUT).unwrap(), "200ms");
+    };
+
+    network.files.timeout = "150ms".into();
+    network.apply("").unwrap();
+    network.sh("fabkube backup create friday");
+    network.files = one_peer();
+    assert_job_resets_timeout(&network);
+
+    network.sh("fabkube backup restore friday --yes");
+    assert_job_resets_timeout(&network);
+
+    // Like a partner's update, this one leaves no trace in the records.
+    network.files.endorsement = "ANY";
+    update_by_hand(&network);
+    network.files = one_peer();
+    let height = network.height();
+    assert_next_job_refuses(&network, "somebody else may have changed it");
+    assert_eq!(network.height(), height);
+
+    network.lose_volume("orderer-orderer0");
+    assert_next_job_refuses(&network, "lacks it");
+    network
+        .try_as_admin("peer channel fetch 0 /dev/null -c trade $ORDERER")
+        .expect_err("the orderer has begun the channel again");
+}
+
+/// Makes the channel's configuration that of the files, with Fabric's `peer`.
+fn update_by_hand(network: &Network) {
+    network.write();
+    let fetch = "peer channel fetch config config.block -c trade $ORDERER";
+    eventually(|| network.try_as_admin(fetch));
+    network
+        .try_as_admin(
+            "fabkube channel update --envelope --from config.block --output update.tx
+        peer channel update -c trade -f update.tx $ORDERER; sleep 2",
+        )
+        .unwrap();
+}
+
+/// Deletes the last Job, because kubectl runs none twice. The next one must name `apply`.
+#[track_caller]
+fn assert_next_job_refuses(network: &Network, reason: &str) {
+    network.sh("kubectl -n $NS delete job -l fabkube/job");
+    let refusal = network.pipe().unwrap_err();
+    let expected = format!("{reason}: run `fabkube apply`");
+    assert!(refusal.contains(&expected), "{refusal}");
 }
