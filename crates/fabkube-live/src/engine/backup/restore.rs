@@ -238,11 +238,11 @@ impl<'a> VolumeRun<'a> {
 
         if backup::restores_orderers(targets) {
             self.restore_records(restoration).await?;
-            // The restore may have undone the work of finished Jobs, so they must run again.
-            self.live
-                .delete_jobs(cluster::OutdatedJobs::Finished)
-                .await?;
         }
+        // The restore may have undone the work of finished Jobs, so they must run again.
+        self.live
+            .delete_jobs(cluster::OutdatedJobs::Finished)
+            .await?;
         cluster
             .set_or_clear_restore_marker(&desired.name, &namespaces, None)
             .await?;
