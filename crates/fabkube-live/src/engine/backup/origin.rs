@@ -5,7 +5,7 @@ use super::{BackupStore, Error};
 use crate::engine::Live;
 use crate::reconcile::backup::KeyedHash;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The name of the file with a backup's [`Origin`].
 const ORIGIN_FILE: &str = "network";
@@ -19,6 +19,12 @@ pub(crate) struct Origin {
     pub(super) pool: KeyedHash,
     /// The UID of each volume claim in the run's namespaces, by the ID of the claim's name.
     pub(super) claims: BTreeMap<KeyedHash, String>,
+}
+
+impl Origin {
+    pub(super) fn claim_uids(&self) -> BTreeSet<String> {
+        self.claims.values().cloned().collect()
+    }
 }
 
 /// Who has begun a backup, from the view of the current run.

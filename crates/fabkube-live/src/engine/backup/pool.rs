@@ -146,6 +146,7 @@ impl<'a> Pool<'a> {
     /// Fails if a part has vanished or was cut off meanwhile, such as by a store's rule for expiry.
     pub(super) async fn commit(&self, index: &mut BackupIndex) -> Result<(), Error> {
         index.pool = self.origin.pool;
+        index.claim_uids = self.origin.claim_uids();
         index.parts.clone_from(&self.needed_parts.borrow());
         index.volume_ids.clone_from(&self.volume_ids.borrow());
         index.file_sizes = index

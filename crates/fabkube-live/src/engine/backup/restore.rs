@@ -1,6 +1,7 @@
 //! Restores a backup. It begins anew each time, so it can be repeated after any interruption.
 
 use super::retries::Retries;
+use super::salvage::refuse_risks;
 use super::unpack::{Archive, UNPACK_SCRIPT};
 use super::{Error, MissingStatefulSets, Salvage, UnusableCopies, VolumeRun, helper_script};
 use crate::cluster::{self, Backoff, Manifests, RestoreMarker, StatefulSet};
@@ -60,18 +61,17 @@ impl<'a> VolumeRun<'a> {
         let verify_and_replace = async {
             let observed = self.observe_objects().await?;
             backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
-            if !backup::restores_orderers(targets)
-                && restoration.unusable_copies == UnusableCopies::Refuse
-            {
-                let no_wanted_configs = BTreeMap::new();
-                let observed = Box::pin(self.live.observe(&no_wanted_configs)).await?;
-                backup::check_orderers_have_blocks(&self.live.desired, &observed, index, targets)?;
-            }
 
-            let salvage = self
+            let unaccepted_risks = match restoration.unusable_copies {
+                UnusableCopies::Refuse => self.risks_in_cluster(index, targets).await?,
+                UnusableCopies::Accept => Vec::new(),
+            };
+            let salvage_result = self
                 .store
                 .salvage(index, targets, restoration.unusable_copies, self.progress)
-                .await?;
+                .await;
+            let salvage = refuse_risks(unaccepted_risks, salvage_result)?;
+
             let marker = RestoreMarker {
                 backup: index.name.clone(),
                 sets: salvage
@@ -118,6 +118,32 @@ impl<'a> VolumeRun<'a> {
         self.observe_until(|observed| check_running(&salvage.targets, observed))
             .await?;
         Ok(salvage)
+    }
+
+    /// The reasons why a restore in this cluster needs consent, even if the backup is intact.
+    async fn risks_in_cluster(
+        &self,
+        index: &BackupIndex,
+        targets: &[RestoreTarget<'_>],
+    ) -> Result<Vec<Problem>, Error> {
+        let desired = &self.live.desired;
+        let mut risks = Vec::new();
+
+        let claim_uids = self.store.origin(self.live).await?.claim_uids();
+        if let Err(risk) = backup::check_external_couchdbs(desired, &claim_uids, index, targets) {
+            risks.push(risk);
+        }
+
+        if !backup::restores_orderers(targets) {
+            let no_wanted_configs = BTreeMap::new();
+            let observed = Box::pin(self.live.observe(&no_wanted_configs)).await?;
+            if let Err(risk) =
+                backup::check_orderers_have_blocks(desired, &observed, index, targets)
+            {
+                risks.push(risk);
+            }
+        }
+        Ok(risks)
     }
 
     /// Fails if the targets need other data in Secrets that another controller owns, such as the

@@ -17,7 +17,8 @@ pub enum UnusableCopies {
     /// The restore fails before it changes a node.
     Refuse,
     /// Such a peer is emptied, and such a Fabric CA keeps its current data. The copy of an orderer
-    /// that did not come back is used, and peers may get blocks that the orderers lack.
+    /// that did not come back is used, peers may get blocks that the orderers lack, and an external
+    /// CouchDB is overwritten from any cluster.
     Accept,
 }
 
@@ -65,10 +66,6 @@ impl BackupStore {
         unusable_copies: UnusableCopies,
         progress: ProgressRef<'_>,
     ) -> Result<Salvage<'a>, Error> {
-        if unusable_copies == UnusableCopies::Refuse {
-            check_orderer_came_back(index, targets)?;
-        }
-
         let size = index
             .volumes
             .iter()
@@ -95,11 +92,19 @@ impl BackupStore {
             }
             lost_nodes.push(LostNode { workload, reason });
         }
-        if unusable_copies == UnusableCopies::Refuse && !lost_nodes.is_empty() {
-            let problem = self
-                .no_consent_problem(&mut verifier, index, targets, &lost_nodes)
-                .await?;
-            return Err(problem.into());
+
+        if unusable_copies == UnusableCopies::Refuse {
+            let mut risks = Vec::new();
+            if !lost_nodes.is_empty() {
+                risks.push(
+                    self.no_consent_problem(&mut verifier, index, targets, &lost_nodes)
+                        .await?,
+                );
+            }
+            refuse_risks(
+                risks,
+                check_orderer_came_back(index, targets).map_err(Error::from),
+            )?;
         }
 
         let mut salvage = Salvage {
@@ -197,6 +202,30 @@ impl BackupStore {
         }
         Ok(None)
     }
+}
+
+/// Returns `result` if there are no `risks`, or if consent would not cure its error. Otherwise, one
+/// refusal names all that `--allow-destructive` would accept, so that it accepts nothing unseen.
+pub(super) fn refuse_risks<T>(
+    mut risks: Vec<Problem>,
+    result: Result<T, Error>,
+) -> Result<T, Error> {
+    if risks.is_empty() {
+        return result;
+    }
+    match result {
+        Ok(_) => {}
+        Err(Error::Refused(problem)) if problem.code == Code::NoConsent => risks.push(*problem),
+        Err(error) => return Err(error),
+    }
+
+    let messages: Vec<_> = risks.iter().map(|risk| risk.message.as_str()).collect();
+    let mut refusal = Problem::new(Code::NoConsent, messages.join("; "));
+    refusal.help = risks
+        .into_iter()
+        .filter_map(|risk| risk.help)
+        .reduce(|earlier, next| advice!("{}\n{}", earlier, next));
+    Err(refusal.into())
 }
 
 /// Why a backup cannot give a workload its data. `None` if it can, or if the workload was added

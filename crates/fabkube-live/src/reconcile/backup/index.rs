@@ -77,6 +77,10 @@ pub struct BackupIndex {
     /// The reasons why the backup is marked. Empty if it is whole.
     #[serde(default)]
     pub flaws: Vec<Flaw>,
+    /// The UIDs of the volume claims in the saved namespaces, which no copy of the network has.
+    /// Empty in format 3.
+    #[serde(default)]
+    pub claim_uids: BTreeSet<String>,
 }
 
 /// The digests that one namespace had for a channel.

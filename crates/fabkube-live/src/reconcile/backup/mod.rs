@@ -25,7 +25,7 @@ pub(crate) use stops::{NextStop, Stops};
 
 use super::Observed;
 use crate::reconcile::{PlanInput, RunScope};
-use fabkube_generate::desired::{Desired, DesiredNode, DesiredWorkload};
+use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredNode, DesiredWorkload};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
 use fabkube_model::words::first_few;
@@ -342,6 +342,35 @@ pub(crate) fn check_orderers_have_blocks(
     );
     let help = "restore a backup of the whole network, without `--org`; to restore the peers \
                 anyway, which forks the channel if the orderers go on without these blocks, add \
+                `--allow-destructive`";
+    Err(Problem::new(Code::NoConsent, message).help(help))
+}
+
+/// Fails if a restore would overwrite an external CouchDB, and the cluster has none of the claims
+/// from the time of the backup. The saved network may then still run elsewhere, as during a drill.
+pub(crate) fn check_external_couchdbs(
+    desired: &Desired,
+    deployed_claim_uids: &BTreeSet<String>,
+    index: &BackupIndex,
+    targets: &[RestoreTarget<'_>],
+) -> Result<(), Problem> {
+    let peers: Vec<_> = targets
+        .iter()
+        .filter_map(|target| desired.node(&target.stateful_set.key))
+        .filter(|node| node.couchdb == Some(CouchDbLocation::External))
+        .collect();
+    let was_saved_here = !index.claim_uids.is_disjoint(deployed_claim_uids);
+    if peers.is_empty() || was_saved_here {
+        return Ok(());
+    }
+
+    let message = format!(
+        "the restore would overwrite the external CouchDB of {}, which the saved network may \
+         still use in another cluster or namespace",
+        first_few(5, peers.iter().map(|peer| &peer.key.name))
+    );
+    let help = "for a drill, give each peer another `couchdb.external.address`, and deploy that if \
+                the peers already exist; once no other network uses the databases, add \
                 `--allow-destructive`";
     Err(Problem::new(Code::NoConsent, message).help(help))
 }

@@ -196,6 +196,22 @@ fn the_peers_of_one_org_are_not_restored_ahead_of_all_orderers() {
 }
 
 #[test]
+fn a_drill_does_not_overwrite_an_external_couchdb() {
+    let (mut case, mut index) = saved();
+    index.claim_uids = ["production".to_owned(), "lost".to_owned()].into();
+    let is_allowed = |case: &Case, claim_uid: &str| {
+        let targets = restore_targets(&case.input, &index, &[]).unwrap();
+        let claim_uids = BTreeSet::from([claim_uid.to_owned()]);
+        check_external_couchdbs(&case.input.desired, &claim_uids, &index, &targets).is_ok()
+    };
+    assert!(is_allowed(&case, "drill"));
+
+    case.input.desired.nodes.last_mut().unwrap().couchdb = Some(CouchDbLocation::External);
+    assert!(!is_allowed(&case, "drill"));
+    assert!(is_allowed(&case, "production"));
+}
+
+#[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
     index.log_users.get_mut("one").unwrap().remove("o2");

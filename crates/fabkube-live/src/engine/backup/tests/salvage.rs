@@ -133,6 +133,13 @@ async fn the_copy_of_an_orderer_that_did_not_come_back_needs_consent() {
         outcome(&fixture, &index, ALL_NODES, Accept).await,
         ALL_NODES
     );
+
+    // The consent would also empty a peer, so the same refusal must say that.
+    fs::remove_file(fixture.part("state")).unwrap();
+    let refusal = outcome(&fixture, &index, ALL_NODES, Refuse).await;
+    for words in ["may not start", "private data"] {
+        assert!(refusal.contains(words), "{refusal}");
+    }
 }
 
 #[cfg(unix)]

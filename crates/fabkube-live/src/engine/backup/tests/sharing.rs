@@ -23,7 +23,8 @@ async fn a_drill_deletes_only_its_own_backups_and_no_upload_under_way() {
     assert_eq!(pruned.uncounted, ["daily-0"]);
     store.free_unused_parts(&drill()).await.unwrap_err();
 
-    commit(&under_way, "daily-1", content).await.unwrap();
+    let index = commit(&under_way, "daily-1", content).await.unwrap();
+    assert!(index.claim_uids.contains("production"));
     store.free_unused_parts(&drill()).await.unwrap();
     assert!(!fixture.part("daily-2").exists());
     assert_eq!(fixture.verify("daily-1").await, Ok(()));
