@@ -112,6 +112,35 @@ impl StatefulSet {
         })
     }
 
+    /// Turns the placement of the pods into a preference, for helpers whose claim belongs to no
+    /// node. They must also start if the node's machine is lost, or cannot mount that claim.
+    pub(crate) fn relax_placement(&mut self) {
+        let Some(Value::Object(pod_spec)) = self.object.pointer_mut("/spec/template/spec") else {
+            return;
+        };
+        let node_selector = pod_spec.remove("nodeSelector").unwrap_or_default();
+        let affinity = pod_spec.remove("affinity").unwrap_or_default();
+
+        let required = &affinity["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+        let mut terms: Vec<_> = array_items(&required["nodeSelectorTerms"])
+            .cloned()
+            .collect();
+        for (label, value) in node_selector.as_object().into_iter().flatten() {
+            let expression = json!({"key": label, "operator": "In", "values": [value]});
+            terms.push(json!({"matchExpressions": [expression]}));
+        }
+
+        let preferences: Vec<_> = terms
+            .iter()
+            .map(|term| json!({"weight": 100, "preference": term}))
+            .collect();
+        let node_affinity = json!({"preferredDuringSchedulingIgnoredDuringExecution": preferences});
+        pod_spec.insert(
+            "affinity".to_owned(),
+            json!({"nodeAffinity": node_affinity}),
+        );
+    }
+
     /// The manifest of a helper pod that mounts `claim`, with the image and the settings of the
     /// container that owns `volume`.
     fn helper_pod_manifest(
@@ -311,6 +340,31 @@ impl Cluster {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_relaxed_helper_only_prefers_the_machine_of_its_node() {
+        let term = |key: &str| json!({"matchExpressions": [{"key": key, "operator": "In", "values": ["a"]}]});
+        let mut stateful_set = StatefulSet {
+            key: Key::new("fabric", "peer0"),
+            object: json!({"spec": {"template": {"spec": {
+                "nodeSelector": {"machine": "a"},
+                "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {
+                    "nodeSelectorTerms": [term("zone")],
+                }}},
+            }}}}),
+        };
+        stateful_set.relax_placement();
+
+        let pod = stateful_set.helper_pod_manifest("helper", "data", "backups", Duration::ZERO);
+        assert!(pod["spec"]["nodeSelector"].is_null());
+        assert_eq!(
+            pod["spec"]["affinity"]["nodeAffinity"],
+            json!({"preferredDuringSchedulingIgnoredDuringExecution": [
+                {"weight": 100, "preference": term("zone")},
+                {"weight": 100, "preference": term("machine")},
+            ]})
+        );
+    }
 
     #[test]
     fn containers_of_the_user_do_not_own_a_volume() {

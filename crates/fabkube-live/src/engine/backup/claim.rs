@@ -41,9 +41,10 @@ impl ClaimStore {
     /// Starts a helper for the claim `claim_name`, which runs like the pods of `stateful_set`.
     pub(super) async fn open(
         cluster: Cluster,
-        stateful_set: StatefulSet,
+        mut stateful_set: StatefulSet,
         claim_name: &str,
     ) -> Result<Self, Error> {
+        stateful_set.relax_placement();
         let helper = cluster
             .start_helper_pod(
                 &stateful_set,
