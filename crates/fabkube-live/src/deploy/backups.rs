@@ -257,12 +257,21 @@ impl BackupSession {
                 "note: its parts stay in `{folder}`, because they belong to another key or \
                  network; delete that folder after the last backup whose index.json names `{pool}`"
             ));
-        } else if let Err(error) = self.free_parts_under_lease(user).await {
-            user.note(&format!(
-                "note: its parts stay in `{folder}` until the next backup: {error}"
-            ));
-            if self.store.backup_names().await?.is_empty() {
-                user.note("note: the store has no other backup, so you can delete that folder");
+            return Ok(());
+        }
+
+        match self.free_parts_under_lease(user).await {
+            Ok(()) => {}
+            Err(error @ backup::Error::Refused(_)) => {
+                user.show(Message::Advice(&backup::unfreed_parts_warning(&error)));
+            }
+            Err(error) => {
+                user.note(&format!(
+                    "note: its parts stay in `{folder}` until the next backup: {error}"
+                ));
+                if self.store.backup_names().await?.is_empty() {
+                    user.note("note: the store has no other backup, so you can delete that folder");
+                }
             }
         }
         Ok(())

@@ -5,7 +5,7 @@
 
 use super::copies::Copies;
 use super::pool::Pool;
-use super::{Error, VolumeRun};
+use super::{Error, VolumeRun, delete_command};
 use crate::reconcile::PlanInput;
 use crate::reconcile::backup::{self, BackupIndex, NextStop, Stops};
 use crate::reconcile::retry::RETRY_PERIOD;
@@ -67,10 +67,7 @@ impl<'a> VolumeRun<'a> {
                 if has_files {
                     self.progress.advise(&advice!(
                         "note: the next backup reuses what this one has copied; {} frees it",
-                        command::on_cluster(format!(
-                            "backup delete {}",
-                            command::shell_quoted(name)
-                        ))
+                        delete_command(name)
                     ));
                 }
             }

@@ -36,6 +36,7 @@ pub(crate) use missing::MissingStatefulSets;
 pub(crate) use pool::pool_folder;
 pub(crate) use repair::RepairOutcome;
 pub(crate) use restore::Restoration;
+pub(crate) use retention::unfreed_parts_warning;
 pub(crate) use salvage::Salvage;
 pub use salvage::UnusableCopies;
 pub use store::BackupStore;
@@ -105,6 +106,13 @@ fn store_error(error: impl std::fmt::Display) -> Error {
         })
         .collect();
     Error::Store(format!("{:.600}", words.join(" ")))
+}
+
+fn delete_command(backup_name: &str) -> command::SuggestedCommand {
+    command::on_cluster(format!(
+        "backup delete {}",
+        command::shell_quoted(backup_name)
+    ))
 }
 
 /// Receives the progress of a copy.

@@ -2,9 +2,10 @@
 
 use super::origin::{Author, Origin};
 use super::parts::{self, MAX_PART_FILE_BYTES};
-use super::{BackupStore, Error};
+use super::{BackupStore, Error, delete_command};
 use crate::reconcile::backup::{BackupIndex, KeyedHash, VolumeIds};
 use fabkube_generate::crypto::BackupKey;
+use fabkube_model::advice;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use tokio::sync::Mutex;
@@ -248,32 +249,54 @@ impl BackupStore {
             .await
     }
 
+    /// The parts of this run's pool that a backup needs. Fails with [`Error::Refused`] if that
+    /// cannot be known.
+    async fn parts_needed_by(
+        &self,
+        name: &str,
+        own_origin: &Origin,
+    ) -> Result<BTreeSet<KeyedHash>, Error> {
+        let Some(index_file) = self.find_index(name).await? else {
+            if self.author(name, own_origin).await? == Author::OtherCluster {
+                let reason = "is incomplete, and another cluster may still be writing it";
+                return Err(BackupIndex::unusable_problem(name, reason).into());
+            }
+            return Ok(BTreeSet::new());
+        };
+
+        let key = self.required_key()?;
+        let may_use_pool =
+            index_file.pool == Some(own_origin.pool) || index_file.names_as_recipient(key);
+        if !may_use_pool || index_file.has_tar_format() {
+            return Ok(BTreeSet::new());
+        }
+        index_file.authenticate(name, Some(key))?;
+        Ok(index_file.parts)
+    }
+
     /// Deletes the parts of a network's pool that no backup needs. The caller must hold all Leases
     /// of the network. Fails without deleting anything if an index may belong to this pool, but
     /// cannot be authenticated, or if another cluster may be writing a backup.
     pub(crate) async fn free_unused_parts(&self, own_origin: &Origin) -> Result<(), Error> {
-        let key = self.required_key()?;
         let pool = own_origin.pool;
         let mut unused_files = self.pool_files(pool).await?;
         for name in self.backup_names().await? {
-            let Some(index_file) = self.find_index(&name).await? else {
-                if self.author(&name, own_origin).await? == Author::OtherCluster {
-                    return Err(Error::Failed(format!(
-                        "another cluster may still be writing `{name}`; if not, delete that backup"
-                    )));
+            let needed_parts = match self.parts_needed_by(&name, own_origin).await {
+                Err(Error::Refused(problem)) => {
+                    let help = advice!(
+                        "if that backup is neither under way nor needed, run {}",
+                        delete_command(&name)
+                    );
+                    return Err(problem.help(help).into());
                 }
-                continue;
+                result => result?,
             };
-            let may_use_pool = index_file.pool == Some(pool) || index_file.names_as_recipient(key);
-            if may_use_pool && !index_file.has_tar_format() {
-                index_file.authenticate(&name, Some(key))?;
-                unused_files
-                    .parts
-                    .retain(|id, _| !index_file.parts.contains(id));
-                unused_files
-                    .damage_markers
-                    .retain(|id| !index_file.parts.contains(id));
-            }
+            unused_files
+                .parts
+                .retain(|id, _| !needed_parts.contains(id));
+            unused_files
+                .damage_markers
+                .retain(|id| !needed_parts.contains(id));
         }
 
         // A damaged part must not outlive its marker, so the markers are deleted afterwards.

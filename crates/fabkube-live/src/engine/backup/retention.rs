@@ -7,6 +7,8 @@ use super::origin::{Author, Origin};
 use super::pool::Pool;
 use super::{BackupStore, Error, VolumeRun};
 use crate::reconcile::backup::{Expiry, Verdict};
+use fabkube_model::advice;
+use fabkube_model::advice::Advice;
 
 /// The result of [`BackupStore::prune`]: names of backups, with the newest first.
 #[derive(Default)]
@@ -83,8 +85,19 @@ impl<'a> VolumeRun<'a> {
                 .await
         };
         if holds_all_leases && let Err(error) = free.await {
-            self.progress
-                .note(&format!("warning: unused parts stay in the store: {error}"));
+            self.progress.advise(&unfreed_parts_warning(&error));
         }
     }
+}
+
+/// The warning for an error of [`BackupStore::free_unused_parts`], with its remedy if it has one.
+pub(crate) fn unfreed_parts_warning(error: &Error) -> Advice {
+    let mut warning = advice!("warning: unused parts stay in the store: {error}");
+    if let Error::Refused(problem) = error
+        && let Some(help) = &problem.help
+    {
+        warning += "; ";
+        warning += help;
+    }
+    warning
 }

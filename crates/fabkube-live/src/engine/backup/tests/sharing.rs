@@ -32,6 +32,25 @@ async fn a_drill_deletes_only_its_own_backups_and_no_upload_under_way() {
 }
 
 #[tokio::test]
+async fn the_warning_about_an_upload_of_a_lost_cluster_says_how_to_free_the_parts() {
+    let fixture = Fixture::new();
+    let store = &fixture.store;
+    let pool = begin(store, "daily-0", origin(store, "fabric", "lost")).await;
+    add_volume(&pool, &["left-over"]).await;
+
+    let warning = unfreed_parts_warning(&fixture.free().await.unwrap_err()).without_options();
+    assert!(
+        warning.ends_with("`fabkube backup delete daily-0`"),
+        "{warning}"
+    );
+    assert!(fixture.part("left-over").exists());
+
+    store.delete_backup("daily-0").await.unwrap();
+    fixture.free().await.unwrap();
+    assert!(!fixture.part("left-over").exists());
+}
+
+#[tokio::test]
 async fn neither_a_marked_backup_nor_an_emptied_volume_expires_a_whole_backup() {
     let fixture = Fixture::new();
     let store = &fixture.store;
