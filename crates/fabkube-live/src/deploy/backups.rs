@@ -385,6 +385,9 @@ pub async fn run_scheduled_backup(
                     ));
                     Ok(())
                 }
+                Err(Error::Backup(backup::Error::Store(reason))) => {
+                    Err(failed_expiry_problem(&name, &reason).into())
+                }
                 result => result,
             };
             // The Job repeats a run after other errors, which would stop all nodes again.
@@ -399,6 +402,14 @@ pub async fn run_scheduled_backup(
         }
         Err(error) => Err(error),
     }
+}
+
+fn failed_expiry_problem(backup_name: &str, reason: &str) -> Problem {
+    let message = format!(
+        "the backup `{backup_name}` is saved, but expired ones cannot be deleted: {reason}"
+    );
+    Problem::new(Code::UnusableBackup, message)
+        .help("check that the store lets the CronJob delete files; the next run tries again")
 }
 
 /// Deletes the expired backups whose names begin with `prefix`, and frees their parts, while it
