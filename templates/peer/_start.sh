@@ -41,6 +41,8 @@ if [ "$previous" != "$database" ]; then
 fi
 echo "$database" >"$marker"
 
+# Before Fabric 2.4, only a restored peer has to catch up. Repeating that step does no harm.
+[ ! -d "$restored" ] || set -- "$@" catch-up
 for step; do
   case $step in
     # The startup probe removes $catching_up once the peer has the newest blocks. A restore prepares

@@ -22,9 +22,11 @@ peer channel list >/dev/null || exit
 
 # Writes the printable text of the configuration of $channel to $progress/.config. It names the current
 # orderers, and is also a valid CA file. The image cannot decode a configuration.
+# Old releases refuse a CA file with other PEM blocks, such as CRLs.
+# Arguments: CSCC_FUNCTION
 read_config() {
-  peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"GetChannelConfig\",\"$channel\"]}" 2>"$progress/.error" |
-    LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/' >"$progress/.config"
+  peer chaincode query -C "$channel" -n cscc -c "{\"Args\":[\"$1\",\"$channel\"]}" 2>"$progress/.error" |
+    LC_ALL=C tr -c ' -~' '\n' | sed -E 's/.*(-----[A-Z]+ CERTIFICATE-----).*/\1/; /CERTIFICATE/!s/-----BEGIN //' >"$progress/.config"
 }
 
 # Prints the addresses in that configuration, and the targets of `addressOverrides`, which may be the
@@ -46,7 +48,12 @@ fetch_newest() {
 # Succeeds if the peer has the newest block of $channel. It also succeeds if the channel's ACLs forbid
 # the question, because waiting cannot help then.
 has_caught_up() {
-  read_config
+  read_config GetChannelConfig
+  # Old releases can only return the block, which a peer lacks if it has joined from a snapshot.
+  if grep -q 'Requested function' "$progress/.error"; then
+    read_config GetConfigBlock
+    [ -s "$progress/.config" ] || return 0
+  fi
   ! grep -q 'access denied for' "$progress/.error" || return 0
   # The order varies, because dead addresses could use up the probe's time.
   for address in $(orderers | sort -u | shuf); do

@@ -145,6 +145,9 @@ fn has_started(volume: &Project, height: u64, newest: &str) -> bool {
         sleep() {{ :; }}
         shuf() {{ cat; }}
         peer() {{
+          if [ -e old-release ]; then
+            case $* in *GetChannelConfig*) echo 'Requested function not found' >&2; return 1 ;; esac
+          fi
           case $* in
             *cscc*) printf '\n\006dead:1\n\055orderer-orderer0.trade.svc.cluster.local:7050\032access denied for' ;;
             *getinfo*) echo '"height":{height},' ;;
@@ -197,6 +200,21 @@ fn a_restored_peer_has_a_short_wait_for_private_data_until_it_has_caught_up() {
     assert_eq!(start("exit"), "wait=2s\n");
     assert!(!has_started(&volume, 10, "9"));
     assert_eq!(start("exit"), "wait=\n");
+}
+
+#[test]
+fn a_restored_peer_also_catches_up_before_fabric_2_4() {
+    let volume = Project::empty();
+    volume.write("old-release", "");
+    volume.write("ledgersData/chains/chains/trade/block", "");
+    volume.write("restored/unlisted", "");
+    start_peer(&volume, "leveldb");
+    assert!(volume.join("short-wait").exists());
+
+    for (height, is_catching_up) in [(9, true), (10, false)] {
+        assert!(!has_started(&volume, height, "9"));
+        assert_eq!(volume.join("catching-up").exists(), is_catching_up);
+    }
 }
 
 #[test]
