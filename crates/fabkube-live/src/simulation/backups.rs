@@ -55,7 +55,7 @@ impl Outcome {
             .collect()
     }
 
-    fn marked(&self, kind: FlawKind) -> Vec<&str> {
+    fn nodes_with(&self, kind: FlawKind) -> Vec<&str> {
         self.index
             .flaws
             .iter()
@@ -112,7 +112,7 @@ fn a_dead_peer_is_skipped() {
     fake.api().controller.down.insert("a0".to_owned());
     let outcome = block_on(back_up(&fake, |_| {}));
     assert_eq!(outcome.stops(), ["a1", "o0"]);
-    assert_eq!(outcome.marked(FlawKind::Skipped), ["a0"]);
+    assert_eq!(outcome.nodes_with(FlawKind::Skipped), ["a0"]);
     assert!(outcome.position("a1 is the last working peer") < outcome.position("stopping a1"));
 }
 
@@ -149,8 +149,8 @@ fn nodes_that_do_not_come_back_are_marked_and_two_end_the_stops() {
                 fake.api().controller.volume(node).heights.clear();
             }
         }));
-        assert_eq!(outcome.marked(FlawKind::NotBack), broken);
-        assert_eq!(outcome.marked(FlawKind::Skipped).concat(), skipped);
+        assert_eq!(outcome.nodes_with(FlawKind::NotBack), broken);
+        assert_eq!(outcome.nodes_with(FlawKind::Skipped).concat(), skipped);
     }
 }
 

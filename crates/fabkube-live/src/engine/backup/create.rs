@@ -302,7 +302,7 @@ impl<'a> VolumeRun<'a> {
                 ));
             }
             self.progress.note(&format!("stopping {}", workload.key));
-            draft.stops.mark_stopped(workload);
+            draft.stops.record_stopped(workload);
         }
         let volumes = self
             .stop_and_copy(workloads, &mut draft.copies, &draft.pool)
@@ -310,7 +310,7 @@ impl<'a> VolumeRun<'a> {
 
         draft.index.volumes.extend(volumes);
         for workload in workloads {
-            draft.stops.mark_saved(workload);
+            draft.stops.record_saved(workload);
         }
         // The index describes the channels as the last saved ledger has them.
         if !workloads.iter().any(|workload| workload.is_broker()) {

@@ -16,8 +16,8 @@ pub(super) const POOL_PREFIX: &str = "parts=";
 /// The extension of a part's file.
 const PART_EXTENSION: &str = "gz.age";
 
-/// The extension of the file that marks a part as damaged.
-const MARKER_EXTENSION: &str = "damaged";
+/// The extension of the file that flags a part as damaged.
+const DAMAGE_FLAG_EXTENSION: &str = "damaged";
 
 /// The path of a pool's folder in its store.
 pub(crate) fn pool_folder(pool: KeyedHash) -> String {
@@ -29,8 +29,8 @@ pub(super) fn part_path(pool: KeyedHash, id: KeyedHash) -> String {
     format!("{}/{id}.{PART_EXTENSION}", pool_folder(pool))
 }
 
-fn damage_marker_path(pool: KeyedHash, id: KeyedHash) -> String {
-    format!("{}/{id}.{MARKER_EXTENSION}", pool_folder(pool))
+fn damage_flag_path(pool: KeyedHash, id: KeyedHash) -> String {
+    format!("{}/{id}.{DAMAGE_FLAG_EXTENSION}", pool_folder(pool))
 }
 
 /// The IDs in the names of a pool's files.
@@ -38,7 +38,7 @@ fn damage_marker_path(pool: KeyedHash, id: KeyedHash) -> String {
 struct PoolFiles {
     /// The size in bytes of each part's file, by the part's ID.
     parts: BTreeMap<KeyedHash, u64>,
-    damage_markers: BTreeSet<KeyedHash>,
+    flagged_parts: BTreeSet<KeyedHash>,
 }
 
 /// A pool that is open for writing one backup. The caller must hold the network's Leases, because
@@ -85,11 +85,11 @@ impl<'a> Pool<'a> {
         KeyedHash::for_part(self.key, size, sha256)
     }
 
-    /// Whether the pool has each of these parts, and none is marked as damaged.
+    /// Whether the pool has each of these parts, and none is flagged as damaged.
     pub(super) fn has_parts(&self, ids: &[KeyedHash]) -> bool {
         let files = self.files.borrow();
         ids.iter()
-            .all(|id| files.parts.contains_key(id) && !files.damage_markers.contains(id))
+            .all(|id| files.parts.contains_key(id) && !files.flagged_parts.contains(id))
     }
 
     /// How many bytes [`Self::add`] has written to the store.
@@ -114,19 +114,19 @@ impl<'a> Pool<'a> {
             .await?;
         self.bytes_written.set(self.bytes_written() + size);
         self.files.borrow_mut().parts.insert(id, size);
-        let was_damaged = self.files.borrow_mut().damage_markers.remove(&id);
+        let was_damaged = self.files.borrow_mut().flagged_parts.remove(&id);
         if was_damaged {
-            // If the marker stays, the next backup only writes the part once more.
+            // If the flag stays, the next backup only writes the part once more.
             let _ = self
                 .store
-                .delete_files(&[damage_marker_path(self.origin.pool, id)])
+                .delete_files(&[damage_flag_path(self.origin.pool, id)])
                 .await;
         }
         Ok(id)
     }
 
     /// Notes that the backup needs these parts.
-    pub(super) fn mark_needed<'i>(&self, ids: impl Iterator<Item = &'i KeyedHash>) {
+    pub(super) fn record_needed<'i>(&self, ids: impl Iterator<Item = &'i KeyedHash>) {
         self.needed_parts.borrow_mut().extend(ids);
     }
 
@@ -136,7 +136,7 @@ impl<'a> Pool<'a> {
     }
 
     /// Notes that the backup has the volume of this claim, which has this token.
-    pub(super) fn note_volume(&self, claim: &str, token: &str) {
+    pub(super) fn record_volume(&self, claim: &str, token: &str) {
         let claim = KeyedHash::for_claim(self.key, claim);
         let claim_uid = self.origin.claims.get(&claim).map_or("", String::as_str);
         let id = KeyedHash::for_volume(self.key, claim_uid, token);
@@ -187,8 +187,8 @@ impl BackupStore {
                 (Ok(id), PART_EXTENSION) => {
                     files.parts.insert(id, size);
                 }
-                (Ok(id), MARKER_EXTENSION) => {
-                    files.damage_markers.insert(id);
+                (Ok(id), DAMAGE_FLAG_EXTENSION) => {
+                    files.flagged_parts.insert(id);
                 }
                 _ => {}
             }
@@ -242,10 +242,14 @@ impl BackupStore {
         Ok(content.map_or(StoredPart::Damaged, StoredPart::Intact))
     }
 
-    /// Marks a part as damaged, so that the next backup writes it again. The part stays, because
+    /// Flags a part as damaged, so that the next backup writes it again. The part stays, because
     /// it may only have been damaged on its way here.
-    pub(super) async fn mark_damaged(&self, pool: KeyedHash, id: KeyedHash) -> Result<(), Error> {
-        self.put(&damage_marker_path(pool, id), b"damaged\n".into())
+    pub(super) async fn flag_as_damaged(
+        &self,
+        pool: KeyedHash,
+        id: KeyedHash,
+    ) -> Result<(), Error> {
+        self.put(&damage_flag_path(pool, id), b"damaged\n".into())
             .await
     }
 
@@ -295,23 +299,23 @@ impl BackupStore {
                 .parts
                 .retain(|id, _| !needed_parts.contains(id));
             unused_files
-                .damage_markers
+                .flagged_parts
                 .retain(|id| !needed_parts.contains(id));
         }
 
-        // A damaged part must not outlive its marker, so the markers are deleted afterwards.
+        // A damaged part must not outlive its flag, so the flags are deleted afterwards.
         let part_paths: Vec<_> = unused_files
             .parts
             .keys()
             .map(|id| part_path(pool, *id))
             .collect();
         self.delete_files(&part_paths).await?;
-        let marker_paths: Vec<_> = unused_files
-            .damage_markers
+        let flag_paths: Vec<_> = unused_files
+            .flagged_parts
             .iter()
-            .map(|id| damage_marker_path(pool, *id))
+            .map(|id| damage_flag_path(pool, *id))
             .collect();
-        self.delete_files(&marker_paths).await?;
+        self.delete_files(&flag_paths).await?;
         self.delete_temporary_files(&pool_folder(pool)).await
     }
 }

@@ -86,7 +86,7 @@ impl BackupStore {
                 continue;
             };
             if is_ordering_service(workload) {
-                // This marks all damaged parts in the store, so that the next backup reuses none.
+                // This flags all damaged parts in the store, so that the next backup reuses none.
                 let _ = self.verify(index, progress).await;
                 return Err(lost_ordering_service_problem(index, workload, &reason).into());
             }

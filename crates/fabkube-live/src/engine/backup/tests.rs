@@ -57,7 +57,7 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
     let mut lines = String::new();
     for text in texts {
         let id = pool.add(text.as_bytes().into()).await.unwrap();
-        pool.mark_needed([id].iter());
+        pool.record_needed([id].iter());
         let file = Entry {
             path: format!("./{text}").into(),
             mode: 0o600,
@@ -68,7 +68,7 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
         lines += &file.to_line();
     }
     let list = vec![pool.add(lines.into()).await.unwrap()];
-    pool.mark_needed(list.iter());
+    pool.record_needed(list.iter());
     VolumeContent { size: 0, list }
 }
 
@@ -88,7 +88,7 @@ fn production(store: &BackupStore) -> Origin {
 async fn begin<'a>(store: &'a BackupStore, name: &str, origin: Origin) -> Pool<'a> {
     store.put_origin(name, &origin).await.unwrap();
     let pool = Pool::open(store, origin).await.unwrap();
-    pool.note_volume("data", "token");
+    pool.record_volume("data", "token");
     pool
 }
 
@@ -211,7 +211,7 @@ async fn after_any_damage_the_next_backup_reuses_no_damaged_part() {
 
 #[cfg(unix)]
 #[tokio::test]
-async fn an_unreadable_part_is_marked_as_damaged() {
+async fn an_unreadable_part_is_flagged_as_damaged() {
     let fixture = Fixture::new();
     fixture.save("monday", &["one"]).await;
     // Nobody can open a socket, not even root. The part's path is too long to bind it there.

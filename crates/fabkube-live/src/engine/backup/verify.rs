@@ -81,7 +81,7 @@ impl BackupStore {
         Entry::parse_list(&text).ok_or_else(|| invalid_file_list_error(index))
     }
 
-    /// Reads and checks a whole backup. Fails if a part is missing or damaged, and marks all
+    /// Reads and checks a whole backup. Fails if a part is missing or damaged, and flags all
     /// damaged parts, so that the next backup writes them again.
     pub async fn verify(
         &self,
@@ -134,7 +134,7 @@ impl BackupStore {
         Err(problem.help(help).into())
     }
 
-    /// Reads these parts of a pool, and marks those that are damaged or unreadable.
+    /// Reads these parts of a pool, and flags those that are damaged or unreadable.
     async fn check_parts(
         &self,
         pool: KeyedHash,
@@ -154,7 +154,7 @@ impl BackupStore {
                 }
                 Ok(StoredPart::Missing) => MISSING_PART.to_owned(),
                 Ok(StoredPart::Damaged) => {
-                    if let Err(error) = self.mark_damaged(pool, id).await {
+                    if let Err(error) = self.flag_as_damaged(pool, id).await {
                         let path = part_path(pool, id);
                         progress.note(&format!(
                             "warning: delete the damaged `{path}`, or new backups reuse it: {error}"
@@ -162,8 +162,8 @@ impl BackupStore {
                     }
                     WRONG_CHECKSUM.to_owned()
                 }
-                // If the store accepts the marker, it works, and the fault is in this one file.
-                Err(Error::Store(reason)) if self.mark_damaged(pool, id).await.is_ok() => {
+                // If the store accepts the flag, it works, and the fault is in this one file.
+                Err(Error::Store(reason)) if self.flag_as_damaged(pool, id).await.is_ok() => {
                     checked_parts.unreadable.insert(id);
                     format!("cannot be read ({reason})")
                 }

@@ -181,14 +181,14 @@ impl VolumeCopy {
         }
 
         let token = self.take_token(shell).await?;
-        pool.note_volume(&self.claim, &token);
+        pool.record_volume(&self.claim, &token);
 
         let file_list: String = self.entries().map(Entry::to_line).collect();
         let mut list_part_ids = Vec::new();
         for part in file_list.as_bytes().chunks(PART_SIZE) {
             list_part_ids.push(pool.add(part.to_vec()).await?);
         }
-        pool.mark_needed(self.entries().flat_map(Entry::parts).chain(&list_part_ids));
+        pool.record_needed(self.entries().flat_map(Entry::parts).chain(&list_part_ids));
         let size = self
             .entries()
             .map(|entry| entry.size)

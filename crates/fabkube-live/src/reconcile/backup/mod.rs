@@ -187,7 +187,7 @@ pub fn restore_targets<'a>(
     let scope = input.scope();
     index.check_network(input)?;
     let rolls_back_orderers = has_saved_orderers(scope, index);
-    // The mark need not name an orderer of the files: it can name Kafka, or a node removed since.
+    // The flaw need not name an orderer of the files: it can name Kafka, or a node removed since.
     let may_have_skipped_orderers =
         !index.flaws.is_empty() && scope.stateful_sets().any(DesiredWorkload::is_orderer);
     if rolls_back_orderers {

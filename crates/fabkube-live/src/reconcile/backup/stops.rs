@@ -71,12 +71,12 @@ impl<'a> Stops<'a> {
     }
 
     /// Records that the backup is about to stop a StatefulSet.
-    pub(crate) fn mark_stopped(&mut self, workload: &'a DesiredWorkload) {
+    pub(crate) fn record_stopped(&mut self, workload: &'a DesiredWorkload) {
         self.stopped.insert(&workload.key);
     }
 
     /// Records that the backup has all volumes of a StatefulSet.
-    pub(crate) fn mark_saved(&mut self, workload: &'a DesiredWorkload) {
+    pub(crate) fn record_saved(&mut self, workload: &'a DesiredWorkload) {
         self.saved.insert(&workload.key);
     }
 
@@ -293,7 +293,7 @@ impl<'a> Stops<'a> {
             })
     }
 
-    /// The marks of a backup that ends now. A dead orderer does not count if another one was saved.
+    /// The flaws of a backup that ends now. A dead orderer does not count if another one was saved.
     pub(crate) fn flaws(&self) -> Vec<Flaw> {
         let flaw = |key: &Key, kind| Flaw {
             node: key.name.clone(),

@@ -113,7 +113,7 @@ fn a_backup_waits_longer_for_a_machine_if_it_has_stopped_the_node() {
             .is_some()
     );
     assert_eq!(stops.reason_to_wait(&case.observed, later), None);
-    stops.mark_stopped(workload);
+    stops.record_stopped(workload);
     assert!(stops.reason_to_wait(&case.observed, later).is_some());
 }
 

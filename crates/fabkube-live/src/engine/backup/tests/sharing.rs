@@ -68,7 +68,7 @@ async fn neither_a_marked_backup_nor_an_emptied_volume_expires_a_whole_backup() 
     assert!(fixture.prune().await.is_empty());
 
     let pool = begin(store, "daily-2", production(store)).await;
-    pool.note_volume("data", "another token");
+    pool.record_volume("data", "another token");
     commit(&pool, "daily-2", VolumeContent::default())
         .await
         .unwrap();
