@@ -205,7 +205,7 @@ struct Row {
     created_text: String,
     volume_ids: VolumeIds,
     /// The backup's series, where 0 is the newest; `None` if `keep` never counts the backup.
-    series: Option<usize>,
+    series_age: Option<usize>,
     heights: Vec<String>,
     content: String,
 }
@@ -229,7 +229,7 @@ impl Row {
                 .collect(),
             name: index.name,
             volume_ids: index.volume_ids,
-            series: None,
+            series_age: None,
             content,
         }
     }
@@ -266,13 +266,16 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
     rows.sort_by_key(|row| row.created);
     let mut series_finder = SeriesFinder::default();
     for row in rows.iter_mut().rev() {
-        if row.is_scheduled() && !row.volume_ids.is_empty() {
-            row.series = Some(series_finder.assign(&row.volume_ids));
+        let has_series = row.is_scheduled() && !row.volume_ids.is_empty();
+        if has_series {
+            row.series_age = Some(series_finder.assign(&row.volume_ids));
         }
     }
-    let has_earlier_series = rows
-        .iter()
-        .any(|row| row.is_scheduled() && row.created.is_some() && row.series != Some(0));
+    let has_earlier_series = rows.iter().any(|row| {
+        let has_usable_index = row.created.is_some();
+        let is_in_newest_series = row.series_age == Some(0);
+        row.is_scheduled() && has_usable_index && !is_in_newest_series
+    });
 
     print(backup_table(rows).text())?;
     if has_earlier_series {
@@ -289,18 +292,18 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
 fn backup_table(rows: Vec<Row>) -> Table {
     let series_count = rows
         .iter()
-        .filter_map(|row| row.series)
+        .filter_map(|row| row.series_age)
         .max()
-        .map_or(0, |oldest| oldest + 1);
+        .map_or(0, |oldest_age| oldest_age + 1);
     let mut table = Table::new(&["NAME", "CREATED", "SERIES", "HEIGHTS", "CONTENT"]);
     for row in rows {
-        let series = row
-            .series
+        let series_number = row
+            .series_age
             .map_or("-".to_owned(), |age| (series_count - age).to_string());
         table.add_row(&[
             row.name,
             row.created_text,
-            series,
+            series_number,
             row.heights.join(","),
             row.content,
         ]);

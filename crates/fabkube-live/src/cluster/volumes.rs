@@ -343,7 +343,10 @@ mod tests {
 
     #[test]
     fn a_relaxed_helper_only_prefers_the_machine_of_its_node() {
-        let term = |key: &str| json!({"matchExpressions": [{"key": key, "operator": "In", "values": ["a"]}]});
+        let term = |key: &str| {
+            let expression = json!({"key": key, "operator": "In", "values": ["a"]});
+            json!({"matchExpressions": [expression]})
+        };
         let mut stateful_set = StatefulSet {
             key: Key::new("fabric", "peer0"),
             object: json!({"spec": {"template": {"spec": {

@@ -246,10 +246,16 @@ impl BackupSession {
             .key
             .as_ref()
             .map(|key| KeyedHash::for_pool(key, &self.input.desired.name));
-        // An incomplete backup does not say where its parts are, and one of format 2 has no pool.
-        let Some(pool) = index.map_or(project_pool, |index| index.pool) else {
+        let backup_pool = match index {
+            Some(index) => index.pool,
+            // An incomplete backup does not say where its parts are.
+            None => project_pool,
+        };
+        // A backup of format 2 has no pool.
+        let Some(pool) = backup_pool else {
             return Ok(());
         };
+
         let folder = pool_folder(pool);
         let is_foreign_pool = Some(pool) != project_pool;
         if is_foreign_pool {
@@ -375,10 +381,13 @@ pub async fn run_scheduled_backup(
     // Networks can share a store, and even a name.
     let prefix = format!("{SCHEDULED_PREFIX}{:.6}-", digest(&recipient));
     // The CronJob of a drill in another cluster can start in the same second.
-    let name = format!("{prefix}{}-{:04x}", timestamp(), OsRng.next_u32() & 0xffff);
+    let random_suffix = OsRng.next_u32() & 0xffff;
+    let name = format!("{prefix}{}-{random_suffix:04x}", timestamp());
+
     match create_backup(live, input, &store, &name, user).await {
         Ok(index) => {
-            let pruning = match prune_backups(live, &store, &prefix, keep_count, user).await {
+            // The Job repeats a run after any error except a refusal, and stops all nodes again.
+            let prune_result = match prune_backups(live, &store, &prefix, keep_count, user).await {
                 Err(Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error))) => {
                     user.note(&format!(
                         "warning: expired backups stay until the next run: {error}"
@@ -390,14 +399,15 @@ pub async fn run_scheduled_backup(
                 }
                 result => result,
             };
-            // The Job repeats a run after other errors, which would stop all nodes again.
-            check_no_flaws(&index).and(pruning)
+            check_no_flaws(&index)?;
+            prune_result
         }
         // The store may be full of what failed runs have left. After any other failure, the next
         // run is better off reusing that.
         Err(error @ Error::Backup(backup::Error::Store(_))) => {
             // Only a new backup shows which series is current, so all complete ones stay.
-            let _ = prune_backups(live, &store, &prefix, usize::MAX, user).await;
+            let keep_all = usize::MAX;
+            let _ = prune_backups(live, &store, &prefix, keep_all, user).await;
             Err(error)
         }
         Err(error) => Err(error),
@@ -441,11 +451,11 @@ async fn prune_backups(
     for name in pruned.deleted {
         user.note(&format!("deleted `{name}`"));
     }
-    if !pruned.uncounted.is_empty() {
+    if !pruned.other_series.is_empty() {
         user.show(Message::Advice(&advice!(
             "note: `keep` counts only the current series of backups; the others ({}) stay until you \
              run {}",
-            first_few(3, pruned.uncounted.iter()),
+            first_few(3, pruned.other_series.iter()),
             command::on_cluster("backup delete NAME")
         )));
     }

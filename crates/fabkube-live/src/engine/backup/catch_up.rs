@@ -6,7 +6,7 @@
 
 use super::{Error, Salvage, VolumeRun};
 use crate::cluster::{Backoff, Script};
-use crate::reconcile::backup;
+use crate::reconcile::{Observed, backup};
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::network::{Paths, Role};
 use fabkube_model::words::first_few;
@@ -41,13 +41,13 @@ impl VolumeRun<'_> {
     /// is only a warning, because the data is restored, and `apply` may have the cure.
     pub(crate) async fn wait_for_catch_up(&self, salvage: &Salvage<'_>) -> Result<(), Error> {
         // Emptied peers have no channels before `apply`.
-        let mut peers: Vec<_> = salvage
+        let mut pending_peers: Vec<_> = salvage
             .targets
             .iter()
             .filter(|target| salvage.index.has_volumes_of(target.stateful_set))
             .filter_map(|target| self.desired_peer(&target.stateful_set.key))
             .collect();
-        if peers.is_empty() {
+        if pending_peers.is_empty() {
             return Ok(());
         }
 
@@ -57,27 +57,24 @@ impl VolumeRun<'_> {
         let mut best_heights = BTreeMap::new();
         loop {
             // This comes before the observation, which must not see a peer that is yet to restart.
-            let peers_with_usual_wait = self.peers_with_usual_wait(&peers).await;
-            let no_wanted_configs = BTreeMap::new();
-            let observed = self.live.observe(&no_wanted_configs).await?;
-            peers.retain(|peer| {
-                !peers_with_usual_wait.contains(&peer.key)
-                    || !backup::has_caught_up(peer, &salvage.targets, &observed)
+            let restarted_peers = self
+                .peers_with_usual_private_data_wait(&pending_peers)
+                .await;
+            let observed = self.observe_network().await?;
+            pending_peers.retain(|peer| {
+                let is_done = restarted_peers.contains(&peer.key)
+                    && backup::has_caught_up(peer, &salvage.targets, &observed);
+                !is_done
             });
-            if peers.is_empty() {
+            if pending_peers.is_empty() {
                 let seconds = started_at.elapsed().as_secs();
                 self.progress
                     .note(&format!("the peers have caught up, after {seconds}s"));
                 return Ok(());
             }
 
-            for &peer in &peers {
-                let height = peer
-                    .channels
-                    .iter()
-                    .filter_map(|channel| observed.ledger(peer, channel))
-                    .map(|ledger| ledger.height)
-                    .fold(0, u64::saturating_add);
+            for &peer in &pending_peers {
+                let height = total_height(peer, &observed);
                 let best_height = best_heights.entry(&peer.key).or_insert(0);
                 let no_awaited_orderers = &[];
                 let is_behind = !backup::has_caught_up(peer, no_awaited_orderers, &observed);
@@ -90,7 +87,7 @@ impl VolumeRun<'_> {
             if !backoff.wait_for_retry().await {
                 self.progress.advise(&advice!(
                     "warning: {} did not catch up; {} shows why",
-                    first_few(3, peers.iter().map(|peer| &peer.key.name)),
+                    first_few(3, pending_peers.iter().map(|peer| &peer.key.name)),
                     command::status()
                 ));
                 return Ok(());
@@ -107,7 +104,7 @@ impl VolumeRun<'_> {
 
     /// The peers that are known to have their usual wait for private data. Readiness would not
     /// show that, because a peer may lack a chaincode until `apply`.
-    async fn peers_with_usual_wait(&self, peers: &[&DesiredNode]) -> Vec<Key> {
+    async fn peers_with_usual_private_data_wait(&self, peers: &[&DesiredNode]) -> Vec<Key> {
         let mut keys = Vec::new();
         for peer in peers {
             let script = Script {
@@ -122,4 +119,13 @@ impl VolumeRun<'_> {
         }
         keys
     }
+}
+
+/// The number of blocks that a peer has in all its channels.
+fn total_height(peer: &DesiredNode, observed: &Observed) -> u64 {
+    peer.channels
+        .iter()
+        .filter_map(|channel| observed.ledger(peer, channel))
+        .map(|ledger| ledger.height)
+        .fold(0, u64::saturating_add)
 }

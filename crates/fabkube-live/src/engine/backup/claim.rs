@@ -8,8 +8,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Mutex;
 
-/// How long a helper pod can take to start, and how long it lives without a command.
-const HELPER_TIMEOUT: Duration = Duration::from_secs(600);
+/// How long a helper pod can take to start.
+const HELPER_START_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// How long a helper pod lives without a command.
+const HELPER_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// How long to wait until a deleted helper pod is gone.
 const DELETE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -45,14 +48,7 @@ impl ClaimStore {
         claim_name: &str,
     ) -> Result<Self, Error> {
         stateful_set.relax_placement();
-        let helper = cluster
-            .start_helper_pod(
-                &stateful_set,
-                "data",
-                claim_name,
-                HELPER_TIMEOUT,
-                HELPER_TIMEOUT,
-            )
+        let helper = start_helper(&cluster, &stateful_set, claim_name)
             .await
             .map_err(store_error)?;
         Ok(Self {
@@ -105,20 +101,13 @@ impl ClaimStore {
         let is_dead = cluster.exec(liveness_probe).await.is_err();
         if is_dead {
             cluster.delete_helper_pod(&helper, DELETE_TIMEOUT).await?;
-            *helper = cluster
-                .start_helper_pod(
-                    &self.stateful_set,
-                    "data",
-                    &self.claim_name,
-                    HELPER_TIMEOUT,
-                    HELPER_TIMEOUT,
-                )
-                .await?;
+            *helper = start_helper(cluster, &self.stateful_set, &self.claim_name).await?;
         }
         Ok(())
     }
 
-    /// Runs a script that prints at most `max_bytes` and then [`END`], and returns those bytes.
+    /// Runs a script that prints at most `max_bytes` and then [`END_MARKER`], and returns those
+    /// bytes.
     async fn script_output(
         &self,
         script_text: &'static str,
@@ -141,10 +130,12 @@ impl ClaimStore {
 
     async fn script_lines(
         &self,
-        text: &'static str,
+        script_text: &'static str,
         arguments: &[&str],
     ) -> Result<Vec<String>, Error> {
-        let output = self.script_output(text, arguments, MAX_LIST_BYTES).await?;
+        let output = self
+            .script_output(script_text, arguments, MAX_LIST_BYTES)
+            .await?;
         Ok(String::from_utf8_lossy(&output)
             .lines()
             .map(str::to_owned)
@@ -170,13 +161,15 @@ impl ClaimStore {
         .await
     }
 
-    /// Reads the first `limit` bytes of a file. `None` if it does not exist. Fails if its folder
-    /// cannot be read, because the file would seem to be missing.
-    pub(super) async fn get(&self, path: &str, limit: usize) -> Result<Option<Vec<u8>>, Error> {
-        let text = r#"f=/volume/$1; [ ! -e "${f%/*}" ] || cd "${f%/*}"
+    /// Reads the first `max_bytes` bytes of a file. `None` if it does not exist. Fails if its
+    /// folder cannot be read, because the file would seem to be missing.
+    pub(super) async fn get(&self, path: &str, max_bytes: usize) -> Result<Option<Vec<u8>>, Error> {
+        let script_text = r#"f=/volume/$1; [ ! -e "${f%/*}" ] || cd "${f%/*}"
             [ ! -e "$f" ] || { head -c "$2" "$f"; printf +; }; printf end"#;
-        let arguments = &[path, &limit.to_string()];
-        let mut bytes = self.script_output(text, arguments, limit + 1).await?;
+        let arguments = &[path, &max_bytes.to_string()];
+        let mut bytes = self
+            .script_output(script_text, arguments, max_bytes + 1)
+            .await?;
         // The script prints a `+` after the content of an existing file.
         let exists = bytes.pop().is_some();
         Ok(exists.then_some(bytes))
@@ -184,16 +177,17 @@ impl ClaimStore {
 
     /// The names of the top-level folders.
     pub(super) async fn folders(&self) -> Result<Vec<String>, Error> {
-        let text = r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done; printf end"#;
-        self.script_lines(text, &[]).await
+        let script_text =
+            r#"cd /volume; for f in *; do [ ! -d "$f" ] || echo "$f"; done; printf end"#;
+        self.script_lines(script_text, &[]).await
     }
 
     /// The size in bytes of each file below a folder, by path. The folder need not exist.
     pub(super) async fn files(&self, folder: &str) -> Result<BTreeMap<String, u64>, Error> {
-        let text = r#"cd /volume
+        let script_text = r#"cd /volume
             [ ! -e "./$1" ] || find "./$1" ! -type d -exec stat -c '%s %n' {} +; printf end"#;
         Ok(self
-            .script_lines(text, &[folder])
+            .script_lines(script_text, &[folder])
             .await?
             .into_iter()
             .filter_map(|line| {
@@ -206,14 +200,31 @@ impl ClaimStore {
     /// Deletes files of one folder, or whole folders. A folder that becomes empty is deleted too,
     /// because it would be listed as a backup.
     pub(super) async fn delete(&self, paths: &[String]) -> Result<(), Error> {
-        let text =
+        let script_text =
             r#"cd /volume; rm -rf -- "$@"; rmdir "./${1%/*}" 2>/dev/null || true; printf end"#;
         let max_output_bytes = 0;
         for chunk in paths.chunks(PATHS_PER_COMMAND) {
             let arguments: Vec<_> = chunk.iter().map(String::as_str).collect();
-            self.script_output(text, &arguments, max_output_bytes)
+            self.script_output(script_text, &arguments, max_output_bytes)
                 .await?;
         }
         Ok(())
     }
+}
+
+/// Starts a helper that runs like the container with the StatefulSet's volume `data`.
+async fn start_helper(
+    cluster: &Cluster,
+    stateful_set: &StatefulSet,
+    claim_name: &str,
+) -> Result<Key, cluster::Error> {
+    cluster
+        .start_helper_pod(
+            stateful_set,
+            "data",
+            claim_name,
+            HELPER_START_TIMEOUT,
+            HELPER_IDLE_TIMEOUT,
+        )
+        .await
 }

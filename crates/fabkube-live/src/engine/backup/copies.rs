@@ -21,7 +21,7 @@ const CONCURRENT_NODES: usize = 4;
 const SMALL_PASS_BYTES: u64 = 128 << 20;
 
 /// How long after a pass a node has written too little to be worth another one.
-const CURRENT_COPY_AGE: Duration = Duration::from_secs(15);
+const RECENT_COPY_AGE: Duration = Duration::from_secs(15);
 
 /// The copies that have begun, by StatefulSet.
 #[derive(Default)]
@@ -29,7 +29,7 @@ pub(super) struct Copies<'a>(BTreeMap<&'a Key, NodeCopy<'a>>);
 
 impl<'a> Copies<'a> {
     /// The copy of a StatefulSet, which begins now if there is none.
-    pub(super) fn for_workload(&mut self, workload: &'a DesiredWorkload) -> &mut NodeCopy<'a> {
+    pub(super) fn get_or_begin(&mut self, workload: &'a DesiredWorkload) -> &mut NodeCopy<'a> {
         self.0.entry(&workload.key).or_insert_with(|| NodeCopy {
             workload,
             volumes: BTreeMap::new(),
@@ -51,16 +51,16 @@ pub(super) struct NodeCopy<'a> {
 }
 
 impl NodeCopy<'_> {
-    fn for_claim(&mut self, claim: Key) -> &mut VolumeCopy {
+    fn volume_copy(&mut self, claim: Key) -> &mut VolumeCopy {
         self.volumes
             .entry(claim)
             .or_insert_with_key(|claim| VolumeCopy::new(claim.name.clone()))
     }
 
     /// Whether the copy has just caught up with its node.
-    pub(super) fn is_current(&self) -> bool {
+    pub(super) fn is_recent(&self) -> bool {
         self.caught_up_at
-            .is_some_and(|time| time.elapsed() < CURRENT_COPY_AGE)
+            .is_some_and(|time| time.elapsed() < RECENT_COPY_AGE)
     }
 }
 
@@ -74,18 +74,24 @@ impl<'a> VolumeRun<'a> {
         pool: &Pool<'_>,
     ) -> Result<(), Error> {
         for workload in workloads {
-            copies.for_workload(workload);
+            copies.get_or_begin(workload);
         }
         let tasks = copies
             .0
             .values_mut()
-            .filter(|copy| workloads.iter().any(|set| set.key == copy.workload.key))
+            .filter(|copy| {
+                workloads
+                    .iter()
+                    .any(|workload| workload.key == copy.workload.key)
+            })
             .map(|copy| self.copy_while_running(copy, pool));
 
         let mut results = stream::iter(tasks).buffer_unordered(CONCURRENT_NODES);
         while let Some(result) = results.next().await {
-            if !matches!(result, Err(Error::Cluster(_))) {
-                result?;
+            // A pod that cannot be read now gets another pass before its stop.
+            match result {
+                Ok(()) | Err(Error::Cluster(_)) => {}
+                Err(error) => return Err(error),
             }
         }
         Ok(())
@@ -99,12 +105,12 @@ impl<'a> VolumeRun<'a> {
         pool: &Pool<'_>,
     ) -> Result<(), Error> {
         let workload = node_copy.workload;
-        while !node_copy.is_current() {
+        while !node_copy.is_recent() {
             let stateful_set = self.live.cluster.stateful_set(&workload.key).await?;
             let mut pass_bytes = 0_u64;
             for ordinal in 0..workload.stateful_pods {
                 for volume in stateful_set.data_volumes() {
-                    let copy = node_copy.for_claim(stateful_set.claim(volume, ordinal));
+                    let copy = node_copy.volume_copy(stateful_set.claim(volume, ordinal));
                     let bytes_read = self
                         .copy_running_volume(&stateful_set, volume, ordinal, copy, pool)
                         .await?;
@@ -134,8 +140,8 @@ impl<'a> VolumeRun<'a> {
             for ordinal in 0..workload.stateful_pods {
                 for volume in stateful_set.data_volumes() {
                     let copy = copies
-                        .for_workload(workload)
-                        .for_claim(stateful_set.claim(volume, ordinal));
+                        .get_or_begin(workload)
+                        .volume_copy(stateful_set.claim(volume, ordinal));
                     let content = self
                         .copy_stopped_volume(&stateful_set, volume, ordinal, copy, pool)
                         .await?;

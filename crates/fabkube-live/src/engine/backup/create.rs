@@ -12,7 +12,7 @@ use crate::reconcile::retry::RETRY_PERIOD;
 use fabkube_generate::desired::{DesiredWorkload, Key, ORDERERS};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use time::OffsetDateTime;
 use tokio::time::Instant;
 
@@ -23,7 +23,29 @@ pub(super) struct Draft<'a> {
     copies: Copies<'a>,
     stops: Stops<'a>,
     /// Whether the index is final, so that the store may already have it.
-    is_final: bool,
+    has_begun_commit: bool,
+}
+
+impl Draft<'_> {
+    /// Adds the result of the stops to the index. Fails if they have left no usable volume.
+    fn record_flaws(&mut self) -> Result<(), Problem> {
+        // An orderer cannot be restored without Kafka and ZooKeeper.
+        if self.stops.lacks_brokers() {
+            self.index.volumes.retain(|volume| volume.owner != ORDERERS);
+        }
+        self.index.flaws = self.stops.flaws();
+
+        let has_skipped_all_nodes = self.index.volumes.is_empty() && !self.index.flaws.is_empty();
+        if has_skipped_all_nodes {
+            // The Job does not repeat a refusal. Each attempt could lose two more nodes.
+            let help = advice!(
+                "{} shows why; correct that, and make another backup",
+                command::status()
+            );
+            return Err(Problem::new(Code::UnusableBackup, "no node can be saved").help(help));
+        }
+        Ok(())
+    }
 }
 
 /// A backup that has been saved.
@@ -43,7 +65,7 @@ impl<'a> VolumeRun<'a> {
         name: &str,
         stop: impl Future,
     ) -> Result<SavedBackup, Error> {
-        backup::check_orderers(self.live.scope())?;
+        backup::check_orderers_interchangeable(self.live.scope())?;
         let result = self
             .run_until(stop, Box::pin(self.save_across_outages(input, name)))
             .await;
@@ -92,28 +114,13 @@ impl<'a> VolumeRun<'a> {
             None => draft.insert(self.new_draft(input, name).await?),
         };
 
-        if !draft.is_final {
+        if !draft.has_begun_commit {
             Box::pin(self.copy_running_nodes(draft)).await?;
-            Box::pin(self.make_stops(draft)).await?;
-            if draft.stops.lacks_brokers() {
-                draft
-                    .index
-                    .volumes
-                    .retain(|volume| volume.owner != ORDERERS);
-            }
-            draft.index.flaws = draft.stops.flaws();
-            if draft.index.volumes.is_empty() && !draft.index.flaws.is_empty() {
-                // The Job does not repeat a refusal. Each attempt could lose two more nodes.
-                let problem = Problem::new(Code::UnusableBackup, "no node can be saved");
-                let help = advice!(
-                    "{} shows why; correct that, and make another backup",
-                    command::status()
-                );
-                return Err(problem.help(help).into());
-            }
+            Box::pin(self.stop_and_save_each_node(draft)).await?;
+            draft.record_flaws()?;
         }
         if !self.is_committed(draft).await? {
-            draft.is_final = true;
+            draft.has_begun_commit = true;
             draft.pool.commit(&mut draft.index).await?;
         }
 
@@ -126,7 +133,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Whether the store has the index of this draft.
     pub(super) async fn is_committed(&self, draft: &Draft<'a>) -> Result<bool, Error> {
-        if !draft.is_final {
+        if !draft.has_begun_commit {
             return Ok(false);
         }
         // Another run may have used the same name during an outage.
@@ -138,7 +145,8 @@ impl<'a> VolumeRun<'a> {
     /// is unfinished.
     async fn undo_earlier_stops(&self) -> Result<(), Error> {
         let cluster = &self.live.cluster;
-        let claims = self.check_deployment(&BTreeSet::new()).await?;
+        let no_missing_workloads = BTreeSet::new();
+        let claims = self.check_deployment(&no_missing_workloads).await?;
         cluster
             .delete_helper_pods(&self.live.desired.name, &claims, self.timeout)
             .await?;
@@ -153,7 +161,8 @@ impl<'a> VolumeRun<'a> {
     }
 
     async fn new_draft(&self, input: &PlanInput, name: &str) -> Result<Draft<'a>, Error> {
-        // S3 answers 403 for a missing file if the user may not list the bucket.
+        // A refusal means a damaged index. Other errors prove nothing: S3 answers 403 for a missing
+        // file if the user may not list the bucket.
         let is_name_taken = matches!(
             self.store.find_index(name).await,
             Ok(Some(_)) | Err(Error::Refused(_))
@@ -175,13 +184,13 @@ impl<'a> VolumeRun<'a> {
             pool: self.begin_backup(name).await?,
             copies: Copies::default(),
             stops: Stops::new(self.live.scope()),
-            is_final: false,
+            has_begun_commit: false,
         })
     }
 
     /// Copies all nodes that run, waits for the others, and then catches up with all of them.
     async fn copy_running_nodes(&self, draft: &mut Draft<'a>) -> Result<(), Error> {
-        let observed = self.live.observe(&BTreeMap::new()).await?;
+        let observed = self.observe_network().await?;
         let workloads = draft.stops.workloads_to_copy(&observed);
         self.copy_concurrently(&workloads, &mut draft.copies, &draft.pool)
             .await?;
@@ -193,19 +202,19 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Stops and saves one node after another, and waits for each to come back.
-    async fn make_stops(&self, draft: &mut Draft<'a>) -> Result<(), Error> {
+    async fn stop_and_save_each_node(&self, draft: &mut Draft<'a>) -> Result<(), Error> {
         let mut refreshed_workloads = BTreeSet::<Key>::new();
         self.wait_for_nodes(&mut draft.stops).await?;
-        while let Some(workloads) = self.next_workloads(&draft.stops).await? {
+        while let Some(workloads) = self.next_workloads_to_stop(&draft.stops).await? {
             // What a node has written during earlier stops must not lengthen its own. Another node
             // can fail during that pass, so the stop is decided again afterwards.
             let outdated_workload = workloads.iter().copied().find(|workload| {
                 !refreshed_workloads.contains(&workload.key)
-                    && !draft.copies.for_workload(workload).is_current()
+                    && !draft.copies.get_or_begin(workload).is_recent()
             });
             let result = if let Some(workload) = outdated_workload {
                 refreshed_workloads.insert(workload.key.clone());
-                self.copy_while_running(draft.copies.for_workload(workload), &draft.pool)
+                self.copy_while_running(draft.copies.get_or_begin(workload), &draft.pool)
                     .await
             } else {
                 self.stop_and_save(&workloads, draft).await
@@ -228,7 +237,7 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// The StatefulSets that may stop now, together; `None` after the last stop.
-    async fn next_workloads(
+    async fn next_workloads_to_stop(
         &self,
         stops: &Stops<'a>,
     ) -> Result<Option<Vec<&'a DesiredWorkload>>, Error> {
@@ -241,7 +250,8 @@ impl<'a> VolumeRun<'a> {
                         .note(&format!("warning: no orderer is saved: {reason}"));
                     Ok(None)
                 }
-                orderer => Ok(Some(vec![orderer?])),
+                Err(error) => Err(error),
+                Ok(orderer) => Ok(Some(vec![orderer])),
             },
         }
     }
@@ -256,8 +266,8 @@ impl<'a> VolumeRun<'a> {
                 // The backup has already waited for a dead orderer.
                 let is_hopeless = stops.has_dead_orderer() && started_at.elapsed() > RETRY_PERIOD;
                 match stops.choose_orderer(observed, &target_heights) {
-                    Err(reason) if !is_hopeless => Err(reason),
-                    choice => Ok(choice),
+                    Err(reason_to_wait) if !is_hopeless => Err(reason_to_wait),
+                    final_choice => Ok(final_choice),
                 }
             })
             .await?;
@@ -268,19 +278,20 @@ impl<'a> VolumeRun<'a> {
     async fn wait_for_nodes(&self, stops: &mut Stops<'a>) -> Result<(), Error> {
         let started_at = Instant::now();
         let result = self
-            .observe_until(|observed| {
-                stops
-                    .reason_to_wait(observed, started_at.elapsed())
-                    .map_or(Ok(()), Err)
-            })
+            .observe_until(
+                |observed| match stops.reason_to_wait(observed, started_at.elapsed()) {
+                    Some(reason) => Err(reason),
+                    None => Ok(()),
+                },
+            )
             .await;
         let observed = match result {
             Ok(((), observed)) => observed,
-            Err(Error::TimedOut(_)) => self.live.observe(&BTreeMap::new()).await?,
+            Err(Error::TimedOut(_)) => self.observe_network().await?,
             Err(error) => return Err(error),
         };
 
-        for failure in stops.accept(observed) {
+        for failure in stops.set_baseline(observed) {
             self.progress
                 .note(&format!("warning: {failure}; no longer waiting for it"));
         }
@@ -313,9 +324,10 @@ impl<'a> VolumeRun<'a> {
             draft.stops.record_saved(workload);
         }
         // The index describes the channels as the last saved ledger has them.
-        if !workloads.iter().any(|workload| workload.is_broker()) {
+        let are_brokers = workloads.iter().any(|workload| workload.is_broker());
+        if !are_brokers {
             let observed = draft.stops.baseline();
-            draft.index.log_users =
+            draft.index.raft_consenters =
                 backup::raft_consenters_by_channel(&self.live.desired, observed);
             draft.index.record_observation(self.live.scope(), observed);
         }

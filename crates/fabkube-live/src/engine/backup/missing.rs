@@ -30,8 +30,9 @@ impl MissingStatefulSets<'_> {
             let started_pods = workload
                 .pods
                 .iter()
-                .filter(|pod| pod.is_running || matches!(pod.state, PodState::Crashing { .. }));
-            if started_pods.count() < workload.replicas as usize {
+                .filter(|pod| pod.is_running || matches!(pod.state, PodState::Crashing { .. }))
+                .count();
+            if started_pods < workload.replicas as usize {
                 return Err(format!("{key}: the pod has not started"));
             }
         }

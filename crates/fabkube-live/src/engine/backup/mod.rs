@@ -203,7 +203,8 @@ impl<'a> VolumeRun<'a> {
         &self,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
-        self.with_leases_allowing_missing(&BTreeSet::new(), work)
+        let no_missing_workloads = BTreeSet::new();
+        self.with_leases_allowing_missing(&no_missing_workloads, work)
             .await
     }
 
@@ -215,7 +216,7 @@ impl<'a> VolumeRun<'a> {
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
         let live = self.live;
-        let namespaces = self.live.scope().managed_namespaces();
+        let namespaces = live.scope().managed_namespaces();
         let claims = self.check_deployment(missing_workloads).await?;
 
         let on_wait = |holder: &str| self.report_lease_holder(holder);
@@ -253,20 +254,21 @@ impl<'a> VolumeRun<'a> {
         Err(Error::Interrupted)
     }
 
-    /// Returns the volume claims of all StatefulSets except `missing_sets`. Fails if any other
-    /// StatefulSet is not deployed, or if the cluster has another network.
+    /// Returns the volume claims of all StatefulSets except `missing_workloads`. Fails if any
+    /// other StatefulSet is not deployed, or if the cluster has another network.
     async fn check_deployment(
         &self,
-        missing_sets: &BTreeSet<&Key>,
+        missing_workloads: &BTreeSet<&Key>,
     ) -> Result<BTreeSet<Key>, Error> {
         let mut claims = BTreeSet::new();
         for workload in self.live.scope().stateful_sets() {
-            if missing_sets.contains(&workload.key) {
+            if missing_workloads.contains(&workload.key) {
                 continue;
             }
             let help = advice!("run {}", command::apply());
-            let set = require_stateful_set(&self.live.cluster, &workload.key, help).await?;
-            claims.extend(set.claims(workload.stateful_pods));
+            let stateful_set =
+                require_stateful_set(&self.live.cluster, &workload.key, help).await?;
+            claims.extend(stateful_set.claims(workload.stateful_pods));
         }
 
         let observed = self.live.observe_without_nodes().await?;
@@ -283,26 +285,7 @@ impl<'a> VolumeRun<'a> {
         workloads: &[&'a DesiredWorkload],
     ) -> Result<Vec<StatefulSet>, Error> {
         let cluster = &self.live.cluster;
-
-        // With this marker, the next holder of the Lease starts them if this run dies.
-        let mut markers_by_namespace = BTreeMap::<_, BTreeMap<_, _>>::new();
-        for workload in workloads {
-            let stateful_set = cluster.stateful_set(&workload.key).await?;
-            let mut stopped_revision = stateful_set.revision();
-            if stateful_set.replicas() > 0 {
-                // Scaling to zero will increase the generation.
-                stopped_revision.generation += 1;
-            }
-            markers_by_namespace
-                .entry(&workload.key.namespace)
-                .or_default()
-                .insert(workload.key.name.as_str(), stopped_revision);
-        }
-        for (namespace, marker) in &markers_by_namespace {
-            cluster
-                .mark_stopped(&self.live.desired.name, namespace, marker)
-                .await?;
-        }
+        self.announce_stops(workloads).await?;
 
         let mut stateful_sets = Vec::new();
         for workload in workloads {
@@ -320,15 +303,41 @@ impl<'a> VolumeRun<'a> {
         Ok(stateful_sets)
     }
 
-    /// Fails if a stopped StatefulSet has been changed or started since `set` was read. A copy is
-    /// worthless if its pod has run meanwhile.
-    async fn check_still_stopped(&self, set: &StatefulSet) -> Result<(), Error> {
-        let current_set = self.live.cluster.stateful_set(&set.key).await?;
-        if current_set.revision() != set.revision() || current_set.replicas() > 0 {
+    /// Records the coming stops in the cluster, so that the next holder of the Lease starts these
+    /// StatefulSets if this run dies.
+    async fn announce_stops(&self, workloads: &[&DesiredWorkload]) -> Result<(), Error> {
+        let cluster = &self.live.cluster;
+        let mut revisions_by_namespace = BTreeMap::<_, BTreeMap<_, _>>::new();
+        for workload in workloads {
+            let stateful_set = cluster.stateful_set(&workload.key).await?;
+            let mut stopped_revision = stateful_set.revision();
+            if stateful_set.replicas() > 0 {
+                // Scaling to zero will increase the generation.
+                stopped_revision.generation += 1;
+            }
+            revisions_by_namespace
+                .entry(&workload.key.namespace)
+                .or_default()
+                .insert(workload.key.name.as_str(), stopped_revision);
+        }
+
+        for (namespace, revisions) in &revisions_by_namespace {
+            cluster
+                .mark_stopped(&self.live.desired.name, namespace, revisions)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Fails if a stopped StatefulSet has been changed or started since `stateful_set` was read. A
+    /// copy is worthless if its pod has run meanwhile.
+    async fn check_still_stopped(&self, stateful_set: &StatefulSet) -> Result<(), Error> {
+        let current = self.live.cluster.stateful_set(&stateful_set.key).await?;
+        if current.revision() != stateful_set.revision() || current.replicas() > 0 {
             return Err(Error::Failed(format!(
                 "somebody else has changed or started `{}` meanwhile; pause Argo CD or Flux, or \
-             let them ignore `spec.replicas`",
-                set.key
+                 let them ignore `spec.replicas`",
+                stateful_set.key
             )));
         }
         Ok(())
@@ -369,10 +378,10 @@ impl<'a> VolumeRun<'a> {
                 backoff.wait_for_retry().await;
             }
         };
-        if timeout(RECOVERY_TIMEOUT, retry_until_started)
+        let has_timed_out = timeout(RECOVERY_TIMEOUT, retry_until_started)
             .await
-            .is_err()
-        {
+            .is_err();
+        if has_timed_out {
             let nodes = first_few(
                 3,
                 self.stopped_workloads
@@ -424,14 +433,24 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Runs a short script in a helper pod, and returns its output.
-    async fn exec(&self, pod: &Key, text: &'static str, args: &[&str]) -> Result<String, Error> {
-        let script = helper_script(pod, text, args);
+    async fn exec(
+        &self,
+        pod: &Key,
+        text: &'static str,
+        arguments: &[&str],
+    ) -> Result<String, Error> {
+        let script = helper_script(pod, text, arguments);
         Ok(self.live.cluster.exec(script).await?)
     }
 
     /// Runs a script that prints nothing in a helper pod. Unlike a short one, it can take minutes.
-    async fn run_script(&self, pod: &Key, text: &'static str, args: &[&str]) -> Result<(), Error> {
-        let script = helper_script(pod, text, args);
+    async fn run_script(
+        &self,
+        pod: &Key,
+        text: &'static str,
+        arguments: &[&str],
+    ) -> Result<(), Error> {
+        let script = helper_script(pod, text, arguments);
         Ok(self
             .live
             .cluster
@@ -446,11 +465,16 @@ impl<'a> VolumeRun<'a> {
         let node = self.live.desired.node(peer);
         if node.is_some_and(|node| node.couchdb == Some(CouchDbLocation::External)) {
             let paths = Paths::STANDARD;
-            let marker = [paths.rebuild.trim_start_matches(paths.peer_data)];
-            self.exec(pod, r#"touch "/volume$1"; sync"#, &marker)
+            let rebuild_file_in_volume = paths.rebuild.trim_start_matches(paths.peer_data);
+            self.exec(pod, r#"touch "/volume$1"; sync"#, &[rebuild_file_in_volume])
                 .await?;
         }
         Ok(())
+    }
+
+    async fn observe_network(&self) -> Result<Observed, Error> {
+        let no_wanted_configs = BTreeMap::new();
+        Ok(Box::pin(self.live.observe(&no_wanted_configs)).await?)
     }
 
     /// Observes the network until `check` returns `Ok`, and returns that value with the
@@ -460,10 +484,9 @@ impl<'a> VolumeRun<'a> {
         check: impl Fn(&Observed) -> Result<T, String>,
     ) -> Result<(T, Observed), Error> {
         let backoff = Backoff::new(self.timeout);
-        let mut is_reported = false;
+        let mut is_wait_reported = false;
         loop {
-            let no_wanted_configs = BTreeMap::new();
-            let observed = self.live.observe(&no_wanted_configs).await?;
+            let observed = self.observe_network().await?;
             let reason = match check(&observed) {
                 Ok(result) => return Ok((result, observed)),
                 Err(reason) => reason,
@@ -475,8 +498,8 @@ impl<'a> VolumeRun<'a> {
                     self.timeout
                 )));
             }
-            if backoff.elapsed() > RETRY_PERIOD && !is_reported {
-                is_reported = true;
+            if backoff.elapsed() > RETRY_PERIOD && !is_wait_reported {
+                is_wait_reported = true;
                 self.progress.note(&format!("waiting: {reason}"));
             }
         }

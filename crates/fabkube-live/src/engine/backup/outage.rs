@@ -24,7 +24,8 @@ impl<'a> VolumeRun<'a> {
         let cluster = &self.live.cluster;
         let namespaces = self.live.scope().managed_namespaces();
         // The Leases of another network, or of a missing namespace, must not be touched.
-        self.check_deployment(&BTreeSet::new()).await?;
+        let no_missing_workloads = BTreeSet::new();
+        self.check_deployment(&no_missing_workloads).await?;
 
         let mut draft = None;
         let mut result = self.take_leases_and_save(input, name, &mut draft).await;
@@ -32,9 +33,12 @@ impl<'a> VolumeRun<'a> {
             let Err(Error::Cluster(error)) = &result else {
                 break;
             };
-            // While the Leases are held, an outage shows in their renewal first.
-            let is_outage = matches!(error, LeaseNotRenewed)
-                || (matches!(error, Unreachable { .. }) && draft.is_none());
+            let is_outage = match error {
+                LeaseNotRenewed => true,
+                // Once the backup has begun, an outage shows in the renewal of its Leases first.
+                Unreachable { .. } => draft.is_none(),
+                _ => false,
+            };
             if is_outage {
                 self.progress
                     .note("pausing until the cluster answers again");

@@ -61,13 +61,16 @@ fn authenticated_text(id: KeyedHash) -> Vec<u8> {
 
 /// The size in bytes to which a compressed part is padded.
 fn padded_size(size: usize) -> usize {
-    size.next_multiple_of((size.next_power_of_two() / 32).max(4096))
+    // This gives 16 sizes for each doubling, which are at least 4 KiB apart.
+    let step = (size.next_power_of_two() / 32).max(4096);
+    size.next_multiple_of(step)
 }
 
 /// Whether [`pack`] can return a file of this many bytes. Most truncated files fail this check.
 pub(super) fn is_possible_file_size(file_size: u64) -> bool {
-    successors(Some(padded_size(1)), |size| Some(padded_size(size + 1)))
-        .take_while(|size| *size <= MAX_PART_FILE_BYTES)
+    let padded_sizes = successors(Some(padded_size(1)), |size| Some(padded_size(size + 1)))
+        .take_while(|size| *size <= MAX_PART_FILE_BYTES);
+    padded_sizes
         .map(|size| size + size.div_ceil(AGE_CHUNK_BYTES) * AGE_TAG_BYTES)
         .filter_map(|payload_size| file_size.checked_sub(payload_size as u64))
         .any(|header_size| AGE_HEADER_BYTES.contains(&header_size))

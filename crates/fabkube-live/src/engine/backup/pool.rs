@@ -37,7 +37,7 @@ fn damage_flag_path(pool: KeyedHash, id: KeyedHash) -> String {
 #[derive(Default)]
 struct PoolFiles {
     /// The size in bytes of each part's file, by the part's ID.
-    parts: BTreeMap<KeyedHash, u64>,
+    part_sizes: BTreeMap<KeyedHash, u64>,
     flagged_parts: BTreeSet<KeyedHash>,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct Pool<'a> {
     bytes_written: Cell<u64>,
     /// The lock that a volume holds while it sends a batch of parts. Volumes take turns, so that
     /// memory does not grow with their number, and blocks that peers share are sent only once.
-    pub(super) transfer_turn: Mutex<()>,
+    pub(super) transfer_lock: Mutex<()>,
 }
 
 impl<'a> Pool<'a> {
@@ -66,7 +66,7 @@ impl<'a> Pool<'a> {
         let mut files = store.pool_files(origin.pool).await?;
         let resized_parts = store.resized_parts(origin.pool, &files).await?;
         files
-            .parts
+            .part_sizes
             .retain(|id, size| parts::is_possible_file_size(*size) && !resized_parts.contains(id));
         Ok(Self {
             store,
@@ -76,7 +76,7 @@ impl<'a> Pool<'a> {
             files: files.into(),
             needed_parts: RefCell::default(),
             bytes_written: Cell::default(),
-            transfer_turn: Mutex::default(),
+            transfer_lock: Mutex::default(),
         })
     }
 
@@ -89,7 +89,7 @@ impl<'a> Pool<'a> {
     pub(super) fn has_parts(&self, ids: &[KeyedHash]) -> bool {
         let files = self.files.borrow();
         ids.iter()
-            .all(|id| files.parts.contains_key(id) && !files.flagged_parts.contains(id))
+            .all(|id| files.part_sizes.contains_key(id) && !files.flagged_parts.contains(id))
     }
 
     /// How many bytes [`Self::add`] has written to the store.
@@ -113,9 +113,10 @@ impl<'a> Pool<'a> {
             .put(&part_path(self.origin.pool, id), file)
             .await?;
         self.bytes_written.set(self.bytes_written() + size);
-        self.files.borrow_mut().parts.insert(id, size);
-        let was_damaged = self.files.borrow_mut().flagged_parts.remove(&id);
-        if was_damaged {
+        self.files.borrow_mut().part_sizes.insert(id, size);
+
+        let was_flagged = self.files.borrow_mut().flagged_parts.remove(&id);
+        if was_flagged {
             // If the flag stays, the next backup only writes the part once more.
             let _ = self
                 .store
@@ -132,7 +133,7 @@ impl<'a> Pool<'a> {
 
     /// The size in bytes of a part's file; `None` if the pool lacks it.
     fn file_size(&self, id: KeyedHash) -> Option<u64> {
-        self.files.borrow().parts.get(&id).copied()
+        self.files.borrow().part_sizes.get(&id).copied()
     }
 
     /// Notes that the backup has the volume of this claim, which has this token.
@@ -157,7 +158,7 @@ impl<'a> Pool<'a> {
             .collect();
 
         // The exact sizes may differ, because another cluster can have written the same parts.
-        let mut stored_parts = self.store.pool_files(index.pool).await?.parts;
+        let mut stored_parts = self.store.pool_files(index.pool).await?.part_sizes;
         stored_parts.retain(|_, size| parts::is_possible_file_size(*size));
         if let Some(id) = index.parts.iter().find(|id| !stored_parts.contains_key(id)) {
             return Err(Error::Failed(format!(
@@ -185,7 +186,7 @@ impl BackupStore {
             let (id, extension) = name.split_once('.').unwrap_or_default();
             match (id.parse(), extension) {
                 (Ok(id), PART_EXTENSION) => {
-                    files.parts.insert(id, size);
+                    files.part_sizes.insert(id, size);
                 }
                 (Ok(id), DAMAGE_FLAG_EXTENSION) => {
                     files.flagged_parts.insert(id);
@@ -196,15 +197,14 @@ impl BackupStore {
         Ok(files)
     }
 
-    /// The parts whose files have none of the sizes that backups have recorded for them. A part can
-    /// have several, because it gets another size when it is written again.
+    /// The parts whose files have none of the sizes that backups have recorded for them.
     async fn resized_parts(
         &self,
         pool: KeyedHash,
         files: &PoolFiles,
     ) -> Result<BTreeSet<KeyedHash>, Error> {
-        let mut confirmed = BTreeSet::new();
-        let mut contradicted = BTreeSet::new();
+        let mut matching_parts = BTreeSet::new();
+        let mut mismatched_parts = BTreeSet::new();
         for name in self.backup_names().await? {
             // An unreadable old backup must not prevent a new one.
             if let Ok(Some(index_file)) = self.find_index(&name).await
@@ -212,21 +212,28 @@ impl BackupStore {
                 && index_file.authenticate(&name, self.key.as_ref()).is_ok()
                 && let Some(summary) = &index_file.summary
             {
-                for (id, size) in index_file.parts.iter().zip(&summary.file_sizes) {
-                    if files.parts.get(id) == Some(size) {
-                        confirmed.insert(*id);
+                for (id, recorded_size) in index_file.parts.iter().zip(&summary.file_sizes) {
+                    if files.part_sizes.get(id) == Some(recorded_size) {
+                        matching_parts.insert(*id);
                     } else {
-                        contradicted.insert(*id);
+                        mismatched_parts.insert(*id);
                     }
                 }
             }
         }
-        Ok(&contradicted - &confirmed)
+
+        // A part gets another size when it is written again, so one matching record is enough.
+        Ok(&mismatched_parts - &matching_parts)
     }
 
     /// The IDs of all parts that a pool lists, whether they are intact or not.
     pub(super) async fn stored_parts(&self, pool: KeyedHash) -> Result<BTreeSet<KeyedHash>, Error> {
-        Ok(self.pool_files(pool).await?.parts.into_keys().collect())
+        Ok(self
+            .pool_files(pool)
+            .await?
+            .part_sizes
+            .into_keys()
+            .collect())
     }
 
     /// Reads and checks a part of a pool.
@@ -296,7 +303,7 @@ impl BackupStore {
                 result => result?,
             };
             unused_files
-                .parts
+                .part_sizes
                 .retain(|id, _| !needed_parts.contains(id));
             unused_files
                 .flagged_parts
@@ -305,7 +312,7 @@ impl BackupStore {
 
         // A damaged part must not outlive its flag, so the flags are deleted afterwards.
         let part_paths: Vec<_> = unused_files
-            .parts
+            .part_sizes
             .keys()
             .map(|id| part_path(pool, *id))
             .collect();

@@ -117,24 +117,24 @@ impl VolumeRun<'_> {
                 })
                 .collect();
             let stateful_sets = self.stop_workloads(&workloads).await?;
-            let Some((main_node, other_consenters)) = stateful_sets.split_first() else {
+            let Some((first_node, other_consenters)) = stateful_sets.split_first() else {
                 return Ok(RepairOutcome::Repaired);
             };
 
-            let mut outcome = RepairOutcome::Repaired;
-            match cure {
-                Cure::RebuildDatabases(node) => {
-                    outcome = self.discard_databases(node, main_node).await?;
-                }
+            let outcome = match cure {
+                Cure::RebuildDatabases(node) => self.discard_databases(node, first_node).await?,
                 Cure::DeleteLedgers(node) => {
-                    self.discard_ledgers(node, main_node, accepted_cures)
+                    self.discard_ledgers(node, first_node, accepted_cures)
                         .await?;
+                    RepairOutcome::Repaired
                 }
                 Cure::QuorumRecovery(recovery) => {
-                    self.recover_quorum(recovery, main_node, other_consenters)
+                    // The survivor is the first of the nodes to stop.
+                    self.recover_quorum(recovery, first_node, other_consenters)
                         .await?;
+                    RepairOutcome::Repaired
                 }
-            }
+            };
             self.start_stopped_workloads().await?;
             Ok(outcome)
         };
@@ -166,7 +166,8 @@ impl VolumeRun<'_> {
                 let snapshots = self
                     .exec(helper_pod, find_snapshots, &[chains_folder(node.role)])
                     .await?;
-                if !snapshots.is_empty() {
+                let has_joined_from_snapshot = !snapshots.is_empty();
+                if has_joined_from_snapshot {
                     return Ok(RepairOutcome::LacksBlocks);
                 }
                 self.discard_state(stateful_set, helper_pod, &PEER_DATABASES)
@@ -227,9 +228,10 @@ impl VolumeRun<'_> {
     ) -> bool {
         let desired = &self.live.desired;
         for node in &desired.nodes {
-            let is_emptied = accepted_cures.iter().any(
-                |cure| matches!(cure, Cure::DeleteLedgers(emptied_node) if emptied_node.key == node.key),
-            );
+            let is_emptied = accepted_cures.iter().any(|cure| match cure {
+                Cure::DeleteLedgers(emptied_node) => emptied_node.key == node.key,
+                _ => false,
+            });
             if node.role == Role::Orderer
                 && !is_emptied
                 && let Ok(blocks) = self.live.blocks(node, channel)
@@ -242,10 +244,10 @@ impl VolumeRun<'_> {
 
         // The orderers of other companies cannot be asked.
         desired.channel(channel).is_some_and(|desired_channel| {
-            desired_channel.has_other_consenters
-                || desired
-                    .nodes_of(desired_channel)
-                    .all(|node| node.role == Role::Peer)
+            let has_no_own_orderer = desired
+                .nodes_of(desired_channel)
+                .all(|node| node.role == Role::Peer);
+            desired_channel.has_other_consenters || has_no_own_orderer
         })
     }
 
@@ -264,6 +266,7 @@ impl VolumeRun<'_> {
         let block_dir = format!("chains/{channel}");
         let join_file = format!("pendingops/join/{channel}.join");
         let raft_log_dirs = [wal_dir.as_str(), &snapshot_dir];
+
         let mut copied_dirs = Vec::new();
         if recovery.is_raft {
             copied_dirs.extend(raft_log_dirs);

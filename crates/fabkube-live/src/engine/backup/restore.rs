@@ -57,45 +57,11 @@ impl<'a> VolumeRun<'a> {
         journal: &Journal,
         stop: impl Future,
     ) -> Result<Salvage<'t>, Error> {
-        let Restoration { index, targets, .. } = *restoration;
-        let verify_and_replace = async {
-            let observed = self.observe_objects().await?;
-            backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
-
-            let unaccepted_risks = match restoration.unusable_copies {
-                UnusableCopies::Refuse => self.risks_in_cluster(index, targets).await?,
-                UnusableCopies::Accept => Vec::new(),
-            };
-            let salvage_result = self
-                .store
-                .salvage(index, targets, restoration.unusable_copies, self.progress)
-                .await;
-            let salvage = refuse_risks(unaccepted_risks, salvage_result)?;
-
-            let marker = RestoreMarker {
-                backup: index.name.clone(),
-                sets: salvage
-                    .targets
-                    .iter()
-                    .map(|target| target.stateful_set.key.clone())
-                    .collect(),
-            };
-            self.check_covers_unfinished_restore(&marker).await?;
-
-            for target in &salvage.targets {
-                journal.add(
-                    &format!("restore `{}`", index.name),
-                    &target.stateful_set.key.name,
-                );
-            }
-            journal.begin(self.live).await;
-            self.replace_data(restoration, &salvage, &marker).await?;
-            Ok::<_, Error>(salvage)
-        };
-
         self.create_namespaces(&restoration.missing).await?;
-        let work = self
-            .with_leases_allowing_missing(&restoration.missing.keys, Box::pin(verify_and_replace));
+        let work = self.with_leases_allowing_missing(
+            &restoration.missing.keys,
+            Box::pin(self.verify_and_replace(restoration, journal)),
+        );
         let result = self.run_until(stop, work).await;
 
         let (outcome, reason) = match &result {
@@ -108,6 +74,7 @@ impl<'a> VolumeRun<'a> {
             self.progress
                 .note("the nodes stay stopped until you run the restore again");
         }
+
         let salvage = result?;
         if restoration.accepts_old_keys {
             // The peers are still stopped, so there is nothing to wait for.
@@ -117,6 +84,47 @@ impl<'a> VolumeRun<'a> {
         // Peers that start empty are not ready before they join their channels.
         self.observe_until(|observed| check_running(&salvage.targets, observed))
             .await?;
+        Ok(salvage)
+    }
+
+    /// The part of a restore that needs the Leases.
+    async fn verify_and_replace<'t: 'a>(
+        &self,
+        restoration: &Restoration<'_, 't>,
+        journal: &Journal,
+    ) -> Result<Salvage<'t>, Error> {
+        let Restoration { index, targets, .. } = *restoration;
+        let observed = self.observe_objects().await?;
+        backup::check_unrestored_nodes(&self.live.desired, &observed, targets)?;
+
+        let unaccepted_risks = match restoration.unusable_copies {
+            UnusableCopies::Refuse => self.risks_in_cluster(index, targets).await?,
+            UnusableCopies::Accept => Vec::new(),
+        };
+        let salvage_result = self
+            .store
+            .salvage(index, targets, restoration.unusable_copies, self.progress)
+            .await;
+        let salvage = refuse_risks(unaccepted_risks, salvage_result)?;
+
+        let marker = RestoreMarker {
+            backup: index.name.clone(),
+            sets: salvage
+                .targets
+                .iter()
+                .map(|target| target.stateful_set.key.clone())
+                .collect(),
+        };
+        self.check_covers_unfinished_restore(&marker).await?;
+
+        for target in &salvage.targets {
+            journal.add(
+                &format!("restore `{}`", index.name),
+                &target.stateful_set.key.name,
+            );
+        }
+        journal.begin(self.live).await;
+        self.replace_data(restoration, &salvage, &marker).await?;
         Ok(salvage)
     }
 
@@ -135,8 +143,7 @@ impl<'a> VolumeRun<'a> {
         }
 
         if !backup::restores_orderers(targets) {
-            let no_wanted_configs = BTreeMap::new();
-            let observed = Box::pin(self.live.observe(&no_wanted_configs)).await?;
+            let observed = self.observe_network().await?;
             if let Err(risk) =
                 backup::check_orderers_have_blocks(desired, &observed, index, targets)
             {
@@ -198,9 +205,9 @@ impl<'a> VolumeRun<'a> {
     ) -> Result<(), cluster::Error> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
-        let scope = self.live.scope();
+        let namespaces = self.live.scope().managed_namespaces();
         let earlier_marker = cluster
-            .unfinished_restore(&desired.name, &scope.managed_namespaces())
+            .unfinished_restore(&desired.name, &namespaces)
             .await?;
         let Some(earlier_marker) = earlier_marker else {
             return Ok(());
@@ -241,9 +248,8 @@ impl<'a> VolumeRun<'a> {
         let stateful_sets = self.stop_workloads(&workloads).await?;
         for (target, stateful_set) in targets.iter().zip(&stateful_sets) {
             self.replace_volumes(index, target, stateful_set).await?;
-            if let Some(mark) = desired
-                .node(&stateful_set.key)
-                .and_then(|node| desired.volume_mark(node))
+            if let Some(node) = desired.node(&stateful_set.key)
+                && let Some(mark) = desired.volume_mark(node)
             {
                 cluster
                     .mark_claim(&desired.name, &stateful_set.key.claim("data"), &mark)
@@ -307,17 +313,18 @@ impl<'a> VolumeRun<'a> {
                     .store
                     .archives(index, &volume.content)
                     .await
-                    .map_err(without_help)?;
-                let mut unpacked_count = 0;
+                    .map_err(refusal_to_failure)?;
+                let mut unpacked_archives = 0;
                 let mut retries = Retries::default();
                 loop {
                     let write_volume = async |pod: &Key| {
-                        if unpacked_count == 0 {
+                        // A repeated attempt continues after the archives that are complete.
+                        if unpacked_archives == 0 {
                             self.run_script(pod, CLEAR_VOLUME_SCRIPT, &[]).await?;
                         }
-                        for archive in &archives[unpacked_count..] {
+                        for archive in &archives[unpacked_archives..] {
                             self.unpack_archive(pod, index, archive).await?;
-                            unpacked_count += 1;
+                            unpacked_archives += 1;
                         }
                         self.run_script(pod, DISCARD_LOGS_SCRIPT, &target.channels_without_logs)
                             .await?;
@@ -333,7 +340,7 @@ impl<'a> VolumeRun<'a> {
                         break;
                     };
                     retries
-                        .wait_or_give_up(error, unpacked_count as u64, self.progress)
+                        .wait_or_give_up(error, unpacked_archives as u64, self.progress)
                         .await?;
                 }
             }
@@ -387,7 +394,7 @@ impl<'a> VolumeRun<'a> {
         let mut stdin = self.live.cluster.exec_writer(script).await?;
         let mut pieces = archive.read(self.store, index);
         while let Some(piece) = pieces.next().await {
-            let piece = piece.map_err(without_help)?;
+            let piece = piece.map_err(refusal_to_failure)?;
             let is_written = stdin.write(&piece).await;
             if !is_written {
                 // `finish` reports why the script has stopped reading.
@@ -418,6 +425,7 @@ impl<'a> VolumeRun<'a> {
             }
             cluster.write_digests(desired, &key, &digests).await?;
         }
+
         for channel in inventory.records.keys() {
             for namespace in desired.namespaces() {
                 cluster
@@ -434,7 +442,7 @@ impl<'a> VolumeRun<'a> {
 }
 
 /// Turns a refusal into a plain failure, because its help would claim that nothing was changed.
-fn without_help(error: Error) -> Error {
+fn refusal_to_failure(error: Error) -> Error {
     match error {
         Error::Refused(problem) => Error::Failed(problem.message),
         error => error,

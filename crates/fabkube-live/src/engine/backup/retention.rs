@@ -15,7 +15,7 @@ use fabkube_model::advice::Advice;
 pub(crate) struct Pruned {
     pub deleted: Vec<String>,
     /// The complete backups that stay because they are not of the current series.
-    pub uncounted: Vec<String>,
+    pub other_series: Vec<String>,
 }
 
 impl BackupStore {
@@ -34,22 +34,27 @@ impl BackupStore {
         let mut expiry = Expiry::default();
         let mut pruned = Pruned::default();
         for name in names.into_iter().rev() {
-            let is_own = self.author(&name, own_origin).await? == Author::ThisCluster;
+            let is_from_this_cluster = self.author(&name, own_origin).await? == Author::ThisCluster;
             let verdict = match self.find_index(&name).await {
-                Ok(Some(file)) if is_own && file.authenticate(&name, self.key.as_ref()).is_ok() => {
-                    file.summary.map_or(Verdict::OtherSeries, |summary| {
-                        expiry.judge(&summary, keep_count)
-                    })
+                Ok(Some(file))
+                    if is_from_this_cluster
+                        && file.authenticate(&name, self.key.as_ref()).is_ok() =>
+                {
+                    match &file.summary {
+                        Some(summary) => expiry.judge(summary, keep_count),
+                        // Format 3 has no series.
+                        None => Verdict::OtherSeries,
+                    }
                 }
                 Ok(Some(_)) | Err(Error::Refused(_)) => Verdict::OtherSeries,
                 // A backup without an index is incomplete.
-                Ok(None) if is_own => Verdict::Expired,
+                Ok(None) if is_from_this_cluster => Verdict::Expired,
                 Ok(None) => Verdict::Kept,
                 Err(error) => return Err(error),
             };
             match verdict {
                 Verdict::Kept => {}
-                Verdict::OtherSeries => pruned.uncounted.push(name),
+                Verdict::OtherSeries => pruned.other_series.push(name),
                 Verdict::Expired => {
                     self.delete_backup(&name).await?;
                     pruned.deleted.push(name);
@@ -79,12 +84,15 @@ impl<'a> VolumeRun<'a> {
             .workloads
             .iter()
             .all(|workload| leased_namespaces.contains(workload.key.namespace.as_str()));
-        let free = async {
-            self.store
-                .free_unused_parts(&self.store.origin(self.live).await?)
-                .await
+        if !holds_all_leases {
+            return;
+        }
+
+        let free_unused_parts = async {
+            let origin = self.store.origin(self.live).await?;
+            self.store.free_unused_parts(&origin).await
         };
-        if holds_all_leases && let Err(error) = free.await {
+        if let Err(error) = free_unused_parts.await {
             self.progress.advise(&unfreed_parts_warning(&error));
         }
     }

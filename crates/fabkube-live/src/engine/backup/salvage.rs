@@ -31,6 +31,20 @@ pub(crate) struct Salvage<'a> {
     pub targets: Vec<RestoreTarget<'a>>,
 }
 
+impl Salvage<'_> {
+    fn discard_copy_of(&mut self, node: &LostNode<'_>) {
+        // A peer's blocks and its CouchDB only work together, so it gets neither.
+        self.index
+            .volumes
+            .retain(|volume| !volume.belongs_to(node.workload));
+        // A Fabric CA cannot fetch its data again, so it is not emptied.
+        if node.is_fabric_ca() {
+            self.targets
+                .retain(|target| target.stateful_set.key != node.workload.key);
+        }
+    }
+}
+
 /// A peer or a Fabric CA that a restore cannot give its data.
 struct LostNode<'a> {
     workload: &'a DesiredWorkload,
@@ -66,17 +80,10 @@ impl BackupStore {
         unusable_copies: UnusableCopies,
         progress: ProgressRef<'_>,
     ) -> Result<Salvage<'a>, Error> {
-        let size = index
-            .volumes
-            .iter()
-            .filter(|volume| {
-                targets
-                    .iter()
-                    .any(|target| volume.belongs_to(target.stateful_set))
-            })
-            .map(SavedVolume::size)
-            .fold(0, u64::saturating_add);
-        progress.begin(&format!("verifying `{}`", index.name), size);
+        progress.begin(
+            &format!("verifying `{}`", index.name),
+            saved_bytes(index, targets),
+        );
 
         let mut verifier = VolumeVerifier::new(self, progress);
         let mut lost_nodes = Vec::new();
@@ -97,14 +104,12 @@ impl BackupStore {
             let mut risks = Vec::new();
             if !lost_nodes.is_empty() {
                 risks.push(
-                    self.no_consent_problem(&mut verifier, index, targets, &lost_nodes)
+                    self.lost_nodes_problem(&mut verifier, index, targets, &lost_nodes)
                         .await?,
                 );
             }
-            refuse_risks(
-                risks,
-                check_orderer_came_back(index, targets).map_err(Error::from),
-            )?;
+            let orderer_check = check_orderer_came_back(index, targets).map_err(Error::from);
+            refuse_risks(risks, orderer_check)?;
         }
 
         let mut salvage = Salvage {
@@ -113,21 +118,12 @@ impl BackupStore {
         };
         for node in &lost_nodes {
             progress.note(&format!("warning: {}", node.describe()));
-            // A peer's blocks and its CouchDB only work together, so it gets neither.
-            salvage
-                .index
-                .volumes
-                .retain(|volume| !volume.belongs_to(node.workload));
-            if node.is_fabric_ca() {
-                salvage
-                    .targets
-                    .retain(|target| target.stateful_set.key != node.workload.key);
-            }
+            salvage.discard_copy_of(node);
         }
         Ok(salvage)
     }
 
-    async fn no_consent_problem(
+    async fn lost_nodes_problem(
         &self,
         verifier: &mut VolumeVerifier<'_>,
         index: &BackupIndex,
@@ -144,10 +140,10 @@ impl BackupStore {
         for node in lost_nodes {
             let key = &node.workload.key;
             let needed_workloads: Vec<_> = [node.workload].into_iter().chain(orderer).collect();
-            help += &match self
+            let older_backup = self
                 .first_intact_backup(verifier, &older_names, &needed_workloads)
-                .await?
-            {
+                .await?;
+            help += &match older_backup {
                 Some(older) => format!(
                     "; or restore the older backup `{}` of {}, which has `{key}`",
                     older.name,
@@ -228,6 +224,20 @@ pub(super) fn refuse_risks<T>(
     Err(refusal.into())
 }
 
+/// The size of the targets' volumes in a backup.
+fn saved_bytes(index: &BackupIndex, targets: &[RestoreTarget<'_>]) -> u64 {
+    index
+        .volumes
+        .iter()
+        .filter(|volume| {
+            targets
+                .iter()
+                .any(|target| volume.belongs_to(target.stateful_set))
+        })
+        .map(SavedVolume::size)
+        .fold(0, u64::saturating_add)
+}
+
 /// Why a backup cannot give a workload its data. `None` if it can, or if the workload was added
 /// later, and so had none.
 async fn unusable_reason(
@@ -247,12 +257,12 @@ fn check_orderer_came_back(
     index: &BackupIndex,
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
-    let is_doubtful = targets
+    let has_failed_to_restart = targets
         .iter()
         .map(|target| target.stateful_set)
         .filter(|workload| is_ordering_service(workload))
         .any(|workload| index.has_flaw(workload, FlawKind::NotBack));
-    if !is_doubtful {
+    if !has_failed_to_restart {
         return Ok(());
     }
 
@@ -268,7 +278,8 @@ fn check_orderer_came_back(
 
 fn is_ordering_service(workload: &DesiredWorkload) -> bool {
     // A node that the files lack has neither an org nor a component.
-    workload.is_orderer() || (workload.is_broker() && !workload.component.is_empty())
+    let is_in_files = !workload.component.is_empty();
+    workload.is_orderer() || (is_in_files && workload.is_broker())
 }
 
 fn lost_ordering_service_problem(

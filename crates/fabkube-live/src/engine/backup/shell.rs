@@ -183,6 +183,7 @@ impl<C: Connection> Shell<C> {
             .filter(|size| *size <= MAX_TEXT_BYTES)
             .ok_or_else(unexpected_answer)?;
         let mut text = self.0.receive(size).await?;
+        // The script appends a dot, because the shell would strip trailing line breaks.
         match text.pop() {
             Some(b'.') => Ok(text),
             _ => Err(unexpected_answer()),
@@ -221,7 +222,7 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
     let mut entries = Vec::new();
     for record in file_records {
         let fields: Vec<_> = record.splitn(6, |byte| *byte == b'|').collect();
-        let [mode, size, mtime, ctime, stamp, path] = fields[..] else {
+        let [mode, size, mtime, ctime, inode_and_exact_ctime, path] = fields[..] else {
             return None;
         };
         let mode_hex = str::from_utf8(mode).ok()?;
@@ -245,7 +246,8 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
         }
 
         let is_settled = parse_number::<i64>(ctime)? < settled_before;
-        let change_stamp = is_settled.then(|| String::from_utf8_lossy(stamp).into_owned());
+        let change_stamp =
+            is_settled.then(|| String::from_utf8_lossy(inode_and_exact_ctime).into_owned());
         entries.push(ListedEntry {
             entry,
             change_stamp,

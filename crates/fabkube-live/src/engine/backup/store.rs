@@ -147,6 +147,7 @@ impl BackupStore {
         desired: &Desired,
         cluster: &Result<Cluster, crate::cluster::Error>,
     ) -> Result<Self, Error> {
+        // The claim and the credentials are in the network's first namespace.
         let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
         match location {
             backup::BackupLocation::Folder { path } => {

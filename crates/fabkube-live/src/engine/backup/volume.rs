@@ -42,7 +42,7 @@ impl VolumeCopy {
 
     /// How many bytes of the volume have been read or written. It shows whether a copy advances.
     pub(super) fn bytes_transferred(&self) -> u64 {
-        let bytes_read = |entry: &Entry| entry.size - entry.size_after(entry.parts().len());
+        let bytes_read = |entry: &Entry| entry.size - unread_bytes(entry);
         self.entries()
             .map(bytes_read)
             .fold(self.bytes_written.get(), u64::saturating_add)
@@ -61,13 +61,15 @@ impl VolumeCopy {
         pool: &Pool<'_>,
         progress: ProgressRef<'_>,
     ) -> Result<u64, Error> {
+        let is_first_pass = self.entries.is_empty();
         let description = match node_state {
-            _ if self.entries.is_empty() => format!("saving {}", self.claim),
+            _ if is_first_pass => format!("saving {}", self.claim),
             NodeState::Running => format!("catching up with {}", self.claim),
             NodeState::Stopped => format!("saving the latest files of {}", self.claim),
         };
+
         self.replace_entries(shell.list(node_state).await?, pool);
-        let unread_bytes = |entry: &Entry| entry.size_after(entry.parts().len());
+
         let total_bytes = self
             .entries()
             .map(unread_bytes)
@@ -117,19 +119,25 @@ impl VolumeCopy {
         self.entries = new_entries;
     }
 
-    /// The parts that have no ID yet, each with the position of its file, from position `first` on.
-    fn unread_parts(&self, first: usize) -> impl Iterator<Item = (usize, FilePart<'_>)> {
-        (first..).zip(&self.entries[first..]).flat_map(
-            |(position, ListedEntry { entry: file, .. })| {
-                let numbers = file.parts().len()..file.expected_part_count();
-                numbers.map(move |number| (position, FilePart { file, number }))
-            },
-        )
+    /// The parts that have no ID yet, each with the position of its file, from `first_position` on.
+    fn unread_parts(&self, first_position: usize) -> impl Iterator<Item = (usize, FilePart<'_>)> {
+        self.entries
+            .iter()
+            .enumerate()
+            .skip(first_position)
+            .flat_map(|(position, listed_entry)| {
+                let file = &listed_entry.entry;
+                let unread_numbers = file.parts().len()..file.expected_part_count();
+                unread_numbers.map(move |number| (position, FilePart { file, number }))
+            })
     }
 
     /// Returns the volume's token, and gives it a random one if it has none. The token's file is
     /// left out of the backup, so a restore ends the series of backups, as emptying the volume does.
-    async fn take_token(&mut self, shell: &mut Shell<impl Connection>) -> Result<String, Error> {
+    async fn take_series_token(
+        &mut self,
+        shell: &mut Shell<impl Connection>,
+    ) -> Result<String, Error> {
         let is_peer = self
             .entries()
             .any(|entry| entry.path == PEER_BLOCKS_FOLDER.as_bytes());
@@ -180,7 +188,7 @@ impl VolumeCopy {
             }
         }
 
-        let token = self.take_token(shell).await?;
+        let token = self.take_series_token(shell).await?;
         pool.record_volume(&self.claim, &token);
 
         let file_list: String = self.entries().map(Entry::to_line).collect();
@@ -200,6 +208,11 @@ impl VolumeCopy {
     }
 }
 
+/// How many bytes of a file have no part yet.
+fn unread_bytes(entry: &Entry) -> u64 {
+    entry.size_after(entry.parts().len())
+}
+
 /// Hashes parts in the volume, copies those that the pool lacks, and returns the IDs of the hashes.
 /// If a part has changed in between, or cannot be read, the pool still lacks its ID afterwards.
 async fn save_parts(
@@ -217,8 +230,10 @@ async fn save_parts(
         return Ok(ids);
     }
 
-    let _turn = pool.transfer_turn.lock().await;
+    // While this lock is held, all bytes that the pool writes are from this volume.
+    let _guard = pool.transfer_lock.lock().await;
     let bytes_of_other_volumes = pool.bytes_written().saturating_sub(bytes_written.get());
+
     let mut new_ids = BTreeSet::new();
     let mut new_parts = Vec::new();
     for (part, id) in parts.iter().zip(&ids) {

@@ -37,7 +37,8 @@ impl BackupIndex {
             let name = names::digests_config_map(&desired.name, &channel.name);
             for node in desired.nodes_of(channel) {
                 let namespace = &node.key.namespace;
-                // The network may be restored into other namespaces.
+                // The network may be restored into other namespaces, so the same one is only
+                // preferred.
                 if let Some(saved) = self
                     .digests
                     .iter()

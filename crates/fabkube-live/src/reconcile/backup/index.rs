@@ -59,7 +59,8 @@ pub struct BackupIndex {
     #[serde(rename = "blocks")]
     pub genesis_hashes: BTreeMap<String, String>,
     /// The names of the orderers that may get a channel's Raft log in a restore, by channel name.
-    pub log_users: BTreeMap<String, BTreeSet<String>>,
+    #[serde(rename = "logUsers")]
+    pub raft_consenters: BTreeMap<String, BTreeSet<String>>,
     /// The version of Fabric that the nodes ran.
     pub fabric_version: String,
     /// The saved channels, by name. A channel is missing if its configuration could not be read.

@@ -38,7 +38,7 @@ pub(crate) type Heights = BTreeMap<String, u64>;
 /// Checks that one orderer's data can serve all orderers. Fails if the run is limited to some orgs,
 /// if the orderers have different channels, or if none is a consenter of every channel. Succeeds if
 /// the run manages no orderer.
-pub(crate) fn check_orderers(scope: RunScope<'_>) -> Result<(), Problem> {
+pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), Problem> {
     let orderers: Vec<_> = scope.desired.orderers().collect();
     if !orderers.iter().any(|orderer| scope.manages(&orderer.org)) {
         return Ok(());
@@ -122,23 +122,23 @@ pub struct RestoreTarget<'a> {
 
 impl SavedVolume {
     /// Whether a restore gives this volume to a pod of the StatefulSet.
-    pub(crate) fn belongs_to(&self, set: &DesiredWorkload) -> bool {
-        (0..set.stateful_pods).any(|ordinal| self.owner == set.backup_owner(ordinal))
+    pub(crate) fn belongs_to(&self, workload: &DesiredWorkload) -> bool {
+        (0..workload.stateful_pods).any(|ordinal| self.owner == workload.backup_owner(ordinal))
     }
 }
 
 impl BackupIndex {
     /// Whether the backup is marked for the StatefulSet in this way.
-    pub(crate) fn has_flaw(&self, set: &DesiredWorkload, kind: FlawKind) -> bool {
+    pub(crate) fn has_flaw(&self, workload: &DesiredWorkload, kind: FlawKind) -> bool {
         self.flaws
             .iter()
-            .any(|flaw| flaw.node == set.key.name && flaw.kind == kind)
+            .any(|flaw| flaw.node == workload.key.name && flaw.kind == kind)
     }
 
     /// Whether the backup has a copy for the StatefulSet, intact or not.
-    pub(crate) fn has_volumes_of(&self, set: &DesiredWorkload) -> bool {
-        let owner = set.backup_owner(0);
-        self.volumes.iter().any(|volume| volume.owner == owner)
+    pub(crate) fn has_volumes_of(&self, workload: &DesiredWorkload) -> bool {
+        let first_pod = workload.backup_owner(0);
+        self.volumes.iter().any(|volume| volume.owner == first_pod)
     }
 }
 
@@ -146,7 +146,7 @@ impl BackupIndex {
 fn has_saved_orderers(scope: RunScope<'_>, index: &BackupIndex) -> bool {
     scope
         .stateful_sets()
-        .any(|set| set.is_orderer() && index.has_volumes_of(set))
+        .any(|workload| workload.is_orderer() && index.has_volumes_of(workload))
 }
 
 /// The nodes in the cluster that were added after a backup, and that the files lack because they
@@ -187,41 +187,11 @@ pub fn restore_targets<'a>(
     let scope = input.scope();
     index.check_network(input)?;
     let rolls_back_orderers = has_saved_orderers(scope, index);
-    // The flaw need not name an orderer of the files: it can name Kafka, or a node removed since.
-    let may_have_skipped_orderers =
-        !index.flaws.is_empty() && scope.stateful_sets().any(DesiredWorkload::is_orderer);
     if rolls_back_orderers {
-        check_orderers(scope)?;
-    } else if may_have_skipped_orderers && scope.limits.orgs.is_none() {
-        // In a new cluster, the peers would get blocks that the empty orderers lack.
-        let help = advice!(
-            "if your orderers still have their ledgers, restore only peers, with `--org ORG`; \
-             otherwise, {} shows other backups",
-            command::on_cluster("backup list")
-        );
-        return Err(
-            BackupIndex::unusable_problem(&index.name, "has skipped the orderers").help(help),
-        );
-    }
-
-    let shared_channel = input
-        .desired
-        .channels
-        .iter()
-        .find(|channel| channel.has_other_consenters);
-    if rolls_back_orderers && let Some(channel) = shared_channel {
-        let message = format!(
-            "the orderers of others in `{}` would not be restored",
-            channel.name
-        );
-        let help = advice!(
-            "restore only the peers of one organization: `--org ORG`; for an orderer that has \
-             lost its volume, run {}",
-            command::apply()
-        );
-        return Err(Problem::new(Code::PartialOrdererRestore, message)
-            .at(&channel.place)
-            .help(help));
+        check_orderers_interchangeable(scope)?;
+        check_no_foreign_consenters(&input.desired)?;
+    } else {
+        check_orderers_not_skipped(scope, index)?;
     }
 
     let added_nodes = if rolls_back_orderers {
@@ -251,13 +221,55 @@ pub fn restore_targets<'a>(
     Ok(targets)
 }
 
+/// Fails if the whole network is restored from a marked backup. It is for backups without orderers.
+fn check_orderers_not_skipped(scope: RunScope<'_>, index: &BackupIndex) -> Result<(), Problem> {
+    // The flaw need not name an orderer of the files: it can name Kafka, or a node removed since.
+    let may_have_skipped_orderers =
+        !index.flaws.is_empty() && scope.stateful_sets().any(DesiredWorkload::is_orderer);
+    let is_whole_network = scope.limits.orgs.is_none();
+    if may_have_skipped_orderers && is_whole_network {
+        // In a new cluster, the peers would get blocks that the empty orderers lack.
+        let help = advice!(
+            "if your orderers still have their ledgers, restore only peers, with `--org ORG`; \
+             otherwise, {} shows other backups",
+            command::on_cluster("backup list")
+        );
+        return Err(
+            BackupIndex::unusable_problem(&index.name, "has skipped the orderers").help(help),
+        );
+    }
+    Ok(())
+}
+
+fn check_no_foreign_consenters(desired: &Desired) -> Result<(), Problem> {
+    let shared_channel = desired
+        .channels
+        .iter()
+        .find(|channel| channel.has_other_consenters);
+    if let Some(channel) = shared_channel {
+        let message = format!(
+            "the orderers of others in `{}` would not be restored",
+            channel.name
+        );
+        let help = advice!(
+            "restore only the peers of one organization: `--org ORG`; for an orderer that has \
+             lost its volume, run {}",
+            command::apply()
+        );
+        return Err(Problem::new(Code::PartialOrdererRestore, message)
+            .at(&channel.place)
+            .help(help));
+    }
+    Ok(())
+}
+
 /// The channels whose saved Raft log an orderer must not get. Empty for other workloads.
 fn channels_without_raft_log<'a>(
     index: &'a BackupIndex,
     workload: &DesiredWorkload,
 ) -> impl Iterator<Item = &'a str> {
     index
-        .log_users
+        .raft_consenters
         .iter()
         .filter(move |(_, consenters)| {
             workload.is_orderer() && !consenters.contains(&workload.key.name)
@@ -304,24 +316,6 @@ pub(crate) fn check_orderers_have_blocks(
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
     let saved_heights = index.channel_heights();
-    let lacks_blocks = |orderer: &DesiredNode, channel: &str| {
-        let Some(saved_height) = saved_heights.get(channel) else {
-            return false;
-        };
-        match observed.ledgers(orderer) {
-            Some(ledgers) => ledgers.get(channel).is_none_or(|ledger| {
-                ledger
-                    .as_ref()
-                    .is_ok_and(|ledger| ledger.height < *saved_height)
-            }),
-            None => {
-                !observed.workloads.contains_key(&orderer.key)
-                    && !observed
-                        .hidden_namespaces
-                        .contains_key(&orderer.key.namespace)
-            }
-        }
-    };
     let lost_channel = targets
         .iter()
         .filter_map(|target| desired.node(&target.stateful_set.key))
@@ -329,8 +323,14 @@ pub(crate) fn check_orderers_have_blocks(
         .filter_map(|name| desired.channel(name))
         .filter(|channel| !channel.has_other_consenters)
         .find(|channel| {
-            let mut orderers = desired.orderers_of(channel).peekable();
-            orderers.peek().is_some() && orderers.all(|node| lacks_blocks(node, &channel.name))
+            let Some(&saved_height) = saved_heights.get(&channel.name) else {
+                return false;
+            };
+            let orderers: Vec<_> = desired.orderers_of(channel).collect();
+            !orderers.is_empty()
+                && orderers.iter().all(|orderer| {
+                    is_known_to_lack_blocks(observed, orderer, &channel.name, saved_height)
+                })
         });
     let Some(channel) = lost_channel else {
         return Ok(());
@@ -344,6 +344,26 @@ pub(crate) fn check_orderers_have_blocks(
                 anyway, which forks the channel if the orderers go on without these blocks, add \
                 `--allow-destructive`";
     Err(Problem::new(Code::NoConsent, message).help(help))
+}
+
+fn is_known_to_lack_blocks(
+    observed: &Observed,
+    orderer: &DesiredNode,
+    channel: &str,
+    needed_height: u64,
+) -> bool {
+    let Some(ledgers) = observed.ledgers(orderer) else {
+        let may_be_deployed = observed.workloads.contains_key(&orderer.key)
+            || observed
+                .hidden_namespaces
+                .contains_key(&orderer.key.namespace);
+        return !may_be_deployed;
+    };
+    match ledgers.get(channel) {
+        Some(Ok(ledger)) => ledger.height < needed_height,
+        Some(Err(_)) => false,
+        None => true,
+    }
 }
 
 /// Fails if a restore would overwrite an external CouchDB, and the cluster has none of the claims

@@ -61,16 +61,17 @@ pub(crate) enum Verdict {
 /// Applies `keep` to the backups of one cluster. It must get the newest backup first.
 #[derive(Default)]
 pub(crate) struct Expiry {
-    series: SeriesFinder,
+    series_finder: SeriesFinder,
     is_newest_marked: Option<bool>,
     /// How many backups were of the same series and kind as the newest, including that one.
-    count: usize,
+    counted_backups: usize,
 }
 
 impl Expiry {
     /// Judges the next backup. A whole one expires only whole ones, and a marked one marked ones.
     pub(crate) fn judge(&mut self, backup: &Summary, keep_count: usize) -> Verdict {
-        if self.series.assign(&backup.volumes) > 0 {
+        let is_in_newest_series = self.series_finder.assign(&backup.volumes) == 0;
+        if !is_in_newest_series {
             return Verdict::OtherSeries;
         }
         let is_newest_marked = *self.is_newest_marked.get_or_insert(backup.is_marked);
@@ -78,8 +79,8 @@ impl Expiry {
             return Verdict::Kept;
         }
 
-        self.count += 1;
-        if self.count > keep_count {
+        self.counted_backups += 1;
+        if self.counted_backups > keep_count {
             Verdict::Expired
         } else {
             Verdict::Kept

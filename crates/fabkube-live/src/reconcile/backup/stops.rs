@@ -56,7 +56,7 @@ impl<'a> Stops<'a> {
         }
     }
 
-    /// The last observation that [`Self::accept`] has received.
+    /// The last observation that [`Self::set_baseline`] has received.
     pub(crate) fn baseline(&self) -> &Observed {
         &self.baseline
     }
@@ -90,7 +90,9 @@ impl<'a> Stops<'a> {
 
     /// The usual orderer to save, if this run should save one and has not done so.
     fn unsaved_orderer(&self) -> Option<&'a DesiredNode> {
-        if consenters_of_all_channels(self.scope).any(|node| self.saved.contains(&node.key)) {
+        let has_saved_an_orderer =
+            consenters_of_all_channels(self.scope).any(|node| self.saved.contains(&node.key));
+        if has_saved_an_orderer {
             return None;
         }
         consenters_of_all_channels(self.scope).next()
@@ -114,24 +116,33 @@ impl<'a> Stops<'a> {
             .unsaved_workloads()
             .filter(|workload| !self.is_dead(workload) && is_ready(workload, observed))
             .collect();
-        if self.unsaved_orderer().is_some() {
-            workloads.extend(self.choose_orderer(observed, &Heights::new()).ok());
+
+        let no_target_heights = Heights::new();
+        if self.unsaved_orderer().is_some()
+            && let Ok(orderer) = self.choose_orderer(observed, &no_target_heights)
+        {
+            workloads.push(orderer);
         }
         workloads
     }
 
     /// What to stop next; `None` if everything is saved that can be.
     pub(crate) fn next_stop(&self) -> Option<NextStop<'a>> {
-        if self.stopped.intersection(&self.dead).count() >= MAX_LOST_NODES {
+        let nodes_lost_after_stop = self.stopped.intersection(&self.dead).count();
+        if nodes_lost_after_stop >= MAX_LOST_NODES {
             return None;
         }
 
         let (brokers, peers_and_cas): (Vec<_>, Vec<_>) = self
             .unsaved_workloads()
             .partition(|workload| workload.is_broker());
-        if let Some(workload) = peers_and_cas.into_iter().find(|set| !self.is_dead(set)) {
+        if let Some(workload) = peers_and_cas
+            .into_iter()
+            .find(|workload| !self.is_dead(workload))
+        {
             Some(NextStop::Workloads(vec![workload]))
-        } else if brokers.iter().any(|set| self.is_dead(set)) {
+        } else if brokers.iter().any(|workload| self.is_dead(workload)) {
+            // The orderer, Kafka and ZooKeeper can only be restored together.
             None
         } else if self.unsaved_orderer().is_some() {
             Some(NextStop::Orderer)
@@ -144,11 +155,17 @@ impl<'a> Stops<'a> {
     /// be expected has not returned to the baseline.
     pub(crate) fn reason_to_wait(&self, observed: &Observed, waited: Duration) -> Option<String> {
         let mut has_lost_a_node = false;
-        for workload in self.scope.stateful_sets().filter(|set| !self.is_dead(set)) {
-            let Some(failure) = self.failure(workload, observed) else {
+        for workload in self
+            .scope
+            .stateful_sets()
+            .filter(|workload| !self.is_dead(workload))
+        {
+            let Some(failure) = self.describe_failure(workload, observed) else {
                 continue;
             };
-            if pods(workload, observed).all(|pod| waited < self.wait_limit(workload, pod)) {
+            let may_still_return =
+                pods(workload, observed).all(|pod| waited < self.wait_limit(workload, pod));
+            if may_still_return {
                 return Some(failure);
             }
             has_lost_a_node = true;
@@ -167,10 +184,10 @@ impl<'a> Stops<'a> {
 
     /// Ends a wait: `observed` becomes the baseline, and the nodes that do not work in it count as
     /// dead. Returns what is wrong with each of them.
-    pub(crate) fn accept(&mut self, observed: Observed) -> Vec<String> {
+    pub(crate) fn set_baseline(&mut self, observed: Observed) -> Vec<String> {
         let mut failures = Vec::new();
         for workload in self.scope.stateful_sets() {
-            if let Some(failure) = self.failure(workload, &observed)
+            if let Some(failure) = self.describe_failure(workload, &observed)
                 && self.dead.insert(&workload.key)
             {
                 failures.push(failure);
@@ -198,7 +215,7 @@ impl<'a> Stops<'a> {
 
     /// What is wrong with a StatefulSet; `None` if it is ready, and has the blocks and the leaders
     /// that it had in the baseline.
-    fn failure(&self, workload: &DesiredWorkload, observed: &Observed) -> Option<String> {
+    fn describe_failure(&self, workload: &DesiredWorkload, observed: &Observed) -> Option<String> {
         if !is_ready(workload, observed) {
             return Some(format!("{}: the pod is not ready", workload.key));
         }
@@ -225,11 +242,11 @@ impl<'a> Stops<'a> {
                     .ledger(node, channel)
                     .zip(observed.ledger(node, channel))
             })
-            .any(|(old, new)| {
-                old.chaincodes
-                    .iter()
-                    .filter(|(_, runnable)| **runnable == Ok(Runnable::Yes))
-                    .any(|(name, runnable)| new.chaincodes.get(name) != Some(runnable))
+            .any(|(old_ledger, new_ledger)| {
+                old_ledger.chaincodes.iter().any(|(name, old_state)| {
+                    let was_runnable = *old_state == Ok(Runnable::Yes);
+                    was_runnable && new_ledger.chaincodes.get(name) != Some(old_state)
+                })
             })
     }
 
@@ -254,7 +271,11 @@ impl<'a> Stops<'a> {
         };
         let orderer = consenters_of_all_channels(scope)
             .filter(|node| has_all_blocks(node))
-            .filter_map(|node| scope.stateful_sets().find(|set| set.key == node.key))
+            .filter_map(|node| {
+                scope
+                    .stateful_sets()
+                    .find(|workload| workload.key == node.key)
+            })
             .find(|workload| !self.is_dead(workload) && is_ready(workload, observed))
             .ok_or("no working orderer is known to have all blocks")?;
 
@@ -275,22 +296,22 @@ impl<'a> Stops<'a> {
 
     /// Whether a peer's org has other peers in one of its channels, and all of these are dead.
     pub(crate) fn is_last_working_peer(&self, workload: &DesiredWorkload) -> bool {
-        let (this_peer, other_peers): (Vec<_>, Vec<_>) = self
+        let org_peers: Vec<_> = self
             .scope
             .managed_nodes()
             .filter(|node| node.role == Role::Peer && node.org == workload.org)
-            .partition(|node| node.key == workload.key);
-        this_peer
-            .iter()
-            .flat_map(|peer| &peer.channels)
-            .any(|channel| {
-                let mut substitutes = other_peers
-                    .iter()
-                    .filter(|peer| peer.channels.contains(channel))
-                    .peekable();
-                substitutes.peek().is_some()
-                    && substitutes.all(|peer| self.dead.contains(&peer.key))
-            })
+            .collect();
+        let Some(this_peer) = org_peers.iter().find(|peer| peer.key == workload.key) else {
+            return false;
+        };
+
+        this_peer.channels.iter().any(|channel| {
+            let substitutes: Vec<_> = org_peers
+                .iter()
+                .filter(|peer| peer.key != this_peer.key && peer.channels.contains(channel))
+                .collect();
+            !substitutes.is_empty() && substitutes.iter().all(|peer| self.dead.contains(&peer.key))
+        })
     }
 
     /// The flaws of a backup that ends now. A dead orderer does not count if another one was saved.
@@ -344,23 +365,28 @@ fn can_spare_a_consenter(
         .get(&channel.name)
         .map_or(0, |channel| channel.height);
     // A working BFT consenter can lack one block.
-    let min_height = height.saturating_sub(u64::from(channel.is_bft));
+    let min_height = if channel.is_bft {
+        height.saturating_sub(1)
+    } else {
+        height
+    };
 
     // A run without an org's administrator knows its orderers only from their metrics.
     let unconfirmed_votes = quorum
         .consenters_with(Vote::Doubtful)
         .filter(|node| {
-            observed
+            let is_pod_ready = observed
                 .pod(node)
-                .is_some_and(|pod| pod.state == PodState::Ready)
-        })
-        .filter(|node| {
-            observed
+                .is_some_and(|pod| pod.state == PodState::Ready);
+            let is_up_to_date = observed
                 .ledger(node, &channel.name)
-                .is_some_and(|ledger| ledger.height >= min_height)
+                .is_some_and(|ledger| ledger.height >= min_height);
+            let lacks_credentials = observed
+                .nodes
+                .get(&node.key)
+                .is_some_and(|observed_node| observed_node.credentials_error.is_some());
+            is_pod_ready && is_up_to_date && lacks_credentials
         })
-        .filter_map(|node| observed.nodes.get(&node.key))
-        .filter(|node| node.credentials_error.is_some())
         .count();
     let votes = quorum.available_votes + unconfirmed_votes;
 
@@ -370,5 +396,6 @@ fn can_spare_a_consenter(
     } else {
         votes > quorum.needed_votes
     };
-    votes >= quorum.size || has_spare_vote
+    let are_all_working = votes >= quorum.size;
+    are_all_working || has_spare_vote
 }

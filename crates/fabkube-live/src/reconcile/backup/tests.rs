@@ -17,7 +17,7 @@ fn saved() -> (Case, BackupIndex) {
         .truncate(case.input.desired.nodes.len());
 
     let mut index = BackupIndex::new("monday", &case.input, 0);
-    index.log_users = raft_consenters_by_channel(&case.input.desired, &case.observed);
+    index.raft_consenters = raft_consenters_by_channel(&case.input.desired, &case.observed);
     let owners: BTreeSet<_> = case
         .input
         .desired
@@ -86,7 +86,7 @@ fn next_node_stops_only_after_the_previous_one_is_back() {
     let (mut case, _) = saved();
     let input = case.input.clone();
     let mut stops = Stops::new(input.scope());
-    stops.accept(case.observed.clone());
+    stops.set_baseline(case.observed.clone());
     assert_eq!(stops.reason_to_wait(&case.observed, Duration::ZERO), None);
     case.ledger("a0")
         .chaincodes
@@ -214,7 +214,7 @@ fn a_drill_does_not_overwrite_an_external_couchdb() {
 #[test]
 fn a_later_orderer_gets_no_raft_log() {
     let (case, mut index) = saved();
-    index.log_users.get_mut("one").unwrap().remove("o2");
+    index.raft_consenters.get_mut("one").unwrap().remove("o2");
     let targets = restore_targets(&case.input, &index, &[]).unwrap();
     let without = targets
         .iter()

@@ -20,7 +20,7 @@ async fn a_drill_deletes_only_its_own_backups_and_no_upload_under_way() {
 
     let pruned = store.prune("daily-", 1, &drill()).await.unwrap();
     assert_eq!(pruned.deleted, ["daily-2"]);
-    assert_eq!(pruned.uncounted, ["daily-0"]);
+    assert_eq!(pruned.other_series, ["daily-0"]);
     store.free_unused_parts(&drill()).await.unwrap_err();
 
     let index = commit(&under_way, "daily-1", content).await.unwrap();
