@@ -115,6 +115,7 @@ fn merge_problems(
 ) {
     let command_options = project_args.selection(Some(environment));
     for mut problem in problems.iter().cloned() {
+        // The suggested commands must select this environment, which is not known later.
         problem.help = problem.help.map(|help| help.text(&command_options).into());
         match merged_problems
             .iter_mut()

@@ -52,25 +52,25 @@ fn reflow_markdown(markdown: &str) -> Text {
     let mut is_in_code_block = false;
     let mut follows_prose = false;
     for line in markdown.lines() {
-        let content = line.trim_start();
-        let is_fence = content.starts_with("```");
+        let trimmed_line = line.trim_start();
+        let is_fence = trimmed_line.starts_with("```");
         if is_fence {
             is_in_code_block = !is_in_code_block;
         }
-        let is_heading_or_table = content.starts_with(['#', '|']);
+        let is_heading_or_table = trimmed_line.starts_with(['#', '|']);
         let is_prose =
-            !is_in_code_block && !is_fence && !content.is_empty() && !is_heading_or_table;
-        let is_numbered = content
+            !is_in_code_block && !is_fence && !trimmed_line.is_empty() && !is_heading_or_table;
+        let is_numbered = trimmed_line
             .trim_start_matches(|c: char| c.is_ascii_digit())
             .starts_with(". ");
-        let is_list_item = is_numbered || content.starts_with("- ");
+        let is_list_item = is_numbered || trimmed_line.starts_with("- ");
 
         let continues_paragraph = follows_prose && is_prose && !is_list_item;
         if continues_paragraph {
             // A space replaces the previous line break.
             text.pop();
             text.push(' ');
-            text.push_str(content);
+            text.push_str(trimmed_line);
         } else {
             text.push_str(line);
         }

@@ -70,14 +70,14 @@ impl Args {
         let services = match &self.services {
             Some(file) => {
                 let no_size_limit = u64::MAX;
-                let json = given_file::read(
+                let json_file = given_file::read(
                     &project_args.user_path(file),
                     no_size_limit,
                     Services::LIST_COMMAND,
                     problems,
                 )?;
-                let services =
-                    Services::read(&json.bytes, &json.place, problems).ok_or(Stop::Reported)?;
+                let services = Services::read(&json_file.bytes, &json_file.place, problems)
+                    .ok_or(Stop::Reported)?;
                 Some(services)
             }
             None => None,

@@ -46,21 +46,13 @@ pub(super) struct Options {
 impl Command {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (Self::Channels(options) | Self::Chaincodes { options, .. }) = self;
-        let no_chaincodes = Some(BTreeSet::new());
-        let all_chaincodes = None;
-        let chaincodes = match self {
-            Self::Channels(_) => no_chaincodes,
-            Self::Chaincodes {
-                chaincode: names, ..
-            } if names.is_empty() => all_chaincodes,
-            Self::Chaincodes {
-                chaincode: names, ..
-            } => Some(names.iter().cloned().collect()),
-        };
-        let run_name = options.run.clone();
+        let name_suffix = options
+            .run
+            .clone()
+            .unwrap_or_else(fabkube_model::words::timestamp);
         let flow = Flow {
-            chaincodes,
-            name_suffix: run_name.unwrap_or_else(fabkube_model::words::timestamp),
+            chaincodes: self.chaincode_filter(),
+            name_suffix,
             timeout_seconds: options.timeout.as_secs(),
         };
 
@@ -80,6 +72,15 @@ impl Command {
             log_commands.join(", ")
         )]);
         Ok(())
+    }
+
+    /// The chaincodes to which the flow is limited. `None` if it deploys all of them.
+    fn chaincode_filter(&self) -> Option<BTreeSet<String>> {
+        match self {
+            Self::Channels(_) => Some(BTreeSet::new()),
+            Self::Chaincodes { chaincode, .. } if chaincode.is_empty() => None,
+            Self::Chaincodes { chaincode, .. } => Some(chaincode.iter().cloned().collect()),
+        }
     }
 }
 

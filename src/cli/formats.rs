@@ -75,10 +75,12 @@ fn message_with_help(problem: &Problem, reporter: &Reporter) -> String {
 /// A problem as a workflow command of GitHub Actions, such as `::error
 /// title=FK0103,file=configtx.yaml,line=3::message`.
 fn github_annotation(problem: &Problem, reporter: &Reporter) -> String {
-    let escape = |text: &str| text.replace('%', "%25").replace('\n', "%0A");
+    let escape_data = |text: &str| text.replace('%', "%25").replace('\n', "%0A");
+    let escape_property = |text: &str| escape_data(text).replace(':', "%3A").replace(',', "%2C");
+
     let mut properties = format!("title={}", problem.code);
     if let Some(place) = problem.places.first() {
-        let file = escape(place.name()).replace(':', "%3A").replace(',', "%2C");
+        let file = escape_property(place.name());
         properties += &format!(",file={file}");
         if let Some(line) = place.line() {
             properties += &format!(",line={line}");
@@ -92,6 +94,6 @@ fn github_annotation(problem: &Problem, reporter: &Reporter) -> String {
     };
     format!(
         "::{level} {properties}::{}\n",
-        escape(&message_with_help(problem, reporter))
+        escape_data(&message_with_help(problem, reporter))
     )
 }

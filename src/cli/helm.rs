@@ -49,7 +49,7 @@ fn helm_tip(unknown_word: &str) -> Option<String> {
         return None;
     }
 
-    // The chart can follow the name of a release: `helm template NAME DIR`.
+    // The chart is the unknown word or the next one, as in `helm template NAME DIR`.
     let chart_dir = std::env::args_os()
         .skip_while(|word| word != unknown_word)
         .take(2)
@@ -64,7 +64,7 @@ fn helm_tip(unknown_word: &str) -> Option<String> {
 /// Replaces clap's suggestion in a usage error with a tip, if the unknown word is a Helm command or
 /// option, or looks like Helm's release name or chart folder.
 pub(super) fn with_tip(mut error: Error, root_command: &Command) -> Error {
-    // `delete` means something else after `backup`.
+    // Only a top-level command gets a tip: `backup delete` is not Helm's `delete`.
     let follows_subcommand = |unknown_word: &str| {
         std::env::args_os()
             .skip(1)

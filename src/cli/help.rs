@@ -24,6 +24,8 @@ const COMMAND_GROUPS: [(&str, &str); 8] = [
 
 /// Gives the top-level command a help template that lists its subcommands under headings.
 pub(super) fn with_grouped_commands(command: Command) -> Command {
+    const NAME_WIDTH: usize = 11;
+
     let styles = command.get_styles();
     let header_style = styles.get_header();
     let literal_style = styles.get_literal();
@@ -42,7 +44,7 @@ pub(super) fn with_grouped_commands(command: Command) -> Command {
                 );
             let _ = writeln!(
                 template,
-                "  {literal_style}{name:<11}{literal_style:#}  {about}"
+                "  {literal_style}{name:<NAME_WIDTH$}{literal_style:#}  {about}"
             );
         }
     }

@@ -67,13 +67,14 @@ impl Args {
                  configtx.yaml (`fabkube explain parties`)"
             ));
         }
-        print(configtx_entries)?;
         if import.has_redirections() {
             next_steps.push(advice!(
                 "before a channel uses these nodes, run {}, so that their names resolve",
                 command::apply()
             ));
         }
+
+        print(configtx_entries)?;
         project_args.reporter.print_next_steps(&next_steps);
         Ok(())
     }

@@ -161,28 +161,29 @@ fn steps_to_deploy(choices: &Choices) -> Vec<Advice> {
     steps
 }
 
+fn reject_unsavable_options(project_args: &ProjectArgs) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        project_args.environment.is_none(),
+        "`init` writes the files that all environments share: remove `-e`, and then read \
+         `fabkube explain environments`"
+    );
+
+    let only_file_options = project_args.with_file_options(ProjectSelection::default());
+    let options_text = only_file_options.project_options();
+    anyhow::ensure!(
+        options_text.is_empty(),
+        "`init` cannot save `{}`: remove this, and then edit the files that `init` writes; \
+         settings belong in values.yaml",
+        options_text.trim_start()
+    );
+    Ok(())
+}
+
 impl Args {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        anyhow::ensure!(
-            project_args.environment.is_none(),
-            "`init` writes the files that all environments share: remove `-e`, and then read \
-             `fabkube explain environments`"
-        );
-        let file_selection = project_args.with_file_options(ProjectSelection::default());
-        let unsupported_options = file_selection.project_options();
-        anyhow::ensure!(
-            unsupported_options.is_empty(),
-            "`init` cannot save `{}`: remove this, and then edit the files that `init` writes; \
-             settings belong in values.yaml",
-            unsupported_options.trim_start()
-        );
+        reject_unsavable_options(project_args)?;
 
-        let base_dir = project_args.dir();
-        let dir = match &self.folder {
-            Some(subdir) if base_dir == Path::new(".") => subdir.clone(),
-            Some(subdir) => base_dir.join(subdir),
-            None => base_dir.to_path_buf(),
-        };
+        let dir = self.project_dir(project_args.dir());
         let choices = self.scaffold_choices(project_args, &dir)?;
         let files = if self.should_add_missing_files(&dir)? {
             project_args.run_without_warnings(|problems| missing_files(&choices, &dir, problems))?
@@ -195,7 +196,7 @@ impl Args {
             report::line(format!("wrote {}", path.display()));
         }
 
-        // The other options are saved in the new files.
+        // Suggested commands need only `-C`, because the new files hold the other options.
         let reporter = Reporter::new(selection_for_dir(&dir));
         if self.join {
             reporter.print_next_steps(&steps_to_join(&choices));
@@ -213,6 +214,14 @@ impl Args {
             ));
         }
         Ok(())
+    }
+
+    fn project_dir(&self, base_dir: &Path) -> PathBuf {
+        match &self.folder {
+            Some(subdir) if base_dir == Path::new(".") => subdir.clone(),
+            Some(subdir) => base_dir.join(subdir),
+            None => base_dir.to_path_buf(),
+        }
     }
 
     /// Whether `init` adds the missing files to an existing project: the folder has a
@@ -253,21 +262,6 @@ impl Args {
             });
         }
 
-        let mut chaincode = self.chaincode.clone();
-        if let Some(ChaincodeChoice {
-            origin: CodeOrigin::Folder(path),
-            ..
-        }) = &mut chaincode
-        {
-            *path = relative_source_path(Path::new(path), dir)?;
-        }
-        if chaincode.is_none() && self.sample.is_some() {
-            chaincode = Some(ChaincodeChoice {
-                name: sample::CHAINCODE.to_owned(),
-                origin: CodeOrigin::Folder(sample::FOLDER.to_owned()),
-            });
-        }
-
         Ok(Choices {
             name: network_name,
             consensus,
@@ -283,7 +277,7 @@ impl Args {
                 DatabaseArg::Couchdb => DatabaseKind::CouchDb,
                 DatabaseArg::Leveldb => DatabaseKind::LevelDb,
             },
-            chaincode,
+            chaincode: self.chaincode_choice(dir)?,
             sample: self.sample.map(|language| match language {
                 SampleArg::Go => Sample::Go,
                 SampleArg::Node => Sample::Node,
@@ -297,6 +291,20 @@ impl Args {
             image: option_env!("FABKUBE_RELEASE_IMAGE"),
         })
     }
+
+    fn chaincode_choice(&self, project_dir: &Path) -> anyhow::Result<Option<ChaincodeChoice>> {
+        let Some(mut chaincode) = self.chaincode.clone() else {
+            return Ok(self.sample.is_some().then(|| ChaincodeChoice {
+                name: sample::CHAINCODE.to_owned(),
+                origin: CodeOrigin::Folder(sample::FOLDER.to_owned()),
+            }));
+        };
+
+        if let CodeOrigin::Folder(path) = &mut chaincode.origin {
+            *path = relative_source_path(Path::new(path), project_dir)?;
+        }
+        Ok(Some(chaincode))
+    }
 }
 
 /// The relative path, with slashes, from `project_dir`, which need not exist yet, to
@@ -306,6 +314,8 @@ fn relative_source_path(source_dir: &Path, project_dir: &Path) -> anyhow::Result
     let sources = Dir::from_user_path(&UserPath::without_project(source_dir))?;
     let project_path = project.real_path();
     let source_path = sources.real_path();
+
+    // Only a check: the sources must be in the project's repository.
     let place = Place::option("--chaincode");
     project
         .dir_in_work_tree(source_path)
@@ -316,7 +326,8 @@ fn relative_source_path(source_dir: &Path, project_dir: &Path) -> anyhow::Result
         .zip(project_path)
         .take_while(|(source_part, project_part)| source_part == project_part)
         .count();
-    let steps_up = std::iter::repeat_n("..".as_ref(), project_path.iter().count() - common_depth);
+    let project_depth = project_path.iter().count();
+    let steps_up = std::iter::repeat_n("..".as_ref(), project_depth - common_depth);
     let steps_down = source_path.iter().skip(common_depth);
     let path = fs::to_slash_path(&steps_up.chain(steps_down).collect::<PathBuf>());
     Ok(if path.is_empty() {
@@ -352,9 +363,9 @@ fn missing_files(
     if fs::named::exists(&project.lock_file())? {
         let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
         choices.name.clone_from(&network.name);
-        choices.namespace = choices
-            .namespace
-            .or(lock.namespaces().next().map(str::to_owned));
+        if choices.namespace.is_none() {
+            choices.namespace = lock.namespaces().next().map(str::to_owned);
+        }
     }
 
     let mut files = scaffold::missing_files(&choices, &network, problems)?;

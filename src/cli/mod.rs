@@ -331,46 +331,49 @@ pub fn main() -> ExitCode {
     };
     log::start(log_level);
 
-    let result = match command {
-        Command::Init(args) => args.run(&project_args),
-        Command::Apply(args) => args.run(&project_args),
-        Command::Plan(args) => args.run(&project_args),
-        Command::Destroy(args) => args.run(&project_args),
-        Command::Render(args) => args.run(&project_args),
-        Command::Check(args) => args.run(&project_args),
-        Command::Status(args) => args.run(&project_args),
-        Command::History(args) => args.run(&project_args),
-        Command::Ledger(args) => args.run(&project_args),
-        Command::Ui(args) => args.run(&project_args),
-        Command::Bench(args) => args.run(&project_args),
-        Command::Logs(args) => args.run(&project_args),
-        Command::Connect(args) => args.run(&project_args),
+    match run_command(command, &project_args) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => ExitCode::from(report_error(error, &project_args.reporter)),
+    }
+}
+
+fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<()> {
+    match command {
+        Command::Init(args) => args.run(project_args),
+        Command::Apply(args) => args.run(project_args),
+        Command::Plan(args) => args.run(project_args),
+        Command::Destroy(args) => args.run(project_args),
+        Command::Render(args) => args.run(project_args),
+        Command::Check(args) => args.run(project_args),
+        Command::Status(args) => args.run(project_args),
+        Command::History(args) => args.run(project_args),
+        Command::Ledger(args) => args.run(project_args),
+        Command::Ui(args) => args.run(project_args),
+        Command::Bench(args) => args.run(project_args),
+        Command::Logs(args) => args.run(project_args),
+        Command::Connect(args) => args.run(project_args),
         Command::Explain(args) => args.run(),
-        Command::Show(args) => args.run(&project_args),
-        Command::Graph => graph::run(&project_args),
-        Command::Images(args) => args.run(&project_args),
-        Command::Crypto(args) => args.run(&project_args),
-        Command::Channel(args) => args.run(&project_args),
-        Command::Chaincode(args) => args.run(&project_args),
-        Command::Export(args) => args.run(&project_args),
-        Command::Import(args) => args.run(&project_args),
-        Command::Profile(args) => args.run(&project_args),
-        Command::Cluster(args) => args.run(&project_args),
-        Command::Backup(args) => args.run(&project_args),
-        Command::Repair(args) => args.run(&project_args),
-        Command::Agent(args) => args.run(&project_args),
-        Command::Flow(args) => args.run(&project_args),
-        Command::Templates(args) => args.run(&project_args),
+        Command::Show(args) => args.run(project_args),
+        Command::Graph => graph::run(project_args),
+        Command::Images(args) => args.run(project_args),
+        Command::Crypto(args) => args.run(project_args),
+        Command::Channel(args) => args.run(project_args),
+        Command::Chaincode(args) => args.run(project_args),
+        Command::Export(args) => args.run(project_args),
+        Command::Import(args) => args.run(project_args),
+        Command::Profile(args) => args.run(project_args),
+        Command::Cluster(args) => args.run(project_args),
+        Command::Backup(args) => args.run(project_args),
+        Command::Repair(args) => args.run(project_args),
+        Command::Agent(args) => args.run(project_args),
+        Command::Flow(args) => args.run(project_args),
+        Command::Templates(args) => args.run(project_args),
         Command::Values => print(DEFAULTS),
         Command::Schema => schema::values_file_schema()
             .map_err(anyhow::Error::msg)
             .and_then(|schema| print(format!("{schema:#}\n"))),
         Command::Completions(args) => args.run(),
         Command::Version => print(format!("fabkube {}\n", env!("CARGO_PKG_VERSION"))),
-    };
-    match result {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => ExitCode::from(report_error(error, &project_args.reporter)),
     }
 }
 
@@ -397,6 +400,7 @@ fn set_test_time() -> anyhow::Result<()> {
 
 /// Prints an error, unless it has been reported, and returns its exit code.
 fn report_error(error: anyhow::Error, reporter: &Reporter) -> Exit {
+    // As a `Stop`, a file error gets its problem or its help below.
     let error = match error.downcast::<fs::Error>() {
         Ok(error) => Stop::from(error).into(),
         Err(error) => error,

@@ -245,13 +245,13 @@ impl ProjectArgs {
     }
 
     fn project_for_environment(&self, environment: Option<String>) -> Project {
-        let mut assignments = Vec::new();
+        let mut set_options = Vec::new();
         for (kind, texts) in [
             (SetKind::Typed, &self.set),
             (SetKind::String, &self.set_string),
             (SetKind::File, &self.set_file),
         ] {
-            assignments.extend(texts.iter().cloned().map(|text| SetOption { kind, text }));
+            set_options.extend(texts.iter().cloned().map(|text| SetOption { kind, text }));
         }
 
         let mut project = Project {
@@ -262,7 +262,7 @@ impl ProjectArgs {
             explicit_network_file: self.network.clone(),
             extra_values_files: self.values.clone(),
             piped_values: self.piped_values.clone(),
-            set_options: assignments,
+            set_options,
             crypto_dir_override: self.crypto_dir.clone(),
             artifacts_dir: self.artifacts_dir.clone(),
             namespace: self.namespace.clone(),

@@ -102,7 +102,8 @@ impl Args {
         }
         let (Some(path), Some(dir)) = (&self.output_dir, &dir) else {
             output::stream(&rendering.objects, &mut terminal::raw_stdout())?;
-            if rendering.deferred_messages.is_some() {
+            let prints_to_terminal = rendering.deferred_messages.is_some();
+            if prints_to_terminal {
                 report::line(summarize(&rendering.objects));
             }
             project_args
@@ -227,6 +228,7 @@ impl Args {
         } else {
             BuildMode::Generate(LockPolicy::Merge)
         };
+        // Frozen renders run on files that may not have been reviewed.
         let private_keys = match SecretsMode::from(self.secrets).private_keys() {
             PrivateKeys::Optional if mode == BuildMode::Frozen => PrivateKeys::Unopened,
             keys => keys,
@@ -298,11 +300,10 @@ impl Args {
             output::git::ignore_secrets(&objects, dir)?;
         }
 
-        let mut next_steps: Vec<_> = network
-            .shared_namespace_advice(&stores.old_lock)
-            .into_iter()
-            .map(Advice::from)
-            .collect();
+        let mut next_steps = Vec::new();
+        if let Some(advice) = network.shared_namespace_advice(&stores.old_lock) {
+            next_steps.push(Advice::from(advice));
+        }
         let is_first_render = stores.old_lock.deployed.is_empty();
         let saved = self.save_stores(stores, &objects, problems)?;
 
@@ -324,7 +325,8 @@ impl Args {
         }
 
         // Guesses and advice are printed only by a render that changes the project.
-        if saved.has_new_lock || !saved.additions.is_empty() {
+        let has_changed_project = saved.has_new_lock || !saved.additions.is_empty();
+        if has_changed_project {
             pipeline::warn_of_ignored(project, &network, &templates, problems)?;
             next_steps.extend(self.deployment_steps(&network));
         } else {
@@ -340,7 +342,7 @@ impl Args {
                 command::apply()
             ));
         }
-        // Pipelines have their own next steps.
+        // `--frozen` is for CI pipelines, which have their own next steps.
         if self.frozen {
             next_steps.clear();
         }

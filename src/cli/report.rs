@@ -153,13 +153,15 @@ pub(super) fn format_problem(problem: &Problem, reporter: &Reporter) -> Text {
 /// `--quiet` or an error hides. Empty if there is nothing to show.
 pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text {
     let mut text = Text::default();
-    let mut visible_problems: Vec<&Problem> = problems.iter().collect();
-    visible_problems.retain(|problem| {
-        problem.severity != Severity::Note || should_show_note(problem, problems)
+    let mut visible_problems: Vec<&Problem> = problems
+        .iter()
+        .filter(|problem| problem.severity != Severity::Note || should_show_note(problem, problems))
+        .collect();
+    // Ignored YAML documents come before the errors that they cause.
+    visible_problems.sort_by_key(|problem| {
+        let comes_first = problem.code == Code::SeveralDocuments;
+        (!comes_first, problem.severity)
     });
-    // Ignored parts of files come before the errors that they cause.
-    visible_problems
-        .sort_by_key(|problem| (problem.code != Code::SeveralDocuments, problem.severity));
 
     let mut counts_by_severity = BTreeMap::<Severity, usize>::new();
     for problem in visible_problems {

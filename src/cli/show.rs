@@ -81,7 +81,11 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
         &Templates::built_in(),
         Masking::TypeNames,
     );
-    let scopes = builder.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
+    let scopes = builder.map_scopes(
+        &generated.artifacts,
+        &generated.package_ids,
+        std::convert::identity,
+    );
 
     let mut variables = json!({});
     for scope in &scopes {
@@ -89,12 +93,12 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
             .iter()
             .filter(|candidate| candidate.kind == scope.kind && candidate.name == scope.name)
             .count();
-        let name = if scopes_with_same_name > 1 {
+        let unique_name = if scopes_with_same_name > 1 {
             format!("{}/{}", scope.namespace, scope.name)
         } else {
             scope.name.clone()
         };
-        variables[scope.kind.folder()][name] = json!(scope.variables);
+        variables[scope.kind.folder()][unique_name] = json!(scope.variables);
     }
     Ok(variables)
 }
@@ -119,25 +123,7 @@ fn network_overview(network: &Network) -> String {
         let _ = writeln!(text, "{}", namespace_line(namespace, network));
     }
     for org in &network.orgs {
-        let _ = writeln!(text, "{}", org_line(org));
-        for node in &org.nodes {
-            let _ = writeln!(text, "  {}", node_line(node, network));
-        }
-        if let Some(service) = &org.service {
-            let exposure = exposure_text(org.exposure.as_ref(), network);
-            let _ = writeln!(
-                text,
-                "  {}  the Service for all of them{exposure}",
-                service.name
-            );
-        }
-        if let Some(cli) = &org.cli {
-            let _ = writeln!(text, "  {}  CLI pod of the administrator", cli.name);
-        }
-        if let Some(ca) = &org.fabric_ca {
-            let exposure = exposure_text(ca.exposure.as_ref(), network);
-            let _ = writeln!(text, "  {}  Fabric CA, {}{exposure}", ca.name, ca.address);
-        }
+        write_org(&mut text, org, network);
     }
 
     if let Some(kafka) = &network.kafka {
@@ -147,6 +133,28 @@ fn network_overview(network: &Network) -> String {
         let _ = writeln!(text, "{}", channel_line(channel, network));
     }
     text
+}
+
+fn write_org(text: &mut String, org: &Org, network: &Network) {
+    let _ = writeln!(text, "{}", org_line(org));
+    for node in &org.nodes {
+        let _ = writeln!(text, "  {}", node_line(node, network));
+    }
+    if let Some(service) = &org.service {
+        let exposure = exposure_text(org.exposure.as_ref(), network);
+        let _ = writeln!(
+            text,
+            "  {}  the Service for all of them{exposure}",
+            service.name
+        );
+    }
+    if let Some(cli) = &org.cli {
+        let _ = writeln!(text, "  {}  CLI pod of the administrator", cli.name);
+    }
+    if let Some(ca) = &org.fabric_ca {
+        let exposure = exposure_text(ca.exposure.as_ref(), network);
+        let _ = writeln!(text, "  {}  Fabric CA, {}{exposure}", ca.name, ca.address);
+    }
 }
 
 fn channel_line(channel: &Channel, network: &Network) -> String {
@@ -168,7 +176,8 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
         member_names.join(", ")
     };
 
-    if channel.followed.is_some() {
+    let belongs_to_other_companies = channel.followed.is_some();
+    if belongs_to_other_companies {
         let external_orgs = first_few(5, channel.external_msp_ids().iter());
         return format!(
             "channel {} (follows {external_orgs}): peers of {members}",
@@ -262,7 +271,8 @@ fn org_line(org: &Org) -> String {
 /// The line of the overview for a node. It lists all ports of the Service, because one can differ
 /// from the default to make room for a port that the user set.
 fn node_line(node: &Node, network: &Network) -> String {
-    let is_unallocated_node_port = |number| {
+    // Only `render` saves new node ports, and it may choose other numbers.
+    let is_provisional_node_port = |number| {
         let Some(exposure) = &node.exposure else {
             return false;
         };
@@ -274,7 +284,7 @@ fn node_line(node: &Node, network: &Network) -> String {
     let ports: Vec<_> = node
         .service_ports
         .iter()
-        .filter(|service_port| !is_unallocated_node_port(service_port.port))
+        .filter(|service_port| !is_provisional_node_port(service_port.port))
         .map(|service_port| format!("{} {}", service_port.target.as_str(), service_port.port))
         .collect();
 
@@ -306,8 +316,9 @@ fn exposure_text(exposure: Option<&Exposure>, network: &Network) -> String {
     let ports = exposure.ports.iter().map(|exposed_port| {
         let name = exposed_port.name.as_str();
         let address = exposure.address(exposed_port.name);
-        let is_unallocated = network.is_newly_allotted(exposure, exposed_port);
-        if is_unallocated {
+        // Only `render` saves a new node port, and it may choose another number.
+        let is_provisional = network.is_newly_allotted(exposure, exposed_port);
+        if is_provisional {
             let address_has_node_port = exposed_port.node_port == Some(exposed_port.port);
             match address {
                 Some(HostPort { host, .. }) if address_has_node_port => {

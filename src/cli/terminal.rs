@@ -122,11 +122,12 @@ fn wrap_line(line: &str, width: usize) -> String {
     let content = line.trim_start_matches(' ');
     let first_word = strip_str(content.split(' ').next().unwrap_or_default()).to_string();
     let is_label = first_word.ends_with(':');
-    let is_list_marker =
+    let is_number_or_bullet =
         first_word.starts_with(char::is_numeric) || !first_word.contains(char::is_alphabetic);
 
+    // Continuation lines begin after a label or a bullet, and the space that follows it.
     let mut indent = line.len() - content.len();
-    if is_label || is_list_marker {
+    if is_label || is_number_or_bullet {
         let max_label_width = "help:".len();
         indent += visible_width(&first_word).min(max_label_width) + 1;
     }

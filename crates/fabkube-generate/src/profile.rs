@@ -88,8 +88,9 @@ impl ConnectionProfile {
                 .filter(|node| is_channel_orderer(channel, node))
                 .map(|node| &node.common_name)
                 .collect();
-            let content = json!({ "orderers": orderer_names, "peers": view.peers_with_roles() });
-            channels.insert(channel.name.clone(), content);
+            let channel_entry =
+                json!({ "orderers": orderer_names, "peers": view.peers_with_roles() });
+            channels.insert(channel.name.clone(), channel_entry);
         }
 
         let orderer_entries = orderers.iter().filter_map(|node| view.node_entry(node));
@@ -114,10 +115,11 @@ impl ConnectionProfile {
             && let Some(user) = org.users.first()
         {
             // A profile contains no private key.
-            let folder = format!("{users_dir}/{}/tls", user.common_name);
-            let file = |name| json!({ "path": format!("{folder}/{name}") });
-            profile["client"]["tlsCerts"] =
-                json!({ "client": { "cert": file("client.crt"), "key": file("client.key") } });
+            let tls_dir = format!("{users_dir}/{}/tls", user.common_name);
+            let file_entry = |name| json!({ "path": format!("{tls_dir}/{name}") });
+            profile["client"]["tlsCerts"] = json!({
+                "client": { "cert": file_entry("client.crt"), "key": file_entry("client.key") },
+            });
         }
 
         if let Some((name, ca_entry)) = view.fabric_ca_entry() {
@@ -319,11 +321,12 @@ impl<'a> View<'a> {
             ClientLocation::Local(_) => return None,
         };
 
-        let is_usable = self.network.tls == Tls::Off
-            || self.org.nodes.iter().all(|node| {
-                let certificate = &self.material.node(node.id).tls.certificate;
-                certificate.is_valid_for_host(&address.host)
-            });
+        let is_certified_for_host = |node: &Node| {
+            let certificate = &self.material.node(node.id).tls.certificate;
+            certificate.is_valid_for_host(&address.host)
+        };
+        let is_usable =
+            self.network.tls == Tls::Off || self.org.nodes.iter().all(is_certified_for_host);
         is_usable.then_some(address)
     }
 

@@ -46,15 +46,16 @@ impl Conflict {
         let mut base_text = String::new();
         let mut has_base = false;
         let mut has_complete_conflict = false;
-        let mut part = Part::Common;
+        let mut current_part = Part::Common;
         // Conflicts between several merge bases are nested, with longer markers.
         let mut marker_length = 0;
         for (line_number, line) in (1..).zip(file_text.lines()) {
             let (first_word, label) = line.split_once(' ').unwrap_or((line, ""));
-            let consists_of = |sign: u8| first_word.bytes().all(|byte| byte == sign);
-            let is_marker = |sign: u8| first_word.len() == marker_length && consists_of(sign);
+            let consists_of = |marker_byte: u8| first_word.bytes().all(|byte| byte == marker_byte);
+            let is_marker =
+                |marker_byte: u8| first_word.len() == marker_length && consists_of(marker_byte);
 
-            match part {
+            match current_part {
                 Part::Common if first_word.len() >= MIN_MARKER_LENGTH && consists_of(b'<') => {
                     let is_first_conflict = !has_complete_conflict;
                     if is_first_conflict {
@@ -62,17 +63,17 @@ impl Conflict {
                     }
                     marker_length = first_word.len();
                     label.clone_into(&mut conflict.ours.label);
-                    part = Part::Ours;
+                    current_part = Part::Ours;
                 }
                 Part::Ours if is_marker(b'|') => {
                     has_base = true;
-                    part = Part::Base;
+                    current_part = Part::Base;
                 }
-                Part::Ours | Part::Base if is_marker(b'=') => part = Part::Theirs,
+                Part::Ours | Part::Base if is_marker(b'=') => current_part = Part::Theirs,
                 Part::Theirs if is_marker(b'>') => {
                     label.clone_into(&mut conflict.theirs.label);
                     has_complete_conflict = true;
-                    part = Part::Common;
+                    current_part = Part::Common;
                 }
                 Part::Common => {
                     for text in [

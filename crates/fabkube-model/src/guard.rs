@@ -78,12 +78,13 @@ pub fn redact(text: &str) -> Cow<'_, str> {
     let bytes = text.as_bytes();
     let mut redacted = String::new();
     let mut last_key_end = 0;
-    for key_range in
-        base64_runs(bytes).filter(|key_range| is_key(bytes, key_range, MAX_BASE64_LAYERS))
-    {
-        redacted.extend([&text[last_key_end..key_range.start], "<private key>"]);
+    let key_ranges = base64_runs(bytes).filter(|run| is_key(bytes, run, MAX_BASE64_LAYERS));
+    for key_range in key_ranges {
+        redacted.push_str(&text[last_key_end..key_range.start]);
+        redacted.push_str("<private key>");
         last_key_end = key_range.end;
     }
+
     if redacted.is_empty() {
         return text.into();
     }
@@ -179,12 +180,13 @@ fn find_der_keys(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     const MIN_KEY_LENGTH: u8 = 0x25;
     const MAX_SHORT_LENGTH: u8 = 0x7f;
 
-    let key_starts = VERSION_FIELD_FINDER.find_iter(bytes).filter(|&start| {
+    let content_starts = VERSION_FIELD_FINDER.find_iter(bytes).filter(|&start| {
         DER_KEY_PREFIXES
             .iter()
             .any(|prefix| bytes[start..].starts_with(prefix))
     });
-    key_starts.filter_map(|start| {
+    content_starts.filter_map(|start| {
+        // The header of the enclosing sequence precedes the content, and holds its length.
         let length = match bytes[..start] {
             [.., SEQUENCE, TWO_LENGTH_BYTES, high, low] => u16::from_be_bytes([high, low]),
             [.., SEQUENCE, ONE_LENGTH_BYTE, length]
@@ -218,7 +220,7 @@ fn separator_length(bytes: &[u8]) -> usize {
 fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
     let mut position = 0;
     std::iter::from_fn(move || {
-        // A long word covers the end of this window, so most text is skipped unread.
+        // Each window is searched from its end, so most text is skipped unread.
         let start = loop {
             let window = bytes.get(position..position + MIN_BASE64_LENGTH)?;
             let Some(last_non_base64) = window.iter().rposition(|&byte| !is_base64(byte)) else {
@@ -273,10 +275,12 @@ fn decode_at_each_offset(
     while !rest.is_empty() {
         let (word, after_word) = rest.split_at(base64_prefix_length(rest));
         unwrapped.extend_from_slice(word);
-        let next_word_start = separator_length(after_word).max(1);
-        rest = after_word.get(next_word_start..).unwrap_or_default();
+        // A byte that is neither base64 nor a separator is skipped too.
+        let gap_length = separator_length(after_word).max(1);
+        rest = after_word.get(gap_length..).unwrap_or_default();
     }
 
+    // Base64 has groups of four characters, and the text may begin within one.
     (0..4).filter_map(move |offset| {
         let mut candidate = unwrapped.get(offset..)?;
         // A single character at the end does not make a byte.

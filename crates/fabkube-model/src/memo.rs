@@ -22,16 +22,14 @@ impl<K: Ord, V: Clone> Memo<K, V> {
         K: Borrow<Q>,
         Q: Ord + ToOwned<Owned = K> + ?Sized,
     {
-        let lock_results = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(value) = lock_results().get(key) {
+        let lock_cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(value) = lock_cache().get(key) {
             return value.clone();
         }
 
+        // The cache is unlocked meanwhile, so another thread may insert its value first.
         let value = compute();
-        lock_results()
-            .entry(key.to_owned())
-            .or_insert(value)
-            .clone()
+        lock_cache().entry(key.to_owned()).or_insert(value).clone()
     }
 }
 

@@ -274,14 +274,15 @@ impl Error {
         let gateway_status = gateway::Status::decode(status.details()).unwrap_or_default();
         // Details come from other nodes. Some may have accepted what others refused.
         let is_from_called_node = gateway_status.details.is_empty();
+
         let mut text = status
             .message()
             .replace(", see attached details for more info", "");
-        for detail in gateway_status
+        let details = gateway_status
             .details
             .into_iter()
-            .filter_map(|any| any.value)
-        {
+            .filter_map(|wrapper| wrapper.value);
+        for detail in details {
             // fabric `internal/pkg/gateway/apiutils.go`, responseStatus.
             if let Some(response) = detail.message.strip_prefix("chaincode response ")
                 && let Some((_status, message)) = response.split_once(", ")

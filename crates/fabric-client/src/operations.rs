@@ -83,10 +83,11 @@ impl NodeMetrics {
         let Self(text) = self;
         text.lines()
             .filter_map(|line| {
-                let (label_set, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
-                let is_same_metric = label_set.is_empty() || label_set.starts_with('{');
+                let (after_name, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
+                // `metric` can also be a prefix of a longer name.
+                let is_same_metric = after_name.is_empty() || after_name.starts_with('{');
                 let has_label = |label: &String| {
-                    label_set
+                    after_name
                         .split(['{', ',', '}'])
                         .any(|series_label| series_label == label)
                 };

@@ -85,6 +85,7 @@ impl Invocation {
             input: ChaincodeInvocationSpec { chaincode_spec }.encode_to_vec(),
             ..Default::default()
         };
+        // The transaction repeats the payload, but must not contain the transient data.
         let public_payload = payload.encode_to_vec();
         payload.transient_map.extend(self.transient.clone());
 
@@ -237,15 +238,15 @@ impl Proposal {
         let chaincode_action = decode_chaincode_action(&endorsed_action.proposal_response_payload)?;
         let result = chaincode_action.response.unwrap_or_default().payload;
 
-        let responses =
-            endorsed_action
-                .endorsements
-                .into_iter()
-                .map(|endorsement| EndorserResponse {
-                    result: result.clone(),
-                    payload: endorsed_action.proposal_response_payload.clone(),
-                    endorsement: Some(endorsement),
-                });
-        self.assemble_transaction(signer, &responses.collect::<Vec<_>>())
+        let responses: Vec<_> = endorsed_action
+            .endorsements
+            .into_iter()
+            .map(|endorsement| EndorserResponse {
+                result: result.clone(),
+                payload: endorsed_action.proposal_response_payload.clone(),
+                endorsement: Some(endorsement),
+            })
+            .collect();
+        self.assemble_transaction(signer, &responses)
     }
 }

@@ -143,6 +143,7 @@ impl FailedDial {
         }
 
         let address = text_between("could not dial endpoint '", "'").or_else(|| {
+            // The line reads `connection to ID(HOST:PORT) is in state`.
             let consenter = text_between("connection to ", ") is in state")?;
             let (_id, address) = consenter.split_once('(')?;
             Some(address)

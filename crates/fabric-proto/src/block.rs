@@ -350,7 +350,7 @@ impl Block {
 
     /// Decodes the block's transactions. Only blocks from peers have validation codes.
     pub fn transactions(&self) -> Vec<BlockTransaction> {
-        let codes = self.metadata_at(TRANSACTIONS_FILTER);
+        let validation_codes = self.metadata_at(TRANSACTIONS_FILTER);
         let mut transactions = Vec::with_capacity(self.envelopes().len());
         for (index, bytes) in self.envelopes().iter().enumerate() {
             let mut transaction = BlockTransaction {
@@ -360,7 +360,7 @@ impl Block {
                 },
                 ..Default::default()
             };
-            if let Some(&code) = codes.get(index) {
+            if let Some(&code) = validation_codes.get(index) {
                 transaction.code = ValidationCode(code.into());
             }
 

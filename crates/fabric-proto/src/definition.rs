@@ -39,13 +39,12 @@ impl StoredDefinition {
 
         let validation_info = try_decode::<ValidationInfo>(lifecycle_field("ValidationInfo")?);
         let (policy, encoded_collections) = if let Some(validation_info) = validation_info {
-            (
-                validation_info.validation_parameter,
-                lifecycle_field("Collections")?,
-            )
+            let policy = validation_info.validation_parameter;
+            (policy, lifecycle_field("Collections")?)
         } else {
-            let data = try_decode::<ChaincodeData>(get_state("lscc", chaincode.to_owned())?);
-            let policy = data.map(|data| ApplicationPolicy {
+            let legacy_definition =
+                try_decode::<ChaincodeData>(get_state("lscc", chaincode.to_owned())?);
+            let policy = legacy_definition.map(|data| ApplicationPolicy {
                 signature_policy: data.policy,
                 channel_config_policy_reference: None,
             });

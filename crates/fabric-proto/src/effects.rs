@@ -158,62 +158,13 @@ impl Effects {
         let mut operations_by_key = BTreeMap::<_, Operations>::new();
         for chaincode_set in decode::<TxReadWriteSet>(results)?.ns_rwset {
             let chaincode = abbreviate_name(&chaincode_set.namespace);
-            let state_key = |collection: &str, key: Vec<u8>| StateKey {
-                chaincode: chaincode.clone(),
-                collection: collection.to_owned(),
-                key,
-            };
-            let public_state_key = |key: String| state_key(NO_COLLECTION, key.into());
-
             let public_set = decode::<KvRwSet>(&chaincode_set.rwset)?;
-            for KvRead { key, version } in public_set.reads {
-                effects.add_read(public_state_key(key), version);
-            }
-            for query in public_set.range_queries_info {
-                effects.ranges.push(RangeRead::new(&chaincode, query));
-            }
-            for write in public_set.writes {
-                let operations = operations_by_key
-                    .entry(public_state_key(write.key))
-                    .or_default();
-                if write.is_delete || write.value.is_empty() {
-                    operations.delete();
-                } else {
-                    operations.put(write.value);
-                }
-            }
-            for write in public_set.metadata_writes {
-                let operations = operations_by_key
-                    .entry(public_state_key(write.key))
-                    .or_default();
-                operations.write_metadata(write.entries);
-            }
+            effects.add_public_set(&chaincode, public_set, &mut operations_by_key);
 
             for collection_set in &chaincode_set.collection_hashed_rwset {
-                let collection = &abbreviate_name(&collection_set.collection_name);
+                let collection = abbreviate_name(&collection_set.collection_name);
                 let hashed_set = decode::<HashedRwSet>(&collection_set.hashed_rwset)?;
-                for read in hashed_set.hashed_reads {
-                    effects.add_read(state_key(collection, read.key_hash), read.version);
-                }
-                for write in hashed_set.hashed_writes {
-                    let value_hash = write.value_hash;
-                    let is_empty_value =
-                        value_hash.is_empty() || *value_hash == *Sha256::digest(b"");
-                    let operations = operations_by_key
-                        .entry(state_key(collection, write.key_hash))
-                        .or_default();
-                    if write.is_delete || is_empty_value {
-                        operations.delete();
-                    } else {
-                        operations.put(value_hash);
-                    }
-                }
-                for write in hashed_set.metadata_writes {
-                    let operations = operations_by_key
-                        .entry(state_key(collection, write.key_hash))
-                        .or_default();
-                    operations.write_metadata(write.entries);
-                }
+                effects.add_hashed_set(&chaincode, &collection, hashed_set, &mut operations_by_key);
             }
         }
 
@@ -221,6 +172,76 @@ impl Effects {
             effects.writes.push(operations.into_write(key));
         }
         Ok(effects)
+    }
+
+    fn add_public_set(
+        &mut self,
+        chaincode: &str,
+        public_set: KvRwSet,
+        operations_by_key: &mut BTreeMap<StateKey, Operations>,
+    ) {
+        let state_key = |key: String| StateKey {
+            chaincode: chaincode.to_owned(),
+            collection: NO_COLLECTION.to_owned(),
+            key: key.into(),
+        };
+
+        for KvRead { key, version } in public_set.reads {
+            self.add_read(state_key(key), version);
+        }
+        for query in public_set.range_queries_info {
+            self.ranges.push(RangeRead::new(chaincode, query));
+        }
+
+        for write in public_set.writes {
+            let operations = operations_by_key.entry(state_key(write.key)).or_default();
+            if write.is_delete || write.value.is_empty() {
+                operations.delete();
+            } else {
+                operations.put(write.value);
+            }
+        }
+        for write in public_set.metadata_writes {
+            let operations = operations_by_key.entry(state_key(write.key)).or_default();
+            operations.write_metadata(write.entries);
+        }
+    }
+
+    fn add_hashed_set(
+        &mut self,
+        chaincode: &str,
+        collection: &str,
+        hashed_set: HashedRwSet,
+        operations_by_key: &mut BTreeMap<StateKey, Operations>,
+    ) {
+        let state_key = |key_hash: Vec<u8>| StateKey {
+            chaincode: chaincode.to_owned(),
+            collection: collection.to_owned(),
+            key: key_hash,
+        };
+
+        for read in hashed_set.hashed_reads {
+            self.add_read(state_key(read.key_hash), read.version);
+        }
+
+        for write in hashed_set.hashed_writes {
+            let value_hash = write.value_hash;
+            let is_empty_value = value_hash.is_empty() || *value_hash == *Sha256::digest(b"");
+            let operations = operations_by_key
+                .entry(state_key(write.key_hash))
+                .or_default();
+            if write.is_delete || is_empty_value {
+                operations.delete();
+            } else {
+                operations.put(value_hash);
+            }
+        }
+        for write in hashed_set.metadata_writes {
+            let operations = operations_by_key
+                .entry(state_key(write.key_hash))
+                .or_default();
+            operations.write_metadata(write.entries);
+        }
     }
 
     fn add_read(&mut self, key: StateKey, version: Option<Version>) {
@@ -274,12 +295,14 @@ impl Operations {
     }
 
     fn into_write(self, key: StateKey) -> Write {
+        // As in Fabric, the flags are a wrapping sum, so repeated operations look like others.
         let has_any = |flags| self.flags & flags != 0;
-        let is_at_most_put = self.flags == 0 || self.flags == Self::PUT;
+        let keeps_metadata = self.flags == 0 || self.flags == Self::PUT;
         let value_update = self.value.map_or(ValueUpdate::Keep, ValueUpdate::Put);
+
         let (update, policy) = if has_any(Self::DELETE) {
             (ValueUpdate::Delete, None)
-        } else if is_at_most_put {
+        } else if keeps_metadata {
             (value_update, None)
         } else if has_any(Self::PUT) && has_any(Self::PUT_METADATA | Self::DELETE_METADATA) {
             (value_update, Some(self.policy))

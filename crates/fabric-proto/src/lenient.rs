@@ -92,7 +92,8 @@ fn field_kind(schema: &Schema, number: u64, wire_type: WireType) -> Option<Field
         .fields
         .iter()
         .find(|field| u64::from(field.number) == number)?;
-    if !field.exists_in(MajorVersion::V3) || field.label == Label::Map {
+    let was_removed = !field.exists_in(MajorVersion::V3);
+    if was_removed || field.label == Label::Map {
         return None;
     }
 

@@ -54,16 +54,19 @@ pub fn read(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
             lines.push(line);
         }
 
-        let header_count = lines.iter().take_while(|line| line.contains(&b':')).count();
+        let is_header = |line: &[u8]| line.contains(&b':');
+        let header_count = lines.iter().take_while(|line| is_header(line)).count();
         let (headers, body) = lines.split_at(header_count);
         if headers.iter().copied().any(has_marker) {
             return Err(STRAY_MARKER);
         }
+
+        let end = text.len() - rest.len();
         blocks.push(Block {
             label,
             has_headers: !headers.is_empty(),
             der: decode_base64(body).ok_or("a block is not valid base64")?,
-            range: start..text.len() - rest.len(),
+            range: start..end,
         });
     }
 }

@@ -205,8 +205,8 @@ impl FieldSchema {
         self
     }
 
-    /// Whether `raw` has the wire type that the field needs.
-    pub fn accepts_wire_type(&self, raw: WireValue<'_>) -> bool {
+    /// Whether `value` has the wire type that the field needs.
+    pub fn accepts_wire_type(&self, value: WireValue<'_>) -> bool {
         let is_number = matches!(
             self.kind,
             FieldKind::Bool
@@ -216,10 +216,10 @@ impl FieldSchema {
                 | FieldKind::Uint64
                 | FieldKind::Enum(_)
         );
-        let is_varint = is_number && self.label != Label::Map;
-        match raw {
-            WireValue::Varint(_) => is_varint,
-            WireValue::Bytes(_) => !is_varint,
+        let expects_varint = is_number && self.label != Label::Map;
+        match value {
+            WireValue::Varint(_) => expects_varint,
+            WireValue::Bytes(_) => !expects_varint,
             WireValue::Other => false,
         }
     }

@@ -9,6 +9,7 @@ use fabkube_model::diag::Stop;
 use fabkube_model::input::kubeconfig;
 use fabkube_model::network::ChaincodeServer;
 use std::collections::BTreeMap;
+use std::path::Path;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -31,11 +32,11 @@ impl Args {
         let result = warnings.stop_on_errors();
         project_args.reporter.report_result(&mut warnings, result)?;
 
-        let are_all_images_pushed = network.image_builds().all(|build| build.is_pushed);
+        let pushes_all_images = network.image_builds().all(|build| build.is_pushed);
         let kube_context = match kubeconfig::context(selected_context.as_deref()) {
             Ok(kube_context) => kube_context,
             // Images that go to a registry need no cluster.
-            Err(_) if are_all_images_pushed => String::new(),
+            Err(_) if pushes_all_images => String::new(),
             Err(reason) => anyhow::bail!(
                 "no cluster is configured: {}\n  \
                  help: use `--context` with a name in `kubectl config get-contexts`, or set \
@@ -75,7 +76,8 @@ pub(crate) fn build_images<'a>(
     let builder = ImageBuilder::find().map_err(report_failure)?;
     for (image, (server, build)) in &builds_by_image {
         let build_context = &build.sources.context;
-        let dir = build_context.dir.display_path("".as_ref());
+        let context_root = Path::new("");
+        let dir = build_context.dir.display_path(context_root);
         report::line(format!("building `{}` as `{image}`", dir.display()));
         if let Some(lock_file) = build_context.ignored_lock_file {
             let lock_path = build_context.dir.display_path(lock_file.as_ref());

@@ -41,11 +41,10 @@ impl PackageArgs {
             org: self.org.as_deref(),
         };
         let org_packages = commands::build_packages(project, selector, problems)?;
-        if let Some((first_org, other_orgs)) = org_packages.split_first()
-            && other_orgs
-                .iter()
-                .all(|org| org.package == first_org.package)
-        {
+        let are_all_equal = org_packages
+            .windows(2)
+            .all(|pair| pair[0].package == pair[1].package);
+        if are_all_equal && let Some(first_org) = org_packages.first() {
             fs::named::write_new(
                 &output,
                 &first_org.package.bytes,

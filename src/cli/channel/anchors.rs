@@ -40,11 +40,8 @@ impl Anchors {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<Vec<String>, Stop> {
-        let explicit_output = self
-            .output
-            .output
-            .as_ref()
-            .map(|file| project.user_path(file));
+        let Output { output: file } = &self.output;
+        let explicit_output = file.as_ref().map(|file| project.user_path(file));
         if let Some(output) = &explicit_output {
             check_output_is_new(output, "a transaction", problems)?;
         }

@@ -56,16 +56,7 @@ impl Sign {
         } = signers?;
 
         let summary = update.summary(&msp_ids, problems)?;
-        let choice = ChannelChoice {
-            channel: update.channel.clone(),
-            profile: None,
-        };
-        let project = project_args.project_for_channel(Some(choice));
-        if let Some(channel_files) = commands::try_load_channel_config(&project, problems)
-            && let Some(problem) = channel_files.worst_objection(&update)
-        {
-            problems.push(problem);
-        }
+        check_against_files(&update, project_args, problems);
         problems.stop_on_errors()?;
         if self.envelope {
             update.check_roles(&identities, problems)?;
@@ -83,16 +74,8 @@ impl Sign {
             return Err(Stop::Reported);
         };
 
-        let mut new_signers = Vec::new();
-        for identity in &identities {
-            update.sign(identity, problems)?;
-            let name = &identity.certificate().common_name;
-            new_signers.push(format!("`{name}` of `{}`", identity.msp_id()));
-        }
-        new_signers.dedup();
-
+        let new_signers = sign_as_each(&mut update, &identities, problems)?.join(", ");
         let channel = &update.channel;
-        let new_signers = new_signers.join(", ");
         let all_signers = update.signers().join(", ");
         let message = format!(
             "{summary}\n\
@@ -148,4 +131,38 @@ impl Sign {
             _ => commands::load_administrators(&project_args.project(), problems),
         }
     }
+}
+
+/// Reports the worst objection to an update, if the project's files describe its channel.
+fn check_against_files(
+    update: &SignableUpdate,
+    project_args: &ProjectArgs,
+    problems: &mut Problems,
+) {
+    let choice = ChannelChoice {
+        channel: update.channel.clone(),
+        profile: None,
+    };
+    let project = project_args.project_for_channel(Some(choice));
+    if let Some(wanted_config) = commands::try_load_channel_config(&project, problems)
+        && let Some(problem) = wanted_config.worst_objection(update)
+    {
+        problems.push(problem);
+    }
+}
+
+/// Adds a signature of each identity, and returns their names for a message.
+fn sign_as_each(
+    update: &mut SignableUpdate,
+    identities: &[SigningIdentity],
+    problems: &mut Problems,
+) -> Result<Vec<String>, Stop> {
+    let mut signer_names = Vec::new();
+    for identity in identities {
+        update.sign(identity, problems)?;
+        let name = &identity.certificate().common_name;
+        signer_names.push(format!("`{name}` of `{}`", identity.msp_id()));
+    }
+    signer_names.dedup();
+    Ok(signer_names)
 }

@@ -103,6 +103,7 @@ impl Update {
         problems: &mut Problems,
     ) -> Result<Changes, Stop> {
         let running_config = RunningConfig::read(&project_args.user_path(&self.from), problems)?;
+        // Fail early, and check again once the number of updates is known.
         let min_update_count = 1;
         self.check_outputs_are_new(project_args.dir(), problems, min_update_count)?;
 
@@ -121,12 +122,12 @@ impl Update {
         let updates = match explicit_target {
             Some(explicit_target) => {
                 let choice = self.channel_choice(&running_config);
-                let channel_files = commands::try_load_channel_config(
+                let wanted_config = commands::try_load_channel_config(
                     &project_args.project_for_channel(Some(choice)),
                     problems,
                 );
                 running_config.updates_to(
-                    explicit_target.with_trial_inputs_of(channel_files.as_ref()),
+                    explicit_target.with_trial_inputs_of(wanted_config.as_ref()),
                     format,
                     problems,
                 )?
@@ -166,6 +167,7 @@ impl Update {
             commands::channel_updates(options, running_config, format, problems)?;
 
         if !stores.additions.is_empty() {
+            // Save no new keys if the updates cannot be written.
             self.check_outputs_are_new(&project.dir, problems, updates.len())?;
             report::additions(&project, &stores.save(problems)?.additions);
         }

@@ -19,7 +19,8 @@ impl Coredns {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let network = project_args
             .run_and_report(|problems| pipeline::network(&project_args.project(), problems))?;
-        let exposed_host_dns = if self.outside {
+        let resolves_exposed_hosts = self.outside;
+        let exposed_host_dns = if resolves_exposed_hosts {
             ExposedHostDns::Cluster
         } else {
             ExposedHostDns::External

@@ -49,7 +49,10 @@ impl Args {
         let missing_count = entries.len() - existing_rows.len();
         let rows: Vec<CertificateRow<'_>> = existing_rows
             .into_iter()
-            .filter(|row| row.expires_within(self.expiring, now))
+            .filter(|row| {
+                self.expiring
+                    .is_none_or(|period| row.expires_within(period, now))
+            })
             .collect();
         let listing = match self.output {
             Format::Table | Format::Wide => certificate_table(&rows, self.output),
@@ -95,6 +98,8 @@ struct CertificateRow<'a> {
 
 impl<'a> CertificateRow<'a> {
     fn from_entry(entry: &'a CertificateEntry, now: OffsetDateTime) -> Option<Self> {
+        const SECONDS_PER_DAY: i64 = 86_400;
+
         let certificate = entry.certificate.as_ref()?;
         let not_after = certificate
             .not_after
@@ -106,16 +111,13 @@ impl<'a> CertificateRow<'a> {
             entry,
             certificate,
             not_after,
-            days_left: seconds_left.div_euclid(24 * 60 * 60),
+            days_left: seconds_left.div_euclid(SECONDS_PER_DAY),
         })
     }
 
-    /// Whether the certificate is not revoked and expires within `span`, or has expired. Always
-    /// `true` if `span` is `None`.
-    fn expires_within(&self, span: Option<Period>, now: OffsetDateTime) -> bool {
-        span.is_none_or(|Period(span)| {
-            self.certificate.not_after - now <= span && !self.entry.is_revoked
-        })
+    /// Whether the certificate is not revoked and expires within `span`, or has expired.
+    fn expires_within(&self, Period(span): Period, now: OffsetDateTime) -> bool {
+        self.certificate.not_after - now <= span && !self.entry.is_revoked
     }
 
     fn to_json(&self) -> Value {

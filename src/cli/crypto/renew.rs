@@ -7,8 +7,9 @@ use crate::cli::report;
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{
     CertificateHolder, NewAuthorities, NewAuthority, NewKeys, OldSanPolicy, RenewalSelection,
-    Renewed, ReplacedKeys,
+    Renewed,
 };
+use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Period;
 use fabkube_model::words::count;
@@ -62,7 +63,7 @@ impl Args {
             org: org_names,
             ca: ca_names,
         } = &self.selection;
-        let old_names = if self.drop_names {
+        let old_san_policy = if self.drop_names {
             OldSanPolicy::Dropped
         } else {
             OldSanPolicy::Kept
@@ -77,7 +78,7 @@ impl Args {
             }
             let selection = NewAuthorities {
                 ca_names,
-                old_san_policy: old_names,
+                old_san_policy,
             };
             return replace_authorities(project_args, selection);
         }
@@ -87,7 +88,7 @@ impl Args {
                 NewKeys {
                     member_names,
                     org_names,
-                    old_san_policy: old_names,
+                    old_san_policy,
                 },
             );
         }
@@ -98,7 +99,7 @@ impl Args {
             adds_missing_roles: *node_ous,
             member_names,
             ca_names,
-            old_san_policy: old_names,
+            old_san_policy,
         };
         let renewals = project_args.run_and_report(|problems| {
             commands::renew(&project_args.project(), &selection, problems, &Bar::new())
@@ -133,7 +134,12 @@ fn report_renewed(
     report::line(format!(
         "the old certificates are kept, such as {example_path}"
     ));
+    project_args
+        .reporter
+        .print_next_steps(&[deploy_advice(renewals, selection)]);
+}
 
+fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advice {
     // The Job updates neither the MSPs in channels nor the addresses of orderers.
     let changes_msp = |renewal: &Renewed| {
         renewal.admincerts_count > 0 || matches!(renewal.holder, CertificateHolder::Authority(_))
@@ -146,6 +152,7 @@ fn report_renewed(
     } else {
         advice!("deploy them: {}", command::piped_to_kubectl("render"))
     };
+
     let restarts_nodes = renewals.iter().any(|renewal| {
         matches!(
             renewal.holder,
@@ -155,7 +162,7 @@ fn report_renewed(
     if restarts_nodes {
         next_step += ", which restarts the nodes one by one";
     }
-    project_args.reporter.print_next_steps(&[next_step]);
+    next_step
 }
 
 fn replace_keys(project_args: &ProjectArgs, selection: NewKeys<'_>) -> anyhow::Result<()> {
@@ -163,12 +170,13 @@ fn replace_keys(project_args: &ProjectArgs, selection: NewKeys<'_>) -> anyhow::R
         commands::replace_keys(&project_args.project(), selection, problems, &Bar::new())
     })?;
 
-    for ReplacedKeys {
-        is_adopted,
-        revoked: revocation,
-    } in &replacements
-    {
-        let verb = if *is_adopted { "adopted" } else { "generated" };
+    for replacement in &replacements {
+        let revocation = &replacement.revoked;
+        let verb = if replacement.is_adopted {
+            "adopted"
+        } else {
+            "generated"
+        };
         report::line(format!("{verb} new keys for `{}`", revocation.holder));
         if let Some(message) = revoke::revocation_message(revocation) {
             report::line(message);

@@ -48,6 +48,7 @@ impl SealArgs {
         })?;
 
         let dir = project.crypto_store();
+        let newly_sealed_keys = added_keys + resealed_keys;
         let deployers_clause = if self.deployer.is_empty() {
             "without a `--deployer`"
         } else {
@@ -55,7 +56,7 @@ impl SealArgs {
         };
         report::line(format!(
             "sealed {} in `{}`, {deployers_clause}; {unchanged_keys} were already sealed",
-            count(added_keys + resealed_keys, "key"),
+            count(newly_sealed_keys, "key"),
             dir.join("sealed").display()
         ));
         if resealed_keys > 0 {
@@ -74,7 +75,7 @@ impl SealArgs {
             ));
         }
 
-        if added_keys + resealed_keys > 0 {
+        if newly_sealed_keys > 0 {
             project_args.reporter.print_next_steps(&[advice!(
                 "commit `{}`, `{}` and the genesis blocks",
                 dir.display(),
@@ -117,6 +118,7 @@ fn parse_recipients(
         let Ok(Some(bytes)) = fs::named::read(path) else {
             return Err(invalid_recipient(parse_error));
         };
+        // The user may have named a private key by mistake.
         let content = SecretBytes::new(bytes);
         if fs::named::is_in_shared_tree(path)? {
             return Err(option_error(

@@ -92,15 +92,7 @@ impl Args {
                     let agent_loop = AgentLoop::new(loaded_agent, history::RunKind::Operator);
                     Box::pin(run_operator(agent_loop)).await
                 }
-                Task::Flow { timeout, .. } => {
-                    let agent_loop = AgentLoop::new(loaded_agent, history::RunKind::Flow);
-                    match Box::pin(agent_loop.run_once(*timeout, interrupted())).await {
-                        Some(Ending::Done) => Ok(()),
-                        Some(ending) => Err(deploy::Error::NotConverged(ending.into(), *timeout).into()),
-                        // Argo starts another pod.
-                        None => Err(Exit(RETRY_EXIT_CODE).into()),
-                    }
-                }
+Task::Flow { timeout, .. } => Box::pin(run_flow(loaded_agent, *timeout)).await,
                 Task::Backup { keep, store } => {
                     let terminal = Terminal::new(project_args);
                     let backup = deploy::run_scheduled_backup(
@@ -118,7 +110,12 @@ impl Args {
 
     fn agent_task(&self) -> AgentTask {
         match &self.task {
-            Task::Job | Task::Operator => AgentTask::Converge { chaincodes: None },
+            Task::Job | Task::Operator => {
+                let all_chaincodes = None;
+                AgentTask::Converge {
+                    chaincodes: all_chaincodes,
+                }
+            }
             Task::Flow {
                 chaincode: chaincode_names,
                 no_chaincodes,
@@ -162,6 +159,7 @@ impl Args {
 fn mismatched_cluster_domain(configured_domain: &str) -> Option<String> {
     #[expect(clippy::disallowed_methods, reason = "no input chooses this path")]
     let resolv_conf = std::fs::read_to_string("/etc/resolv.conf").ok()?;
+    // A pod's `search` line has the entry `svc.CLUSTER_DOMAIN`.
     let pod_domain = resolv_conf
         .split_whitespace()
         .find_map(|word| word.strip_prefix("svc."))?
@@ -212,8 +210,9 @@ async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
 async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyhow::Result<()> {
     let desired = &loaded_agent.live.desired;
     let scope = loaded_agent.live.scope();
-    // Enough to pull images, and to restart each node.
-    let timeout = Duration::from_secs(600 + 60 * desired.nodes.len() as u64);
+    let time_to_pull_images = Duration::from_secs(600);
+    let time_to_restart_nodes = Duration::from_secs(60 * desired.nodes.len() as u64);
+    let timeout = time_to_pull_images + time_to_restart_nodes;
     let retry_command = format!(
         "`kubectl -n {} delete job {}`",
         scope.record_namespace(),
@@ -243,6 +242,16 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
     super::ending::explain_deploy_error(error, project_args);
     report::error(format!("stopped: {reason}{remedy}"));
     Err(Exit::REFUSED.into())
+}
+
+async fn run_flow(loaded_agent: LoadedAgent, timeout: Duration) -> anyhow::Result<()> {
+    let agent_loop = AgentLoop::new(loaded_agent, history::RunKind::Flow);
+    match Box::pin(agent_loop.run_once(timeout, interrupted())).await {
+        Some(Ending::Done) => Ok(()),
+        Some(ending) => Err(deploy::Error::NotConverged(ending.into(), timeout).into()),
+        // After an interruption, Argo starts another pod.
+        None => Err(Exit(RETRY_EXIT_CODE).into()),
+    }
 }
 
 /// What to do after a Job has refused the files. `apply` explains or resolves most refusals.

@@ -90,14 +90,14 @@ impl Call {
         self.with_invocation(project_args, async |caller, invocation| {
             let Reply {
                 result,
-                write_count: writes,
+                write_count,
             } = caller.query(invocation, self.timeout).await?;
-            if writes > 0 {
+            if write_count > 0 {
                 report::error(format!(
                     "warning: `{}` has tried to write {}, but a query stores nothing\n  \
                      help: use `invoke` instead of `query`",
                     self.function,
-                    count(writes, "key")
+                    count(write_count, "key")
                 ));
             }
             print_answer(&result)
@@ -133,16 +133,14 @@ impl Call {
                 caller.channel
             );
             if code != ValidationCode::VALID {
-                bail!(
-                    "{summary}\n{}",
-                    failure::explain_invalid_transaction(
-                        caller,
-                        tx_id,
-                        &lookup_command,
-                        &project_args.reporter
-                    )
-                    .await
-                );
+                let explanation = failure::explain_invalid_transaction(
+                    caller,
+                    tx_id,
+                    &lookup_command,
+                    &project_args.reporter,
+                )
+                .await;
+                bail!("{summary}\n{explanation}");
             }
             report::line(&summary);
             print_answer(&transaction.result)
@@ -231,7 +229,7 @@ impl Call {
                 project_args
                     .run_and_report(|problems| self.check_chaincode_name(caller, problems))?;
             }
-            error if error.is_too_large() => {
+            _ if failure.error.is_too_large() => {
                 bail!(ErrorWithAdvice(advice!(
                     "{}\n  \
                      help: write less data in one transaction; or raise \

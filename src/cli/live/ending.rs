@@ -12,6 +12,7 @@ use fabkube_live::engine::backup;
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Step, Wait};
 use fabkube_live::reconcile::progress::Ending;
+use fabkube_live::reconcile::status::Finding;
 use fabkube_model::diag::{Problem, Stop};
 use fabkube_model::words::{count, first_few};
 use fabkube_model::{advice, command};
@@ -125,8 +126,6 @@ fn report_waiting_for_others(
 
 /// Prints why the network does not equal the files, and returns the error for the exit code.
 fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration) -> anyhow::Error {
-    const MAX_PENDING_LINES: usize = 10;
-
     let (_, reason) = fabkube_live::engine::outcome_and_reason(&ending);
     let reason = one_line(&reason.unwrap_or_default());
     match ending {
@@ -146,6 +145,7 @@ fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration)
             Stop::Reported.into()
         }
         Ending::Ineffective(step) if step.action.kind().changes_object() => {
+            // `reason` says that another program undoes the change.
             let mut help = advice!(
                 "pause that program, and apply again; or let it deploy your current files, and \
                  run {}",
@@ -174,33 +174,40 @@ fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration)
             fail_with_problems(project_args, &plan.obstacles)
         }
         Ending::TimedOut(plan, findings) => {
-            for finding in &findings {
-                report::error(status::format_finding(finding, &project_args.reporter));
-            }
-
-            let pending_lines: BTreeSet<_> = plan
-                .steps
-                .iter()
-                .filter_map(|step| match &step.wait {
-                    Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
-                    None => Some(format!("\n  {}", step.label())),
-                    Some(Wait::EarlierSteps | Wait::OtherOrgs) => None,
-                })
-                .collect();
-            let help = if findings.is_empty() {
-                "apply again to continue, or raise `--timeout`"
-            } else {
-                "follow the help above, and apply again to continue"
-            };
-            anyhow!(
-                "the network does not equal your files after {timeout:?}{}\n  help: {help}",
-                pending_lines
-                    .into_iter()
-                    .take(MAX_PENDING_LINES)
-                    .collect::<String>()
-            )
+            explain_timeout(&plan, &findings, project_args, timeout)
         }
     }
+}
+
+fn explain_timeout(
+    plan: &Plan,
+    findings: &[Finding],
+    project_args: &ProjectArgs,
+    timeout: Duration,
+) -> anyhow::Error {
+    const MAX_PENDING_LINES: usize = 10;
+
+    for finding in findings {
+        report::error(status::format_finding(finding, &project_args.reporter));
+    }
+
+    let pending_lines: BTreeSet<_> = plan
+        .steps
+        .iter()
+        .filter_map(|step| match &step.wait {
+            Some(Wait::Network(reason)) => Some(format!("\n  {}", one_line(reason))),
+            None => Some(format!("\n  {}", step.label())),
+            Some(Wait::EarlierSteps | Wait::OtherOrgs) => None,
+        })
+        .collect();
+    let pending_text: String = pending_lines.into_iter().take(MAX_PENDING_LINES).collect();
+
+    let help = if findings.is_empty() {
+        "apply again to continue, or raise `--timeout`"
+    } else {
+        "follow the help above, and apply again to continue"
+    };
+    anyhow!("the network does not equal your files after {timeout:?}{pending_text}\n  help: {help}")
 }
 
 /// Prints problems, and returns the error for exit code 1.

@@ -77,11 +77,14 @@ pub(super) async fn report_crash(
     chaincode: &str,
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
+    const MAX_ATTEMPTS: usize = 3;
+    const MAX_LINE_CHARS: usize = 200;
+
     let mut trace = Vec::new();
     if let Ok((network, _)) = live_args::load_network(project_args)
         && let Ok(pods) = logs::select_pods(&network, chaincode)
     {
-        for _attempt in 0..3 {
+        for _ in 0..MAX_ATTEMPTS {
             tokio::time::sleep(CRASH_DETECTION_DELAY).await;
             trace = caller.live.cluster.last_stack_trace(&pods).await;
             if !trace.is_empty() {
@@ -92,7 +95,7 @@ pub(super) async fn report_crash(
 
     let mut quoted_trace = String::new();
     for line in trace.iter().take(MAX_TRACE_LINES) {
-        quoted_trace += &format!("  | {:.200}\n", line.replace('\t', "    "));
+        quoted_trace += &format!("  | {:.MAX_LINE_CHARS$}\n", line.replace('\t', "    "));
     }
     project_args.reporter.print_error(advice!(
         "error: the chaincode `{chaincode}` stopped during the call, so nothing was sent\n\

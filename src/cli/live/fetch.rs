@@ -47,7 +47,8 @@ impl Fetch {
             let block_label = format!("block {} of `{}`", block.number(), caller.channel);
             if let Some(file) = &self.output {
                 let bytes = block.to_bytes();
-                // Any member can write a key into the ledger, and must not block updates with it.
+                // Writing a private key to a public file fails. Any member could cause that, and so
+                // prevent config updates, by putting a key into the ledger.
                 let mode = if guard::contains_private_key(&bytes) {
                     report::error(format!(
                         "warning: {block_label} contains a private key, which all members can read"

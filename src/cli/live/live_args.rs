@@ -123,20 +123,24 @@ impl ClusterAccess {
         project_args.reporter.set_context(context);
 
         let result = Box::pin(command(Cluster::new(context).await)).await;
-        result.map_err(|error| {
-            let error = match error.downcast::<deploy::Error>() {
-                Ok(deploy_error) => super::ending::explain_deploy_error(deploy_error, project_args),
-                Err(error) => error,
-            };
-            if let Some(cluster_error) = error.downcast_ref::<cluster::Error>() {
-                let text = one_line(&cluster_error.to_string());
-                ErrorWithAdvice(advice!("{text}\n  help: {}", cluster_error.help())).into()
-            } else if let Some(failure) = error.downcast_ref::<NodeFailure>() {
-                explain_node_failure(failure, &project_args.reporter)
-            } else {
-                error
-            }
-        })
+        result.map_err(|error| Self::explain_error(error, project_args))
+    }
+
+    fn explain_error(error: anyhow::Error, project_args: &ProjectArgs) -> anyhow::Error {
+        // A deploy error can wrap one of the errors below.
+        let error = match error.downcast::<deploy::Error>() {
+            Ok(deploy_error) => super::ending::explain_deploy_error(deploy_error, project_args),
+            Err(error) => error,
+        };
+
+        if let Some(cluster_error) = error.downcast_ref::<cluster::Error>() {
+            let text = one_line(&cluster_error.to_string());
+            ErrorWithAdvice(advice!("{text}\n  help: {}", cluster_error.help())).into()
+        } else if let Some(failure) = error.downcast_ref::<NodeFailure>() {
+            explain_node_failure(failure, &project_args.reporter)
+        } else {
+            error
+        }
     }
 }
 

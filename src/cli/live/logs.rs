@@ -70,8 +70,8 @@ impl Args {
         self.cluster
             .access(&network)
             .run(project_args, async |cluster| {
-                let started_count = cluster.print_logs(&request).await?;
-                if started_count == 0 {
+                let started_pod_count = cluster.print_logs(&request).await?;
+                if started_pod_count == 0 {
                     let diagnostic_command = diagnostic_command(&network, &pod_selectors);
                     project_args.reporter.print_error(advice!(
                         "error: no pod of `{}` has started\n  \
@@ -92,6 +92,24 @@ pub(super) fn select_pods<'a>(
     network: &'a Network,
     name: &str,
 ) -> Result<BTreeSet<PodSelector<'a>>, Box<Problem>> {
+    let mut selectors = workload_selectors(network, name);
+    selectors.extend(peer_launched_chaincode_selectors(network, name));
+    selectors.extend(operator_selectors(network, name));
+    if selectors.is_empty() && name == "job" {
+        selectors.extend(network.orgs.iter().map(|org| PodSelector {
+            namespace: &org.namespace,
+            labels: [(names::JOB_LABEL.to_owned(), network.name.clone())].into(),
+        }));
+    }
+
+    if selectors.is_empty() {
+        return Err(unknown_name_problem(network, name).into());
+    }
+    Ok(selectors)
+}
+
+/// Selects the workloads of the org, node or chaincode called `name`.
+fn workload_selectors<'a>(network: &'a Network, name: &str) -> BTreeSet<PodSelector<'a>> {
     let mut selectors = BTreeSet::new();
     for org in &network.orgs {
         let nodes = org.nodes.iter().filter(|node| node.common_name == name);
@@ -110,7 +128,14 @@ pub(super) fn select_pods<'a>(
         };
         selectors.extend(org.workloads().filter(is_selected).map(workload_selector));
     }
+    selectors
+}
 
+fn peer_launched_chaincode_selectors<'a>(
+    network: &'a Network,
+    name: &str,
+) -> BTreeSet<PodSelector<'a>> {
+    let mut selectors = BTreeSet::new();
     let chaincodes = network
         .chaincodes
         .iter()
@@ -118,7 +143,7 @@ pub(super) fn select_pods<'a>(
     for install in chaincodes.flat_map(|chaincode| &chaincode.installs) {
         let org = network.org(install.org);
         match install.content {
-            // The loop above has selected the pods of chaincode servers.
+            // A chaincode server is a workload of its own.
             PackageContent::Service { .. } => {}
             PackageContent::Job { .. } => {
                 if let Some(builder) = org.k8s_builder() {
@@ -135,12 +160,18 @@ pub(super) fn select_pods<'a>(
             }
         }
     }
+    selectors
+}
 
+fn operator_selectors<'a>(network: &'a Network, name: &str) -> BTreeSet<PodSelector<'a>> {
+    let mut selectors = BTreeSet::new();
     for operator in &network.operator_agents() {
         let workload = &operator.workload;
         if name != names::OPERATOR && name != workload.name {
             continue;
         }
+
+        // The selector must borrow its namespace from the network, which outlives `operator`.
         let org = network
             .orgs
             .iter()
@@ -152,17 +183,7 @@ pub(super) fn select_pods<'a>(
             });
         }
     }
-
-    if selectors.is_empty() && name == "job" {
-        selectors.extend(network.orgs.iter().map(|org| PodSelector {
-            namespace: &org.namespace,
-            labels: [(names::JOB_LABEL.to_owned(), network.name.clone())].into(),
-        }));
-    }
-    if selectors.is_empty() {
-        return Err(unknown_name_problem(network, name).into());
-    }
-    Ok(selectors)
+    selectors
 }
 
 /// The command that shows why none of the selected pods has started.

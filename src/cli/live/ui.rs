@@ -92,8 +92,8 @@ impl Args {
                             session =
                                 Self::open_session(project_args, &network, wallets, &cluster)?;
                         }
-                        // The errors are already printed. The last good files count, except for the
-                        // plan.
+                        // The errors are already printed. Pages keep showing the last valid
+                        // files, but the plan is computed again, to show the failure.
                         Err(_) => session.target = OnceCell::new(),
                     }
                 }

@@ -78,24 +78,22 @@ impl<'a> Terminal<'a> {
     /// Asks for consent to what was just printed, which has `hazard_count` destructive parts. Fails
     /// unless the options or the user accept it.
     async fn ask_consent(&self, wording: Wording, hazard_count: usize) -> Result<(), Stop> {
-        let Wording {
-            verb, noun: object, ..
-        } = wording;
+        let Wording { verb, noun, .. } = wording;
         let is_accepted = if hazard_count > 0 && !self.allow_destructive {
             if self.assume_yes || !terminal::is_interactive() {
                 return Err(self.no_consent_problem(&wording, hazard_count).into());
             }
-            let question = format!("This {object} is destructive. Type `yes` to {verb} it: ");
+            let question = format!("This {noun} is destructive. Type `yes` to {verb} it: ");
             read_answer(question).await? == "yes"
         } else if self.assume_yes {
             true
         } else if terminal::is_interactive() {
-            let mut question = format!("{verb} this {object}? [y/N] ");
+            let mut question = format!("{verb} this {noun}? [y/N] ");
             question[..1].make_ascii_uppercase();
             let answer = read_answer(question).await?.to_lowercase();
             answer == "y" || answer == "yes"
         } else {
-            return Err(no_terminal_error(&format!("{verb} this {object}")));
+            return Err(no_terminal_error(&format!("{verb} this {noun}")));
         };
 
         if is_accepted {
@@ -217,16 +215,16 @@ impl UserInterface for Terminal<'_> {
             Question::DataLoss(action) => confirm(&one_line(action)),
             Question::Repair {
                 target,
-                damage: damages,
-                cures: repair_steps,
+                damage,
+                cures,
                 other_steps,
             } => {
                 let mut text = Text::from(format!("{}\n\n", target.live.heading()));
-                for damage in damages {
-                    let line = format!("{}: {}", damage.subject(), damage.message());
+                for fault in damage {
+                    let line = format!("{}: {}", fault.subject(), fault.message());
                     text.push(one_line(&line)).push("\n");
                 }
-                text.push(text::format_steps(&repair_steps.iter().collect::<Vec<_>>()));
+                text.push(text::format_steps(&cures.iter().collect::<Vec<_>>()));
                 if !other_steps.is_empty() {
                     text.push("\nas `fabkube apply` would, if none of it is destructive:\n")
                         .push(text::format_steps(other_steps));
@@ -234,7 +232,7 @@ impl UserInterface for Terminal<'_> {
                 text.push("\n");
 
                 print_ignoring_errors(text);
-                self.ask_consent(REPAIR_WORDING, count_destructive(repair_steps))
+                self.ask_consent(REPAIR_WORDING, count_destructive(cures))
                     .await
             }
         }

@@ -63,6 +63,7 @@ fn gzip(data: &[u8]) -> Vec<u8> {
     // The header: magic number, deflate, no flags, no time, no extra flags, unknown system.
     let mut out = vec![0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 255];
 
+    // The data is not compressed: each block is one of deflate's "stored" blocks.
     let mut blocks = data.chunks(MAX_BLOCK_LENGTH).peekable();
     if data.is_empty() {
         out.extend(EMPTY_FINAL_BLOCK);
@@ -79,7 +80,7 @@ fn gzip(data: &[u8]) -> Vec<u8> {
     }
 
     out.extend(crc32fast::hash(data).to_le_bytes());
-    // The length modulo 2^32, as the format has it.
+    // The length modulo 2^32, as the format requires.
     out.extend((data.len() as u32).to_le_bytes());
     out
 }

@@ -36,17 +36,17 @@ impl PackageIds {
                 .contains_key(&Lock::deployed_key(&org.namespace, &org.name));
             for server in &org.chaincodes {
                 let mut entry = self.lock_entry(org, server);
-                let old_server = old_lock.chaincode_server(
+                let old_key_and_entry = old_lock.chaincode_server(
                     &org.namespace,
                     &entry.org_dir,
                     &entry.chaincode,
                     &entry.version,
                 );
-                let lock_key = match old_server {
+                let lock_key = match old_key_and_entry {
                     Some((old_key, _)) => old_key.clone(),
                     None => Lock::deployed_key(&server.namespace, &server.name),
                 };
-                let needs_revision = match old_server {
+                let needs_revision = match old_key_and_entry {
                     Some((_, old_entry)) => old_entry.package != entry.package,
                     None => is_org_deployed && has_indexes(network, server),
                 };

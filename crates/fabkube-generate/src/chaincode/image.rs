@@ -220,10 +220,10 @@ impl ImageBuilder {
             .into());
         }
 
-        let dockerfile = UserPath::without_project(build_dir.join(sources::DOCKERFILE));
+        let dockerfile_path = UserPath::without_project(build_dir.join(sources::DOCKERFILE));
         if let Some(generated_dockerfile) = build.dockerfile() {
             fs::named::write(
-                &dockerfile,
+                &dockerfile_path,
                 generated_dockerfile.as_bytes(),
                 FileMode::Public,
             )
@@ -238,7 +238,7 @@ impl ImageBuilder {
 
         let mut build_args = build.arguments.clone();
         // The Dockerfiles of fabric-samples need this argument.
-        let dockerfile_bytes = fs::named::read(&dockerfile)
+        let dockerfile_bytes = fs::named::read(&dockerfile_path)
             .map_err(Error::from)?
             .unwrap_or_default();
         if String::from_utf8_lossy(&dockerfile_bytes).contains("CC_SERVER_PORT") {
@@ -257,18 +257,19 @@ impl ImageBuilder {
 
     /// Runs `command` to its end. If the program fails, returns `error` with the program's output.
     fn run_or_fail(command: &mut Command, error: Error) -> Result<(), BuildFailure> {
-        let result = command
+        let finished = command
             .stdin(Stdio::null())
             .output()
             .map_err(|source| Error::Start {
                 program: command.get_program().to_string_lossy().into_owned(),
                 source,
             })?;
-        if result.status.success() {
+        if finished.status.success() {
             return Ok(());
         }
 
-        let output = String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
+        let output =
+            String::from_utf8_lossy(&[finished.stdout, finished.stderr].concat()).into_owned();
         Err(BuildFailure { error, output })
     }
 }

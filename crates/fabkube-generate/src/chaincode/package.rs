@@ -45,6 +45,7 @@ pub(crate) fn pack(
                 ServerTls::Off => None,
                 ServerTls::On => {
                     let Some(chain) = tls_chains.get(&install.org) else {
+                        // The org's TLS CA has not been generated yet.
                         return Ok(None);
                     };
                     Some(chain.clone())
@@ -78,6 +79,7 @@ pub(crate) fn pack(
             }
 
             if lifecycle == Lifecycle::Instantiation {
+                // Fabric 1.4 has its own package format.
                 let bytes = channel::encode_deployment_spec(
                     chaincode,
                     *language,
@@ -105,19 +107,30 @@ pub(crate) fn pack(
         }
     }
 
+    wrap_with_metadata(code_archive, &install.label, package_type, &import_path).map(Some)
+}
+
+/// Wraps a chaincode's code in the package format of Fabric 2.
+fn wrap_with_metadata(
+    code_archive: Archive,
+    label: &str,
+    package_type: &str,
+    import_path: &str,
+) -> Result<Package, Stop> {
+    let metadata = json!({ "path": import_path, "type": package_type, "label": label });
     let mut package_archive = Archive::new();
-    let metadata = json!({ "path": import_path, "type": package_type, "label": install.label });
     package_archive.add("metadata.json", metadata.to_string().as_bytes())?;
     package_archive.add("code.tar.gz", &code_archive.build()?)?;
     let bytes = package_archive.build()?;
-    Ok(Some(Package {
+
+    Ok(Package {
         // The ID consists of the label and a hash of the bytes (fabric
         // `core/chaincode/persistence/persistence.go`, packageID).
-        id: format!("{}:{}", install.label, hex::encode(Sha256::digest(&bytes))),
-        label: install.label.clone(),
+        id: format!("{label}:{}", hex::encode(Sha256::digest(&bytes))),
+        label: label.to_owned(),
         bytes,
         extension: "tgz",
-    }))
+    })
 }
 
 /// The text of `connection.json`, which tells peers how to dial a chaincode server. `roots` is

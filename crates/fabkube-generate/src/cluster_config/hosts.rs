@@ -1,7 +1,7 @@
 //! Finds the hosts of a network that the cluster's DNS must resolve to Services, and those that it
 //! leaves to external DNS.
 
-use fabkube_model::network::{Consensus, Exposure, HostPort, Network, addresses};
+use fabkube_model::network::{Consensus, HostPort, Network, addresses};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
@@ -32,19 +32,22 @@ pub struct DnsNames {
 impl DnsNames {
     /// Collects the hosts of a network, grouped by how they are resolved.
     pub fn new(network: &Network, exposed_host_dns: ExposedHostDns) -> Self {
-        let rules = network
+        let rewrite_rules = network
             .hosts_to_resolve()
             .into_iter()
-            .map(|(host, node)| (addresses::normalize_host(host), network.service_fqdn(node)));
+            .map(|(host, node)| (addresses::normalize_host(host), network.service_fqdn(node)))
+            .collect();
         let mut dns_names = Self {
-            rewrite_rules: rules.collect(),
+            rewrite_rules,
             external_hosts: external_hosts(network),
             ..Self::default()
         };
 
         for (host, services) in services_by_exposed_host(network) {
             let already_resolves = dns_names.rewrite_rules.contains_key(&host)
-                || services.iter().any(|names| names.contains(&host));
+                || services
+                    .iter()
+                    .any(|service_names| service_names.contains(&host));
             if already_resolves {
                 continue;
             }
@@ -87,7 +90,7 @@ fn services_by_exposed_host(network: &Network) -> BTreeMap<String, Vec<ServiceNa
     let mut services_by_host: BTreeMap<String, Vec<ServiceNames>> = BTreeMap::new();
     for (exposure, service, namespace) in nodes.chain(gateways).chain(fabric_cas) {
         let Some(host) = exposure
-            .and_then(|Exposure { host, .. }| host.as_deref())
+            .and_then(|exposure| exposure.host.as_deref())
             .filter(|host| is_dns_name(host))
         else {
             continue;
@@ -124,7 +127,7 @@ fn external_hosts(network: &Network) -> BTreeSet<String> {
         }
     }
 
-    let aliases: BTreeSet<String> = network
+    let aliased_hosts: BTreeSet<String> = network
         .nodes()
         .flat_map(|node| &node.pod.host_aliases)
         .flat_map(|alias| &alias.hostnames)
@@ -134,7 +137,7 @@ fn external_hosts(network: &Network) -> BTreeSet<String> {
         .iter()
         .filter(|host| is_dns_name(host))
         .map(|host| addresses::normalize_host(host))
-        .filter(|host| !aliases.contains(host))
+        .filter(|host| !aliased_hosts.contains(host))
         .collect()
 }
 

@@ -66,15 +66,17 @@ impl KindCluster<'_> {
             }));
         }
 
-        let node_roles = ["control-plane"]
-            .into_iter()
-            .chain(std::iter::repeat_n("worker", self.workers));
+        let mut nodes = vec![json!({ "role": "control-plane" })];
+        nodes.extend(std::iter::repeat_n(
+            json!({ "role": "worker" }),
+            self.workers,
+        ));
         yaml_text(&KindConfig {
             kind: "Cluster",
             api_version: "kind.x-k8s.io/v1alpha4",
             networking: json!({ "kubeProxyMode": proxy_mode }),
             kubeadm_config_patches: patches.iter().map(yaml_text).collect::<Result<_, _>>()?,
-            nodes: node_roles.map(|role| json!({ "role": role })).collect(),
+            nodes,
         })
     }
 }

@@ -54,21 +54,21 @@ impl CallerOptions<'_> {
     pub fn select(self, network: &Network, wallets: &[Wallet]) -> Result<SelectedCaller, Stop> {
         let channel = self.select_channel(network)?;
         let mut candidates = Vec::new();
-        let mut user_names = Vec::new();
+        let mut valid_user_names = Vec::new();
         for org in self.candidate_orgs(network, channel)? {
             for user in &org.users {
-                user_names.push(&user.common_name);
+                valid_user_names.push(&user.common_name);
                 if self.user.is_none_or(|name| user.has_name(name)) {
                     candidates.push((org.id, &user.common_name));
                 }
             }
         }
-        let Some(&(default_org, default_name)) = candidates.first() else {
+        let Some(&(default_org, default_user_name)) = candidates.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
             return Err(invalid_option_error(
                 "--user",
                 message,
-                user_names.into_iter(),
+                valid_user_names.into_iter(),
             ));
         };
 
@@ -78,19 +78,21 @@ impl CallerOptions<'_> {
             let Some(user) = wallets[org.index()].users.get(name) else {
                 continue;
             };
-            let is_default_revoked = is_revoked(&wallets[default_org.index()], default_name);
-            let note = is_default_revoked.then(|| {
-                if name == default_name {
-                    format!("`{default_name}` is revoked")
-                } else {
-                    format!("`{default_name}` is revoked, so `{name}` signs")
-                }
-            });
+            let is_default_revoked = is_revoked(&wallets[default_org.index()], default_user_name);
+            let revocation_note = if !is_default_revoked {
+                None
+            } else if name == default_user_name {
+                Some(format!("`{default_user_name}` is revoked"))
+            } else {
+                Some(format!(
+                    "`{default_user_name}` is revoked, so `{name}` signs"
+                ))
+            };
             return Ok(SelectedCaller {
                 channel: channel.name.clone(),
                 org,
                 user: user.clone(),
-                note,
+                note: revocation_note,
             });
         }
 
@@ -147,15 +149,12 @@ impl CallerOptions<'_> {
         network: &'n Network,
         channel: &Channel,
     ) -> Result<Vec<&'n Org>, Stop> {
+        let needs_peers = self.chaincode.is_some();
         let mut members: Vec<_> = network
             .orgs
             .iter()
-            .filter(|org| {
-                let needs_peers = self.chaincode.is_some();
-                org_joins_channel(network, org.id, channel)
-                    && !org.nodes.is_empty()
-                    && (org.kind == OrgKind::Peer || !needs_peers)
-            })
+            .filter(|org| org_joins_channel(network, org.id, channel) && !org.nodes.is_empty())
+            .filter(|org| !needs_peers || org.kind == OrgKind::Peer)
             .collect();
         let chaincode_orgs = self.orgs_running_chaincode(network, channel);
         members.sort_by_key(|org| {
@@ -167,14 +166,11 @@ impl CallerOptions<'_> {
         let is_selected = |org: &&Org| self.org.is_none_or(|name| org.is_selected_by(name));
         let selected_orgs: Vec<_> = members.iter().copied().filter(is_selected).collect();
         if selected_orgs.is_empty() {
-            let name_suffix = self
-                .org
-                .map(|name| format!(" `{name}`"))
-                .unwrap_or_default();
-            let message = format!(
-                "no organization{name_suffix} has peers in `{}`",
-                channel.name
-            );
+            let channel_name = &channel.name;
+            let message = match self.org {
+                Some(name) => format!("no organization `{name}` has peers in `{channel_name}`"),
+                None => format!("no organization has peers in `{channel_name}`"),
+            };
             return Err(invalid_option_error(
                 "--org",
                 message,
@@ -212,10 +208,11 @@ pub(super) fn invalid_option_error<'a>(
     valid_values: impl Iterator<Item = &'a String>,
 ) -> Stop {
     let valid_values: Vec<_> = valid_values.map(String::as_str).collect();
+    let help_if_none = "add a channel with one of your peer organizations to network.yaml";
     let help = list_names_or(
         &format!("use `{option}` with one of"),
         &valid_values,
-        "add a channel with one of your peer organizations to network.yaml",
+        help_if_none,
     );
     Problem::new(Code::UnknownName, message)
         .at(&Place::option(option))

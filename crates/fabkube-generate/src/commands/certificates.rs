@@ -70,12 +70,12 @@ pub fn verify_keys(
     let network = load::network_for(project, Stage::Keys, problems)?;
     let lock = lock_file::load(project, problems)?;
     let block_store = Store::open(&project.artifacts_store())?;
-    let history = channel::read_stored_channels(&network, &block_store, &lock, problems)?;
+    let stored_channels = channel::read_stored_channels(&network, &block_store, &lock, problems)?;
 
     let key_store = crypto::open_key_store(&project.crypto_store())?;
     let request = crypto::KeyRequest {
-        consenter_keys: &history.consenter_keys,
-        orgs_in_blocks: &history.orgs_in_blocks,
+        consenter_keys: &stored_channels.consenter_keys,
+        orgs_in_blocks: &stored_channels.orgs_in_blocks,
         is_frozen: false,
         private_keys,
         ..crypto::KeyRequest::new(&network, &key_store, &lock)
@@ -100,7 +100,8 @@ pub fn renew(
 
     // Mistakes in channels must not stop a renewal. `check` and `render` report them, and give this
     // warning once they are fixed.
-    if let Ok(network) = load::network_for(project, Stage::Deployment, &mut Problems::new()) {
+    let mut ignored_problems = Problems::new();
+    if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
         let store = Store::open(&project.crypto_store())?;
         crypto::warn_of_keys_counted_twice(&network, &store, problems)?;
     }
@@ -258,10 +259,8 @@ fn with_locked_store<T>(
     let project_lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
 
-    let result = change(
-        &crypto::KeyRequest::new(network, &store, &project_lock),
-        problems,
-    );
+    let request = crypto::KeyRequest::new(network, &store, &project_lock);
+    let result = change(&request, problems);
     if result.is_ok() {
         crypto::gitignore_existing_keys(&store);
     }

@@ -75,6 +75,7 @@ pub fn channel_updates(
     problems: &mut Problems,
 ) -> Result<ChannelUpdates, Stop> {
     let network = load::network_for(options.project, Stage::Channels, problems)?;
+    // Orgs and consenters that are defined elsewhere are taken from the running channel instead.
     let local_parts = channel::local_parts(network.channels, Some(running_config), problems)?;
     let network = Network {
         channels: local_parts.channels.clone(),
@@ -99,10 +100,14 @@ pub fn try_load_channel_config(
     problems: &mut Problems,
 ) -> Option<channel::WantedConfig> {
     let wanted_config = channel_config_from_files(project);
-    let channel_name = &project.channel.as_ref()?.channel;
-    let may_be_project_channel = || match lock_file::load(project, &mut Problems::new()) {
-        Ok(lock) => lock.channels.contains_key(channel_name),
-        Err(_) => true,
+    let channel_choice = project.channel.as_ref()?;
+    let channel_name = &channel_choice.channel;
+    let may_be_project_channel = || {
+        let mut ignored_problems = Problems::new();
+        match lock_file::load(project, &mut ignored_problems) {
+            Ok(lock) => lock.channels.contains_key(channel_name),
+            Err(_) => true,
+        }
     };
     if wanted_config.is_none() && may_be_project_channel() {
         let message = format!(

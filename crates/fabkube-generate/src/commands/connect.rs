@@ -40,11 +40,10 @@ impl UserOptions<'_> {
         let Some(org) =
             peer_orgs().find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
         else {
-            let name_suffix = self
-                .org
-                .map(|name| format!(" `{name}`"))
-                .unwrap_or_default();
-            let message = format!("no organization{name_suffix} has peers");
+            let message = match self.org {
+                Some(name) => format!("no organization `{name}` has peers"),
+                None => "no organization has peers".to_owned(),
+            };
             return Err(invalid_option_error(
                 "--org",
                 message,
@@ -78,14 +77,11 @@ impl UserOptions<'_> {
         };
 
         let store_dir = project.crypto_store().to_path_buf();
-        let orderer_roots =
-            network
-                .nodes()
-                .find(|node| node.role == Role::Orderer)
-                .map(|orderer| {
-                    let orderer_org = network.org(orderer.id.org());
-                    store_dir.join(crypto::tls_root_path(orderer_org, orderer))
-                });
+        let first_orderer = network.nodes().find(|node| node.role == Role::Orderer);
+        let orderer_roots = first_orderer.map(|orderer| {
+            let orderer_org = network.org(orderer.id.org());
+            store_dir.join(crypto::tls_root_path(orderer_org, orderer))
+        });
         Ok(LocalUser {
             org: org.id,
             dir: store_dir.join(crypto::user_dir(org, user)),

@@ -46,7 +46,7 @@ pub fn render_flow(
     lock_file::warn_of_ca_rotation(&generated.stores.old_lock, problems);
 
     let bundle = content.bundle_text(&generated, &objects, problems)?;
-    let checksum = digest(bundle.as_bytes());
+    let bundle_digest = digest(bundle.as_bytes());
     let network = generated.network;
     let renderer = Renderer::new(&network, &generated.material, templates)?;
 
@@ -55,7 +55,7 @@ pub fn render_flow(
         object.is_for_jobs && belongs_to_org
     });
     for agent in network.flow_agents(flow, &image) {
-        let scope = renderer.scopes.agent_scope(&agent, &bundle, &checksum);
+        let scope = renderer.scopes.agent_scope(&agent, &bundle, &bundle_digest);
         objects.extend(renderer.render_scope(&scope, problems));
     }
 
@@ -68,8 +68,9 @@ fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
     let mut chaincode_names: Vec<_> = network
         .chaincodes
         .iter()
-        .map(|chaincode| &*chaincode.name)
+        .map(|chaincode| chaincode.name.as_str())
         .collect();
+    // A chaincode has one entry for each of its versions.
     chaincode_names.dedup();
 
     for name in flow.chaincodes.iter().flatten() {

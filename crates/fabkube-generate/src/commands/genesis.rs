@@ -20,15 +20,14 @@ pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Re
     }
 
     let mut stores = Stores::open(options, problems)?;
-    let (material, _) =
+    let (material, _artifacts) =
         generate::provision_keys_and_blocks(options, &network, &mut stores, problems)?;
     lock_file::warn_of_ca_rotation(&stores.old_lock, problems);
 
     let configs = bundle::channel_configs(&network, &material, problems)?;
     let no_stored_blocks = &[];
-    for faults in
-        bundle::channel_faults(&network, &material, &configs, no_stored_blocks).into_values()
-    {
+    let faults_by_channel = bundle::channel_faults(&network, &material, &configs, no_stored_blocks);
+    for faults in faults_by_channel.into_values() {
         problems.extend(faults.problems);
     }
     stores.save(problems)
@@ -95,54 +94,45 @@ pub(super) fn require_one_channel<'a>(
     network: &'a Network,
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
-    let only_channel = match (candidates, network.channels.as_slice()) {
-        (&[candidate], _) => Some(candidate),
-        ([], [unsuitable_channel]) => Some(unsuitable_channel),
-        _ => None,
-    };
-    match only_channel {
-        Some(channel) if channel.followed.is_some() => {
+    match (candidates, network.channels.as_slice()) {
+        (&[channel], _) | ([], [channel]) if channel.followed.is_some() => {
             problems.push(channel::followed_channel_problem(channel));
         }
-        Some(channel) if !candidates.is_empty() => return Ok(channel),
-        Some(channel) => {
+        (&[only_candidate], _) => return Ok(only_candidate),
+        ([], [unsuitable_channel]) => {
             let message = format!(
                 "`{}` is the wrong type of channel: the command needs one that {requirement}",
-                channel.name
+                unsuitable_channel.name
             );
             let help = advice!(
                 "use {} for the profile `{}`",
                 command::fabkube(alternative_command),
-                channel.profile
+                unsuitable_channel.profile
             );
-            problems.report_at(Code::WrongChannelCommand, &channel.place, message, help);
-        }
-        None if candidates.is_empty() => {
-            let problem = Problem::new(
-                Code::ChannelNotSelected,
-                format!("no channel {requirement}"),
+            problems.report_at(
+                Code::WrongChannelCommand,
+                &unsuitable_channel.place,
+                message,
+                help,
             );
-            problems.push(problem.help(
-                "select a profile of configtx.yaml, and name the channel: `--profile PROFILE \
-                 --channel NAME`",
-            ));
         }
-        None => {
-            let problem = Problem::new(
-                Code::ChannelNotSelected,
-                format!(
-                    "the command needs one channel, but there are {}",
-                    candidates.len()
-                ),
+        ([], _) => {
+            let message = format!("no channel {requirement}");
+            let help = "select a profile of configtx.yaml, and name the channel: `--profile \
+                        PROFILE --channel NAME`";
+            problems.push(Problem::new(Code::ChannelNotSelected, message).help(help));
+        }
+        _ => {
+            let message = format!(
+                "the command needs one channel, but there are {}",
+                candidates.len()
             );
             let names: Vec<&str> = candidates
                 .iter()
                 .map(|channel| channel.name.as_str())
                 .collect();
-            problems.push(problem.help(format!(
-                "add `--channel` with one of `{}`",
-                names.join("`, `")
-            )));
+            let help = format!("add `--channel` with one of `{}`", names.join("`, `"));
+            problems.push(Problem::new(Code::ChannelNotSelected, message).help(help));
         }
     }
     Err(Stop::Reported)
@@ -165,11 +155,11 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
     let block_file = PathBuf::from(channel.artifact_file());
     let mut backup_path = None;
     if let Some(old_block) = block_store.read(&block_file)? {
-        let path = block_store
+        let backup_file = block_store
             .unused_dated_folder("replaced")?
             .join(&block_file);
-        block_store.add(&path, &old_block, FileMode::Public)?;
-        backup_path = Some(block_store.path(&path));
+        block_store.add(&backup_file, &old_block, FileMode::Public)?;
+        backup_path = Some(block_store.path(&backup_file));
     }
     block_store.replace(&block_file, &bytes)?;
     stores

@@ -64,7 +64,7 @@ pub fn build_packages(
 /// The chaincode with this name or label. Fails if there is none, or if it has several versions.
 fn select_chaincode<'n>(
     network: &'n Network,
-    name: &str,
+    name_or_label: &str,
     problems: &mut Problems,
 ) -> Result<&'n Chaincode, Stop> {
     let label_of =
@@ -72,16 +72,16 @@ fn select_chaincode<'n>(
     let matches: Vec<&Chaincode> = network
         .chaincodes
         .iter()
-        .filter(|chaincode| chaincode.name == name || label_of(chaincode) == name)
+        .filter(|chaincode| chaincode.name == name_or_label || label_of(chaincode) == name_or_label)
         .collect();
     let (message, suggestions) = match matches.as_slice() {
         [chaincode] => return Ok(chaincode),
         [] => (
-            format!("unknown chaincode `{name}`"),
+            format!("unknown chaincode `{name_or_label}`"),
             network.chaincodes.iter().collect(),
         ),
         _ => (
-            format!("there are several versions of chaincode `{name}`"),
+            format!("there are several versions of chaincode `{name_or_label}`"),
             matches,
         ),
     };
@@ -92,7 +92,7 @@ fn select_chaincode<'n>(
     } else {
         format!("use one of `{}`", labels.join("`, `"))
     };
-    let place = Place::option(name);
+    let place = Place::option(name_or_label);
     problems.report_at(Code::ChaincodeNotSelected, &place, message, help);
     Err(Stop::Reported)
 }

@@ -38,6 +38,7 @@ pub fn export(
 
     lock_file::allot_ports(build_options, &network, &mut stores, problems);
     if stores.additions.is_empty() {
+        // There is nothing to save, but git must still ignore the existing keys.
         stores.prepare_saving(problems)?;
     } else {
         stores.save(problems)?;
@@ -84,18 +85,16 @@ pub fn import(
         ..lock.clone()
     };
     let old_network = resolve_network(&lock_without_external_nodes, problems)?;
-    let mut import = party::read(
-        files,
-        LocalState {
-            network: &old_network,
-            own_configtx_orgs: &local_org_definitions(&inputs, &lock, &old_network),
-            lock: &lock,
-            key_store: &key_store,
-            block_store: &block_store,
-            trusted_fingerprints,
-        },
-        problems,
-    )?;
+    let own_configtx_orgs = local_org_definitions(&inputs, &lock, &old_network);
+    let local_state = LocalState {
+        network: &old_network,
+        own_configtx_orgs: &own_configtx_orgs,
+        lock: &lock,
+        key_store: &key_store,
+        block_store: &block_store,
+        trusted_fingerprints,
+    };
+    let mut import = party::read(files, local_state, problems)?;
 
     let old_lock = lock.clone();
     import.record_in_lock(&mut lock);
@@ -167,16 +166,19 @@ fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Opt
         ));
     }
 
+    let has_genesis_profile =
+        network_section.is_some_and(|section| section.genesis_profile.is_some());
     let mut settings = Vec::new();
     let mut channel_entries = Vec::new();
     for channel in &network.channels {
+        // A JSON string is also a quoted YAML string.
         let quoted_profile = serde_json::Value::from(channel.profile.as_str());
         if channel.created_by != CreatedBy::SystemBlock {
             channel_entries.push(format!(
                 "{{name: {}, profile: {quoted_profile}}}",
                 yaml_scalar(&channel.name)
             ));
-        } else if network_section.is_none_or(|section| section.genesis_profile.is_none()) {
+        } else if !has_genesis_profile {
             settings.push(format!("genesisProfile: {quoted_profile}"));
         }
     }

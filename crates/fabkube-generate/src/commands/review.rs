@@ -29,7 +29,7 @@ pub fn check(
         network, stores, ..
     } = generated;
 
-    // `--frozen` does not even add the copies of certificates in MSP folders.
+    // These count as unsaved too, because `--frozen` does not copy certificates into MSP folders.
     let certificate_copies = stores
         .keys
         .staged_paths()
@@ -66,8 +66,8 @@ pub fn required_images(
         templates,
         problems,
     )?;
-    let (Generated { network, .. }, manifests) =
-        build.into_manifests(SecretsMode::Omit, problems)?;
+    let (generated, manifests) = build.into_manifests(SecretsMode::Omit, problems)?;
+    let network = generated.network;
     let mut images = output::images(&manifests);
 
     // Peers start these themselves, so they are in no pod of the manifests.

@@ -87,7 +87,7 @@ pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<
 /// must have been created by a transaction.
 pub fn anchors_transaction(
     project: &Project,
-    org: &str,
+    org_name: &str,
     problems: &mut Problems,
 ) -> Result<ArtifactFile, Stop> {
     let network = load::network_for(project, Stage::Channels, problems)?;
@@ -99,10 +99,12 @@ pub fn anchors_transaction(
         .iter()
         .filter(|channel| channel.config.application.is_some())
         .collect();
+    let requirement = "has an Application section";
+    let alternative_command = "channel genesis";
     let channel = require_one_channel(
         &application_channels,
-        "has an Application section",
-        "channel genesis",
+        requirement,
+        alternative_command,
         &network,
         problems,
     )?;
@@ -113,7 +115,7 @@ pub fn anchors_transaction(
         channel,
         &channel::AnchorPeersRequest {
             network: &network,
-            org_name: org,
+            org_name,
             address_form: project.address_form,
             is_created_by_transaction,
         },

@@ -26,14 +26,14 @@ impl Desired {
         })
     }
 
-    /// Describes a network whose keys may not be saved yet, as in a build. `tls_key` returns the
-    /// [`DesiredNode::tls_key_fingerprint`] of a node; the other arguments are as for
+    /// Describes a network whose keys may not be saved yet, as in a build. `tls_key_fingerprint_of`
+    /// returns the [`DesiredNode::tls_key_fingerprint`] of a node; the other arguments are as for
     /// [`Self::new`].
     pub(crate) fn with_tls_keys(
         network: &Network,
         wallets: &[Wallet],
         genesis_fingerprints: BTreeSet<String>,
-        tls_key: impl Fn(&Node) -> Option<String>,
+        tls_key_fingerprint_of: impl Fn(&Node) -> Option<String>,
     ) -> Self {
         let org_names: Vec<_> = network
             .orgs
@@ -58,7 +58,7 @@ impl Desired {
                 .nodes()
                 .map(|node| {
                     let org_name = &org_names[node.id.org().index()];
-                    desired_node(network, node, org_name, tls_key(node))
+                    desired_node(network, node, org_name, tls_key_fingerprint_of(node))
                 })
                 .collect(),
             channels: desired_channels(network),
@@ -80,7 +80,7 @@ fn saved_tls_key(node: &Node, wallet: &Wallet) -> Option<String> {
 
 fn desired_org(org: &Org, name: &str, wallet: &Wallet) -> DesiredOrg {
     // Users matter only if they may still hold certificates from a retired CA.
-    let users = if wallet.retired_cas.is_empty() {
+    let users_of_retired_cas = if wallet.retired_cas.is_empty() {
         Vec::new()
     } else {
         user_descriptions(org).collect()
@@ -95,7 +95,7 @@ fn desired_org(org: &Org, name: &str, wallet: &Wallet) -> DesiredOrg {
         secret: Key::new(&org.namespace, &org.secrets.msp),
         authorities: wallet.ca_fingerprints.clone(),
         retired_cas: wallet.retired_cas.iter().map(retired_ca_entry).collect(),
-        users,
+        users: users_of_retired_cas,
         current_revocations: wallet.revocations.names().collect(),
     }
 }
@@ -108,11 +108,12 @@ fn desired_workloads(
 ) -> Vec<DesiredWorkload> {
     const NO_ORG: &str = "";
 
-    let stateful_keys: BTreeSet<_> = volumes.iter().map(|volume| &volume.workload).collect();
+    let workloads_with_volumes: BTreeSet<_> =
+        volumes.iter().map(|volume| &volume.workload).collect();
     let mut workloads = Vec::new();
     for (org, org_name) in network.orgs.iter().zip(org_names) {
         for workload in org.workloads() {
-            let is_stateful = stateful_keys.contains(&Key::from(workload));
+            let is_stateful = workloads_with_volumes.contains(&Key::from(workload));
             workloads.push(DesiredWorkload {
                 stateful_pods: usize::from(is_stateful),
                 ..desired_workload(workload, org_name)
@@ -131,14 +132,14 @@ fn desired_workloads(
         workloads.push(desired_workload(&operator.workload, NO_ORG));
     }
 
-    let stopped_servers: BTreeSet<_> = network
+    let scaled_down_servers: BTreeSet<_> = network
         .orgs
         .iter()
         .flat_map(|org| &org.chaincodes)
         .filter(|server| server.replicas == 0)
         .map(|server| Key::from(&server.workload))
         .collect();
-    workloads.retain(|workload| !stopped_servers.contains(&workload.key));
+    workloads.retain(|workload| !scaled_down_servers.contains(&workload.key));
 
     // A patch can replace any image, so an empty one says that it is unknown.
     if network.patches.iter().any(|patch| patch.may_set_images) {
@@ -169,13 +170,14 @@ fn desired_channels(network: &Network) -> Vec<DesiredChannel> {
         .channels
         .iter()
         .map(|channel| {
+            let has_supported_lifecycle = |entry: &ChaincodeInChannel<'_>| {
+                entry.chaincode.lifecycle == Lifecycle::Instantiation
+                    || channel.supports_v2_lifecycle()
+            };
             let chaincodes = chaincodes_in_channels(&installed_chaincodes, Some(&channel.name))
                 .into_iter()
-                .filter(|definition| {
-                    definition.chaincode.lifecycle == Lifecycle::Instantiation
-                        || channel.supports_v2_lifecycle()
-                })
-                .map(|definition| desired_chaincode(network, definition))
+                .filter(has_supported_lifecycle)
+                .map(|entry| desired_chaincode(network, entry))
                 .collect();
             desired_channel(network, channel, chaincodes)
         })
@@ -191,9 +193,9 @@ fn desired_channel(
     let has_external_consenter = consenters
         .iter()
         .any(|consenter| consenter.node().is_none());
-    let is_defined_by_other_party = channel.followed.is_some();
+    let is_followed = channel.followed.is_some();
     let has_bft_profile = matches!(channel.config.consensus(), Some(Consensus::Bft { .. }));
-    let has_imported_bft_block = channel
+    let follows_bft_channel = channel
         .followed
         .as_ref()
         .is_some_and(|followed| followed.bft);
@@ -207,8 +209,8 @@ fn desired_channel(
             .collect(),
         chaincodes,
         created_by: channel.created_by,
-        is_bft: has_bft_profile || has_imported_bft_block,
-        has_other_consenters: is_defined_by_other_party || has_external_consenter,
+        is_bft: has_bft_profile || follows_bft_channel,
+        has_other_consenters: is_followed || has_external_consenter,
         external_msp_ids: channel.external_msp_ids(),
         orgs_without_anchors: channel
             .config
@@ -275,6 +277,7 @@ fn unique_name(network: &Network, org: &Org) -> String {
 fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPort> {
     let security = match port.name {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
+        // With a separate client CA, the node would refuse the certificates of its own org.
         Listener::Operations if node.operations.client_ca_secret().is_some() => Security::Tls,
         Listener::Grpc if network.tls == Tls::Off => Security::Plain,
         // The admin port requires a client certificate, even in a network without TLS.
@@ -294,7 +297,7 @@ fn desired_node(
     network: &Network,
     node: &Node,
     org_name: &str,
-    tls_key: Option<String>,
+    tls_key_fingerprint: Option<String>,
 ) -> DesiredNode {
     let channels = network
         .channels
@@ -306,7 +309,7 @@ fn desired_node(
         org: org_name.to_owned(),
         msp_id: node.msp_id.clone(),
         common_name: node.common_name.clone(),
-        tls_key_fingerprint: tls_key,
+        tls_key_fingerprint,
         channels: channels.map(|channel| channel.name.clone()).collect(),
         join_by: node.join_by,
         couchdb: match node.state_database {

@@ -86,7 +86,7 @@ impl AgentBundle {
                 payload
                     .configs
                     .into_iter()
-                    .map(|(key, config)| (key, config.to_bytes())),
+                    .map(|(channel, config)| (channel, config.to_bytes())),
             ),
             genesis_artifacts: encode_base64_values(payload.genesis_artifacts),
             packages: encode_base64_values(payload.packages),
@@ -104,7 +104,10 @@ impl AgentBundle {
 
         let configs = decode_base64_values(json.configs)?
             .into_iter()
-            .map(|(key, bytes)| Some((key, WantedConfig::read(&bytes, &Place::default())?)));
+            .map(|(channel, bytes)| {
+                let config = WantedConfig::read(&bytes, &Place::default())?;
+                Some((channel, config))
+            });
         let payload = Payload {
             configs: configs.collect::<Option<_>>()?,
             genesis_artifacts: decode_base64_values(json.genesis_artifacts)?,

@@ -47,7 +47,8 @@ impl Bundle {
                 facts.followed.insert(name.clone());
             }
 
-            if channel.created_by == CreatedBy::Transaction {
+            let has_genesis_block = channel.created_by != CreatedBy::Transaction;
+            if !has_genesis_block {
                 continue;
             }
             let Some(block) = self.payload.genesis_artifacts.get(name) else {

@@ -51,9 +51,7 @@ impl Digests {
         } = bundle;
 
         let mut digests = Self::default();
-        digests
-            .0
-            .insert(FORMAT.to_owned(), DIGEST_FORMAT.to_string());
+        digests.add_unhashed(FORMAT.to_owned(), DIGEST_FORMAT.to_string());
         if let Some(config) = payload.configs.get(&channel.name) {
             digests.add_config(config, channel, desired);
         }
@@ -68,7 +66,7 @@ impl Digests {
         digests.add("the first block", &digest(genesis_artifact));
 
         if channel.created_by == fabkube_model::network::CreatedBy::Transaction {
-            // The transaction is not stored, and follows the files.
+            // The transaction is regenerated from the files, so it has no fixed identity.
             digests.add("identity of the first block", PRESENT);
         }
 
@@ -81,13 +79,17 @@ impl Digests {
                 .nodes_of(channel)
                 .filter(|node| node.role == Role::Peer)
             {
-                let package = packages
+                let package_id = packages
                     .get(&peer.msp_id)
                     .map_or(NO_PACKAGE, String::as_str);
-                digests.add(&package_subject(&chaincode.name, &peer.msp_id), package);
+                digests.add(&package_subject(&chaincode.name, &peer.msp_id), package_id);
             }
         }
         digests
+    }
+
+    fn add_unhashed(&mut self, subject: String, value: String) {
+        self.0.insert(subject, value);
     }
 
     fn add_config(&mut self, config: &WantedConfig, channel: &DesiredChannel, desired: &Desired) {
@@ -120,10 +122,12 @@ impl Digests {
             .orderers_of(channel)
             .map(|node| &node.common_name)
             .collect();
+        // The identity is the part that scripts cannot change.
         self.add(
             "identity of the members",
             &serde_json::json!(orderers).to_string(),
         );
+
         let peer_msp_ids = members.difference(&orderers);
         for msp_id in peer_msp_ids {
             self.add(&format!("peers of {msp_id}"), PRESENT);
@@ -145,7 +149,7 @@ impl Digests {
             let retired_count = revocations.len() + org.retired_cas.len();
             let subject = sanitize_subject(&format!("retired keys of {}", org.msp_id));
             // The count is not hashed: it only grows, so scripts can tell older files from an edit.
-            self.0.insert(subject, retired_count.to_string());
+            self.add_unhashed(subject, retired_count.to_string());
         }
     }
 
@@ -181,16 +185,17 @@ impl Digests {
 
         let value = definition_json(definition, chaincode.lifecycle);
         self.add(&format!("value of {subject}"), &value.to_string());
-        self.0.insert(
+        self.add_unhashed(
             version_subject(name, &definition.version),
             VERSION_HAS_RUN.to_owned(),
         );
 
-        let configs = definition
+        let collections = definition
             .collections
             .iter()
-            .flat_map(|collections| &collections.config);
-        for collection in configs.flat_map(|config| &config.static_collection_config) {
+            .flat_map(|package| &package.config)
+            .filter_map(|config| config.static_collection_config.as_ref());
+        for collection in collections {
             let content = hex::encode(prost::Message::encode_to_vec(collection));
             self.add(
                 &format!("{subject} collection {}", collection.name),

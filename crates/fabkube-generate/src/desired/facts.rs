@@ -22,7 +22,7 @@ pub struct PlanFacts {
     /// The nodes that have a revoked certificate, current or old.
     pub nodes_with_revoked_key: BTreeSet<Key>,
     /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
-    #[serde(with = "super::key::by_qualified_name")]
+    #[serde(with = "super::key::by_qualified_name", rename = "secrets")]
     pub secrets: BTreeMap<Key, BTreeMap<String, String>>,
     /// The IDs of the chaincode packages that each peer installs, by [`DesiredNode::key`].
     #[serde(with = "super::key::by_qualified_name")]

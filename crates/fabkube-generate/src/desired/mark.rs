@@ -12,9 +12,11 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
     /// The fingerprints of the network's genesis blocks, present and former.
+    #[serde(rename = "blocks")]
     pub blocks: BTreeSet<String>,
     /// The key fingerprints of the CAs of the node's org, present and retired. Companies share
     /// genesis blocks, but not CAs.
+    #[serde(rename = "authorities")]
     pub authorities: BTreeSet<String>,
 }
 

@@ -75,8 +75,10 @@ pub struct DesiredOrg {
     /// The common name of the org's administrator; empty if it has none.
     pub admin: String,
     /// The Secret with the org's root certificates.
+    #[serde(rename = "secret")]
     pub secret: Key,
     /// The key fingerprints of the org's CAs and TLS CAs; empty if the project has none yet.
+    #[serde(rename = "authorities")]
     pub authorities: BTreeSet<String>,
     /// The CAs that the org has replaced, by the fingerprints of their keys.
     pub retired_cas: BTreeMap<String, RetiredCaFacts>,

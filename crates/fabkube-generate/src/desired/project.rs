@@ -116,7 +116,11 @@ impl ProjectFacts {
 /// The project's members of a channel that it shares with other companies. Empty for any other
 /// channel.
 fn own_orgs(network: &Network, channel: &Channel, wallets: &[Wallet]) -> Vec<OwnOrg> {
-    let members: Vec<_> = channel.config.orgs().map(|(_, member)| member).collect();
+    let members: Vec<_> = channel
+        .config
+        .orgs()
+        .map(|(_group_path, member)| member)
+        .collect();
     let has_external_member = members.iter().any(|member| member.local_org_id().is_none());
     let is_shared = channel.followed.is_some() || has_external_member;
     if !is_shared {

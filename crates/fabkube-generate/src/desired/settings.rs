@@ -21,17 +21,17 @@ pub struct SettingDigests {
 impl SettingDigests {
     /// Computes the digests of the network's workloads from their manifests, except for operators.
     pub fn new(objects: &[Manifest], desired: &Desired) -> Self {
-        let mut objects_by_key = BTreeMap::new();
+        let mut workload_objects = BTreeMap::new();
         for object in objects.iter().filter(|object| object.is_workload()) {
             let namespace = object.namespace.as_deref().unwrap_or_default();
-            objects_by_key.insert(Key::new(namespace, &object.name), object);
+            workload_objects.insert(Key::new(namespace, &object.name), object);
         }
 
         let mut by_workload = BTreeMap::new();
         for workload in &desired.workloads {
             // The manifests of operators contain the checksum of the bundle instead.
             if !workload.is_operator()
-                && let Some(object) = objects_by_key.get(&workload.key)
+                && let Some(object) = workload_objects.get(&workload.key)
             {
                 let digests = WorkloadSettings::from_manifest(&object.to_value()).digests();
                 by_workload.insert(workload.key.clone(), digests);
@@ -64,15 +64,15 @@ pub struct WorkloadSettings<'a> {
 impl<'a> WorkloadSettings<'a> {
     /// Extracts the settings from the rendered manifest of a workload.
     pub fn from_manifest(manifest: &'a Value) -> Self {
-        let template = &manifest["spec"]["template"];
-        let container = &template["spec"]["containers"][0];
-        let variables = container["env"].as_sequence().into_iter().flatten();
-        let annotations = template["metadata"]["annotations"]
+        let pod_template = &manifest["spec"]["template"];
+        let main_container = &pod_template["spec"]["containers"][0];
+        let variables = main_container["env"].as_sequence().into_iter().flatten();
+        let annotations = pod_template["metadata"]["annotations"]
             .as_mapping()
             .into_iter()
             .flatten();
         Self {
-            image: str_or_empty(&container["image"]),
+            image: str_or_empty(&main_container["image"]),
             variables: variables
                 .map(|variable| {
                     (

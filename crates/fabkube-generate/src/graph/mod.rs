@@ -137,11 +137,11 @@ fn channel_caption(channel: &Channel, network: &Network) -> String {
         parts.push(name.to_owned());
     }
     for chaincode in &network.chaincodes {
-        if chaincode
+        let runs_in_channel = chaincode
             .channels
             .iter()
-            .any(|chaincode_channel| chaincode_channel.name == channel.name)
-        {
+            .any(|chaincode_channel| chaincode_channel.name == channel.name);
+        if runs_in_channel {
             parts.push(format!("{} {}", chaincode.name, chaincode.version));
         }
     }

@@ -44,8 +44,8 @@ pub fn svg(graph: &Graph) -> String {
     let layout = Layout::new(graph);
     let legend_char_width = 7;
     let legend_width = 2 * MARGIN + text_width(LEGEND, legend_char_width);
-    let columns_width = layout.column_left(graph.orgs.len()) + MARGIN - GAP;
-    let width = columns_width.max(legend_width);
+    let last_column_right = layout.column_left(graph.orgs.len()) - GAP;
+    let width = (last_column_right + MARGIN).max(legend_width);
     let height = TOP + layout.org_height + graph.channels.len() * LANE_HEIGHT + 2 * MARGIN;
 
     let mut text = format!(
@@ -93,7 +93,8 @@ impl Layout {
         let label_x = x + 14;
         let name_y = TOP + 24;
         let msp_id_y = TOP + 40;
-        let dashes = if org.nodes.is_empty() {
+        let is_run_elsewhere = org.nodes.is_empty();
+        let dashes = if is_run_elsewhere {
             " stroke-dasharray=\"5 4\""
         } else {
             ""
@@ -112,7 +113,7 @@ impl Layout {
         }
 
         let footer_y = y + 12;
-        if org.nodes.is_empty() {
+        if is_run_elsewhere {
             let _ = writeln!(
                 text,
                 "<text class=\"small\" x=\"{label_x}\" y=\"{footer_y}\">run elsewhere</text>"
@@ -121,24 +122,29 @@ impl Layout {
         text + &draw_external_address(label_x, footer_y, org.external_address.as_deref())
     }
 
-    fn draw_lane(&self, index: usize, lane: &Lane) -> String {
-        let color = COLORS[index % COLORS.len()];
-        let y = TOP + self.org_height + MARGIN + index * LANE_HEIGHT + LANE_HEIGHT / 2;
-        // Each channel goes down from its own place below an organization, so that no line covers
-        // another.
-        let connector_x = |org: usize| {
-            self.column_left(org) + (index + 1) * self.column_widths[org] / (self.lane_count + 1)
+    fn draw_lane(&self, lane_index: usize, lane: &Lane) -> String {
+        const CAPTION_OFFSET: usize = 16;
+        const LABEL_OVERLAP: usize = 8;
+
+        let color = COLORS[lane_index % COLORS.len()];
+        let org_bottom = TOP + self.org_height;
+        let lane_top = org_bottom + MARGIN + lane_index * LANE_HEIGHT;
+        let y = lane_top + LANE_HEIGHT / 2;
+
+        // The connectors are spread evenly below an organization, so that none covers another.
+        let connector_x = |org_index: usize| {
+            let offset = self.column_widths[org_index] * (lane_index + 1) / (self.lane_count + 1);
+            self.column_left(org_index) + offset
         };
-        let orgs = || lane.orderer_orgs.iter().chain(&lane.application_orgs);
-        let end_x = orgs()
-            .copied()
-            .max()
-            .map_or(MARGIN + self.label_width, connector_x);
+        let org_indexes = || lane.orderer_orgs.iter().chain(&lane.application_orgs);
+        let rightmost_org = org_indexes().copied().max();
+        let label_right = MARGIN + self.label_width;
+        let start_x = label_right - LABEL_OVERLAP;
+        let end_x = rightmost_org.map_or(label_right, connector_x);
 
         let name = escape_xml(&lane.name);
         let caption = escape_xml(&lane.caption);
-        let caption_y = y + 16;
-        let start_x = MARGIN + self.label_width - 8;
+        let caption_y = y + CAPTION_OFFSET;
         let mut text = format!(
             "<text class=\"name\" x=\"{MARGIN}\" y=\"{y}\" style=\"fill:{color}\">{name}</text>\n\
              <text class=\"small\" x=\"{MARGIN}\" y=\"{caption_y}\">{caption}</text>\n\
@@ -146,14 +152,13 @@ impl Layout {
              stroke-linecap=\"round\"/>\n"
         );
 
-        let org_bottom = TOP + self.org_height;
-        for &org in orgs() {
-            let fill = if lane.orderer_orgs.contains(&org) {
+        for &org_index in org_indexes() {
+            let fill = if lane.orderer_orgs.contains(&org_index) {
                 "#fff"
             } else {
                 color
             };
-            let x = connector_x(org);
+            let x = connector_x(org_index);
             let _ = writeln!(
                 text,
                 "<path d=\"M{x} {org_bottom}V{y}\" stroke=\"{color}\" stroke-width=\"2\"/><circle \
@@ -242,7 +247,9 @@ fn org_height(org: &OrgBox) -> usize {
     } else {
         0
     };
-    ORG_HEADER_HEIGHT + nodes_height.max(LINE_HEIGHT) + address_height + BOTTOM_PADDING
+    // An org without nodes needs one line for "run elsewhere".
+    let body_height = nodes_height.max(LINE_HEIGHT);
+    ORG_HEADER_HEIGHT + body_height + address_height + BOTTOM_PADDING
 }
 
 /// Estimates the width of a text, with `char_width` pixels for each character.

@@ -100,11 +100,11 @@ impl Differences {
     fn add(
         &mut self,
         path: &Path,
-        old: &str,
-        new: &str,
+        old_text: &str,
+        new_text: &str,
         visibility: DiffVisibility,
     ) -> Result<(), fs::PathRefusal> {
-        let has_merge_conflict = Conflict::find(old.as_bytes()).is_some();
+        let has_merge_conflict = Conflict::find(old_text.as_bytes()).is_some();
         if has_merge_conflict {
             return Err(fs::PathRefusal {
                 path: path.to_owned(),
@@ -114,16 +114,24 @@ impl Differences {
 
         self.file_count += 1;
         let name = path.display().to_string();
-        let from = if old.is_empty() { "/dev/null" } else { &name };
-        let to = if new.is_empty() { "/dev/null" } else { &name };
+        let old_name = if old_text.is_empty() {
+            "/dev/null"
+        } else {
+            &name
+        };
+        let new_name = if new_text.is_empty() {
+            "/dev/null"
+        } else {
+            &name
+        };
         let file_diff = match visibility {
             DiffVisibility::Hidden => {
-                format!("--- {from}\n+++ {to}\n# a Secret: its content is not shown\n")
+                format!("--- {old_name}\n+++ {new_name}\n# a Secret: its content is not shown\n")
             }
-            DiffVisibility::Shown => TextDiff::from_lines(old, new)
+            DiffVisibility::Shown => TextDiff::from_lines(old_text, new_text)
                 .unified_diff()
                 .context_radius(3)
-                .header(from, to)
+                .header(old_name, new_name)
                 .to_string(),
         };
         self.diff.push_str(&file_diff);

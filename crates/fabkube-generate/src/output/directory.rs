@@ -55,8 +55,9 @@ pub fn manifests_by_path(objects: &[Manifest]) -> BTreeMap<PathBuf, &Manifest> {
 fn manifest_path(object: &Manifest, occurrence: usize) -> PathBuf {
     let kind = object.kind.to_lowercase();
     // Each Job replaces the one before, so its file lacks the digest at the end of its name.
+    let is_job = object.template == "job/job.yaml.j2";
     let name = match object.name.rsplit_once('-') {
-        Some((name, _)) if object.template == "job/job.yaml.j2" => name,
+        Some((stem, _digest)) if is_job => stem,
         _ => &object.name,
     };
     let file = match occurrence {
@@ -79,19 +80,19 @@ pub fn check_no_unrelated_manifests(
 ) -> Result<(), Stop> {
     let rendered_files = manifests_by_path(objects);
     let stale_files = stale_manifests(dir, &rendered_files, secrets)?;
-    let top_level_names = dir.list(Path::new(""))?;
+    let top_level_names = dir.list(Dir::itself())?;
     let manifest_depth = 2; // <namespace>/<file>
     let has_nested_folders = stale_files
         .keys()
         .any(|path| path.iter().count() > manifest_depth);
-    let has_rendered_namespace = objects
+    let has_own_namespace_folder = objects
         .iter()
         .filter_map(|object| object.namespace.as_ref())
         .any(|namespace| top_level_names.contains(namespace));
 
-    let content = if has_nested_folders {
+    let unrelated_content = if has_nested_folders {
         "other folders of manifests"
-    } else if !stale_files.is_empty() && !has_rendered_namespace {
+    } else if !stale_files.is_empty() && !has_own_namespace_folder {
         "the manifests of another namespace"
     } else if secrets == SecretsMode::Redact
         && is_generated_kustomization(&read_text(dir, KUSTOMIZATION.as_ref())?)
@@ -102,8 +103,8 @@ pub fn check_no_unrelated_manifests(
     };
 
     let message = format!(
-        "`{}` contains {content}",
-        dir.display_path(Path::new("")).display()
+        "`{}` contains {unrelated_content}",
+        dir.display_path(Dir::itself()).display()
     );
     let help = "choose another `--output-dir`, or delete this folder if you no longer need it";
     Err(Problem::new(Code::OtherManifests, message)
@@ -122,8 +123,10 @@ pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Erro
             FileMode::Public
         };
         let text = yaml_document(object);
-        let is_up_to_date = || read_text(dir, path).is_ok_and(|old_text| old_text == text);
-        has_changed = has_changed || !is_up_to_date();
+        if !has_changed {
+            let is_up_to_date = read_text(dir, path).is_ok_and(|old_text| old_text == text);
+            has_changed = !is_up_to_date;
+        }
         dir.write(path, text.as_bytes(), mode)?;
     }
     Ok(has_changed)
@@ -177,9 +180,10 @@ pub(super) fn render_kustomization(
     if matches!(secrets, SecretsMode::Redact | SecretsMode::Only) {
         return Ok(None);
     }
-    if let Some(bytes) = dir.read(KUSTOMIZATION.as_ref())?
-        && !is_generated_kustomization(&String::from_utf8_lossy(&bytes))
-    {
+    let is_written_by_user = dir
+        .read(KUSTOMIZATION.as_ref())?
+        .is_some_and(|bytes| !is_generated_kustomization(&String::from_utf8_lossy(&bytes)));
+    if is_written_by_user {
         return Ok(None);
     }
 
@@ -189,7 +193,8 @@ pub(super) fn render_kustomization(
         .collect();
     let mut resources = String::new();
     for path in paths {
-        resources.push_str(&format!("- {}\n", json!(path)));
+        let quoted_path = json!(path);
+        resources.push_str(&format!("- {quoted_path}\n"));
     }
 
     Ok(Some(format!(
@@ -219,7 +224,7 @@ fn stale_manifests(
     secrets: SecretsMode,
 ) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
     let mut stale_files = BTreeMap::new();
-    for path in dir.walk(Path::new(""))? {
+    for path in dir.walk(Dir::itself())? {
         let is_yaml = path
             .extension()
             .is_some_and(|extension| extension == "yaml");

@@ -23,8 +23,10 @@ pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
         Problem::new(Code::TrackedSecrets, error.to_string()).help(help)
     })?;
     // On macOS and Windows, a name in another case is the same file.
-    let is_secret =
-        |file: &Path| secret_paths.contains(Path::new(&fs::to_slash_path(file).to_lowercase()));
+    let is_secret = |file: &Path| {
+        let lowercase_path = fs::to_slash_path(file).to_lowercase();
+        secret_paths.contains(Path::new(&lowercase_path))
+    };
     if let Some(file) = tracked_files.iter().find(|file| is_secret(file)) {
         let file = dir.display_path(file);
         let message = format!(

@@ -18,19 +18,19 @@ pub fn images(objects: &[Manifest]) -> BTreeSet<String> {
 fn collect_images(value: &Value, images: &mut BTreeSet<String>) {
     match value {
         Value::Mapping(entries) => {
-            for (key, value) in entries {
-                let containers = match (key.as_str(), value) {
+            for (key, child) in entries {
+                let containers = match (key.as_str(), child) {
                     (Some("containers" | "initContainers"), Value::Sequence(containers)) => {
                         containers.as_slice()
                     }
-                    (Some("container"), Value::Mapping(_)) => std::slice::from_ref(value),
+                    (Some("container"), Value::Mapping(_)) => std::slice::from_ref(child),
                     _ => &[],
                 };
                 let container_images = containers
                     .iter()
                     .filter_map(|container| container.get("image")?.as_str());
                 images.extend(container_images.map(str::to_owned));
-                collect_images(value, images);
+                collect_images(child, images);
             }
         }
         Value::Sequence(items) => items.iter().for_each(|item| collect_images(item, images)),

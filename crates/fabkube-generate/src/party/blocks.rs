@@ -167,7 +167,9 @@ impl SentBlock {
             changes.insert(line);
         }
 
-        if self.received.content.lock_entry().bft != previous_block.lock_entry().bft {
+        let was_bft = previous_block.lock_entry().bft;
+        let is_bft = self.received.content.lock_entry().bft;
+        if is_bft != was_bft {
             changes.insert("another type of consensus".to_owned());
         }
         if self.received.content.number < previous_block.number {
@@ -215,6 +217,17 @@ impl SentBlock {
         }
         Ok(())
     }
+
+    fn report_missing_genesis_block(&self, problems: &mut Problems) {
+        let content = &self.received.content;
+        let message = format!(
+            "this is block {} of `{}`, but peers join with its genesis block",
+            content.number, content.channel
+        );
+        let help = "ask the sender also for the block from `peer channel fetch 0`, and \
+                    import both files";
+        problems.report_at(Code::NotAGenesisBlock, &self.place, message, help);
+    }
 }
 
 /// Lines that describe the CAs, administrators and orderers that a block has beyond an earlier one.
@@ -230,18 +243,18 @@ fn describe_new_trust(
     let mut lines = BTreeSet::new();
     for (msp_id, msp) in block.msps() {
         let previous_msp = previous_msps.get(&msp_id).unwrap_or(&empty_msp);
-        for certificate in msp.trusted_keys_not_in(previous_msp) {
-            lines.insert(format!("`{}` has the {certificate}", msp_id.escape_debug()));
+        for new_key in msp.trusted_keys_not_in(previous_msp) {
+            lines.insert(format!("`{}` has the {new_key}", msp_id.escape_debug()));
         }
     }
 
     let previous_orderers = previous_block
         .map(BlockContent::orderers)
         .unwrap_or_default();
-    for (address, roots) in block.orderers() {
+    for (address, tls_roots) in block.orderers() {
         let is_unchanged = previous_orderers
             .get(&address)
-            .is_some_and(|previous_roots| previous_roots.id == roots.id);
+            .is_some_and(|previous_tls_roots| previous_tls_roots.id == tls_roots.id);
         if !is_unchanged {
             lines.insert(format!("an orderer at {}", address.escape_debug()));
         }
@@ -276,7 +289,7 @@ impl Channels {
     ) -> Result<Self, Stop> {
         let stored_channels = read_stored_channels(local)?;
         let mut changed_channels = BTreeMap::new();
-        let mut places = BTreeMap::new();
+        let mut block_places = BTreeMap::new();
         for block in genesis_blocks {
             let name = &block.received.content.channel;
             let genesis = block.received.clone();
@@ -291,7 +304,7 @@ impl Channels {
                 newest_config,
             };
             changed_channels.insert(name.clone(), blocks);
-            places.insert(name.clone(), block.place.clone());
+            block_places.insert(name.clone(), block.place.clone());
         }
 
         later_blocks.sort_by_key(|block| block.received.content.number);
@@ -302,20 +315,14 @@ impl Channels {
                 .or(stored_channels.get(name))
                 .cloned()
             else {
-                let message = format!(
-                    "this is block {} of `{name}`, but peers join with its genesis block",
-                    block.received.content.number
-                );
-                let help = "ask the sender also for the block from `peer channel fetch 0`, and \
-                            import both files";
-                problems.report_at(Code::NotAGenesisBlock, &block.place, message, help);
+                block.report_missing_genesis_block(problems);
                 continue;
             };
 
             block.check_as_successor(&blocks.newest_config.content, local, problems)?;
             blocks.newest_config = block.received.clone();
             changed_channels.insert(name.clone(), blocks);
-            places.insert(name.clone(), block.place);
+            block_places.insert(name.clone(), block.place);
         }
 
         for (name, blocks) in &changed_channels {
@@ -323,7 +330,7 @@ impl Channels {
             if first_blocks::is_run_by_others(newest_config, local)?
                 && let Some(problem) = newest_config.address_clash_problem(local.network)
             {
-                problems.push(problem.at_all(places.get(name).cloned()));
+                problems.push(problem.at_all(block_places.get(name).cloned()));
             }
         }
 
@@ -333,7 +340,7 @@ impl Channels {
         let history_before = orderer_history(&channels, local);
         channels.extend(changed_channels.clone());
         let history_after = orderer_history(&channels, local);
-        report_lost_override(&history_before, &history_after, &places, problems);
+        report_lost_override(&history_before, &history_after, &block_places, problems);
 
         let unlisted = changed_channels
             .keys()

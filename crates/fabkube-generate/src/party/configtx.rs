@@ -12,26 +12,27 @@ fn unused_anchor(msp_id: &str, configtx: &str) -> String {
     // contain.
     let is_anchor_char = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
     let mut anchor = msp_id.replace(|c| !is_anchor_char(c), "-");
-    let declares_same_msp_id = |org_entry: &str| {
-        org_entry
-            .split_once("ID:")
-            .and_then(|(_, value)| value.split_whitespace().next())
-            .is_some_and(|id| id.trim_matches(['"', '\'', ',']) == msp_id)
-    };
-    let is_taken = |anchor: &str| {
+    let is_taken_by_other_org = |anchor: &str| {
         configtx
             .split(&format!("&{anchor}"))
             .skip(1)
             .any(|after_anchor| {
                 let is_longer_anchor = after_anchor.starts_with(is_anchor_char);
-                !is_longer_anchor && !declares_same_msp_id(after_anchor)
+                !is_longer_anchor && first_msp_id(after_anchor) != Some(msp_id)
             })
     };
 
-    while is_taken(&anchor) {
+    while is_taken_by_other_org(&anchor) {
         anchor.push_str("-imported");
     }
     anchor
+}
+
+/// The value of the first `ID:` in a part of configtx.yaml.
+fn first_msp_id(yaml: &str) -> Option<&str> {
+    let (_, after_key) = yaml.split_once("ID:")?;
+    let value = after_key.split_whitespace().next()?;
+    Some(value.trim_matches(['"', '\'', ',']))
 }
 
 /// The YAML to copy into configtx.yaml for an imported organization: its entry in `Organizations`,
@@ -49,10 +50,10 @@ pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
     );
 
     if !is_orderer {
-        if let Some(node) = nodes.first() {
+        if let Some(anchor_peer) = nodes.first() {
             text.push_str(&format!(
                 "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
-                node.host, node.port
+                anchor_peer.host, anchor_peer.port
             ));
         }
         return text;
@@ -113,21 +114,22 @@ fn policy_lines(organization: &Organization) -> String {
             .collect();
     }
 
-    let default_policies: &[(&str, &[&str])] = if organization.kind() == Some(OrgKind::Orderer) {
-        &[
-            ("Readers", &["member"]),
-            ("Writers", &["member"]),
-            ("Admins", &["admin"]),
-        ]
-    } else {
-        &[
-            ("Readers", &["admin", "peer", "client"]),
-            ("Writers", &["admin", "client"]),
-            ("Admins", &["admin"]),
-            ("Endorsement", &["peer"]),
-        ]
-    };
-    default_policies
+    let default_roles_by_policy: &[(&str, &[&str])] =
+        if organization.kind() == Some(OrgKind::Orderer) {
+            &[
+                ("Readers", &["member"]),
+                ("Writers", &["member"]),
+                ("Admins", &["admin"]),
+            ]
+        } else {
+            &[
+                ("Readers", &["admin", "peer", "client"]),
+                ("Writers", &["admin", "client"]),
+                ("Admins", &["admin"]),
+                ("Endorsement", &["peer"]),
+            ]
+        };
+    default_roles_by_policy
         .iter()
         .map(|(name, roles)| {
             let principal = |role| format!("'{}.{role}'", organization.msp_id);

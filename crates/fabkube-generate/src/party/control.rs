@@ -54,34 +54,34 @@ pub(super) fn check_foreign_rights(
 
 /// The organizations of this party, as its files define them for a channel.
 fn read_own_orgs(channel_name: &str, local: LocalState<'_>) -> Result<Vec<OwnOrg>, Stop> {
-    let members: Vec<_> = local
+    let channel_members: Vec<_> = local
         .network
         .channel(channel_name)
         .into_iter()
         .flat_map(|channel| channel.config.orgs())
-        .map(|(_, member)| member)
+        .map(|(_group_path, member)| member)
         .collect();
 
     let mut own_orgs = Vec::new();
     for org in &local.network.orgs {
-        let mut org_members: Vec<_> = members
+        let mut org_members: Vec<_> = channel_members
             .iter()
             .copied()
             .filter(|member| member.local_org_id() == Some(org.id))
             .collect();
         // If the channel does not list the org, its entry in configtx.yaml stands in.
         if org_members.is_empty()
-            && let Some(definition) = local
+            && let Some(configtx_org) = local
                 .own_configtx_orgs
                 .iter()
                 .find(|member| member.local_org_id() == Some(org.id))
         {
-            org_members.push(definition);
+            org_members.push(configtx_org);
         }
 
         let msp = MspFolder::read_unchecked(local.key_store, &org.dir().join("msp"))?;
-        let earlier_msps = archived_msps(local.key_store, org)?;
-        own_orgs.push(OwnOrg::new(&org.msp_id, &org_members, msp, earlier_msps));
+        let former_msps = archived_msps(local.key_store, org)?;
+        own_orgs.push(OwnOrg::new(&org.msp_id, &org_members, msp, former_msps));
     }
     Ok(own_orgs)
 }

@@ -132,8 +132,10 @@ impl Services {
 impl ExternalAccess {
     /// The external address of a node, if it is exposed and the address is known.
     pub fn address_of(&self, node: &Node) -> Option<HostPort> {
-        let machine_address =
-            |port: u16| Some(HostPort::new(self.machines.as_ref()?.host_of(node), port));
+        let machine_address = |port: u16| {
+            let host = self.machines.as_ref()?.host_of(node);
+            Some(HostPort::new(host, port))
+        };
         if let Some(services) = &self.services
             && let Some((service, port)) = services.exposing_service(node)
         {

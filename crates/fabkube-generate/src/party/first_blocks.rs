@@ -126,11 +126,10 @@ pub(super) fn check_roots(
         // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
         let former_cas = claimed_and_archived_cas(&org.msp_id, local, imported_orgs)?;
         let known_msps = trust::known_msp_folders(&org.msp_id, local, imported_orgs)?;
-        let first_mismatch = known_msps
+        let mismatched_ca_kind = known_msps
             .iter()
-            .flat_map(|msp| org.mismatched_ca_kinds(msp, &former_cas))
-            .next();
-        if let Some(ca_kind) = first_mismatch {
+            .find_map(|msp| org.mismatched_ca_kinds(msp, &former_cas).into_iter().next());
+        if let Some(ca_kind) = mismatched_ca_kind {
             let message = format!(
                 "the {block_kind} block of channel `{}` contains another {ca_kind} for `{}` than \
                  your files",
@@ -139,7 +138,8 @@ pub(super) fn check_roots(
             let mut help = "the block belongs to another network, or somebody has changed it: ask \
                             the company that created the channel, for example by phone"
                 .to_owned();
-            if local.channel_with_own_profile(&block.channel).is_none() {
+            let is_followed = local.channel_with_own_profile(&block.channel).is_none();
+            if is_followed {
                 help = format!("{}; otherwise, {help}", channel::SAME_MSP_ID_HELP);
             }
             problems.push(Problem::new(Code::BlockWithOtherCas, message).help(help));
@@ -203,8 +203,8 @@ pub(super) fn missing_own_orgs_problem(
         .into_iter()
         .filter(|id| !is_in_block(id))
         .collect();
-    let is_already_locked = local.lock.channels.contains_key(&block.channel);
-    if missing_ids.is_empty() || is_already_locked {
+    let is_already_imported = local.lock.channels.contains_key(&block.channel);
+    if missing_ids.is_empty() || is_already_imported {
         return None;
     }
 

@@ -47,7 +47,8 @@ impl Folder {
             |files: &Files| crypto::check_external_msp(files, local.network.fabric_version);
         let merged_files = with_stored_revocations(&organization.files, &files_before);
         let renewed_files = with_stored_renewals(&merged_files, &files_before);
-        let files_after = if renewed_files != merged_files && validate(&renewed_files).is_ok() {
+        let has_valid_renewals = renewed_files != merged_files && validate(&renewed_files).is_ok();
+        let files_after = if has_valid_renewals {
             renewed_files
         } else {
             merged_files
@@ -111,13 +112,13 @@ impl Folder {
 
         for path in self.files_before.keys() {
             if let Some(rest) = path.strip_prefix("orderers/")
-                && let Some(node) = rest.strip_suffix("/tls/server.crt")
+                && let Some(orderer) = rest.strip_suffix("/tls/server.crt")
                 && !self.files_after.contains_key(path)
             {
                 lines.push(format!(
                     "`{msp_id}` loses the orderer `{}`; remove it from the consenters in \
                      configtx.yaml",
-                    node.escape_debug()
+                    orderer.escape_debug()
                 ));
             }
         }
@@ -188,7 +189,8 @@ fn msp_from_files(files: &Files) -> MspFolder {
 fn consenter_files(key_store: &Store, dir: &Path) -> Result<Files, Stop> {
     let mut files = Files::new();
     for node in key_store.list(&dir.join("orderers"))? {
-        if node.starts_with('.') {
+        let is_hidden = node.starts_with('.');
+        if is_hidden {
             continue;
         }
         for path in [
@@ -203,12 +205,12 @@ fn consenter_files(key_store: &Store, dir: &Path) -> Result<Files, Stop> {
     Ok(files)
 }
 
-/// The `sent` files with the `stored` revocation lists. Revocations add up, so a list never
-/// replaces another one.
-fn with_stored_revocations(sent: &Files, stored: &Files) -> Files {
-    let mut files = stored.clone();
+/// The sent files with the stored revocation lists. Revocations add up, so a list never replaces
+/// another one.
+fn with_stored_revocations(sent_files: &Files, stored_files: &Files) -> Files {
+    let mut files = stored_files.clone();
     files.retain(|path, _| path.starts_with(CRL_DIR));
-    for (path, text) in sent {
+    for (path, text) in sent_files {
         let mut path = path.clone();
         // A sent list must not overwrite a stored one, so it gets another name.
         while files
@@ -224,17 +226,17 @@ fn with_stored_revocations(sent: &Files, stored: &Files) -> Files {
     files
 }
 
-/// The `sent` files with the `stored` certificates that are newer, so that an old file undoes no
+/// The sent files with the stored certificates that are newer, so that an old file undoes no
 /// renewal, and brings back no replaced key of a consenter.
-fn with_stored_renewals(sent: &Files, stored: &Files) -> Files {
-    let mut files = sent.clone();
+fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
+    let mut files = sent_files.clone();
     for (path, text) in &mut files {
         let pick_newer = if path.starts_with("orderers/") {
             crypto::newer_with_same_subject
         } else {
             crypto::newer_renewal
         };
-        let Some(stored_text) = stored.get(path) else {
+        let Some(stored_text) = stored_files.get(path) else {
             continue;
         };
         let stored_pem = stored_text.as_bytes();
@@ -264,10 +266,10 @@ fn msp_dir_mismatch_problem(
     let folder = folder.display();
     let (members_in_folder, members_elsewhere): (Vec<_>, Vec<_>) =
         external_members(local.network).partition(|(_, dir)| organization.has_msp_dir(dir));
-    if members_in_folder
+    let is_read_from_folder = members_in_folder
         .iter()
-        .any(|(member, _)| member.msp_id == *msp_id)
-    {
+        .any(|(member, _)| member.msp_id == *msp_id);
+    if is_read_from_folder {
         return None;
     }
 

@@ -78,7 +78,8 @@ impl Import {
             .filter(|org| org.printed_org.is_none());
         for organization in exported_orgs {
             let org_key = lock::folder_key(&organization.dir());
-            if organization.nodes.is_empty() {
+            let has_addresses = !organization.nodes.is_empty();
+            if !has_addresses {
                 let locked_nodes = lock.external_nodes.entry(org_key).or_default();
                 if locked_nodes.is_empty() {
                     let warning = "gives no address for any of its nodes, so channels cannot use \
@@ -109,7 +110,8 @@ impl Import {
     /// Certificates that are replaced or removed are kept as copies.
     pub fn save(&mut self, key_store: &Store, block_store: &Store) -> Result<Vec<String>, Stop> {
         let mut new_files = Vec::new();
-        if !self.genesis_files.is_empty() || self.channels.has_newer_blocks() {
+        let has_blocks_to_save = !self.genesis_files.is_empty() || self.channels.has_newer_blocks();
+        if has_blocks_to_save {
             // Check this before writing the first certificate, so that nothing is imported if a
             // folder is read-only.
             block_store.dir().check_can_create_files()?;
@@ -153,12 +155,9 @@ pub fn read(
             .push(format!("`{}` makes you trust:", party_file.file.display()));
         match content {
             Content::Export(export) => {
-                genesis_blocks.extend(import.add_export(
-                    export,
-                    &party_file.file,
-                    local,
-                    problems,
-                )?);
+                let exported_blocks =
+                    import.add_export(export, &party_file.file, local, problems)?;
+                genesis_blocks.extend(exported_blocks);
             }
             Content::Organization(organization) => {
                 import.add_organization(organization, local, problems)?;
@@ -192,21 +191,22 @@ impl Import {
         local: LocalState<'_>,
     ) -> Result<Vec<Problem>, Stop> {
         let organizations = &self.organizations;
-        let content = &first_blocks::with_distinct_orderer_ids(&block.received.content, local)?;
-        let Some(new_entry) = self.channel_locks.get(&content.channel) else {
+        let disambiguated =
+            &first_blocks::with_distinct_orderer_ids(&block.received.content, local)?;
+        let Some(new_lock_entry) = self.channel_locks.get(&disambiguated.channel) else {
             return Ok(Vec::new());
         };
         // Members may have replaced their CAs since this party has accepted the block.
         let is_already_accepted = local
             .lock
             .channels
-            .get(&content.channel)
-            .is_some_and(|entry| entry.block == new_entry.block);
+            .get(&disambiguated.channel)
+            .is_some_and(|entry| entry.block == new_lock_entry.block);
         if is_already_accepted {
             return Ok(Vec::new());
         }
 
-        let mut problems = first_blocks::check_roots(content, local, organizations)?;
+        let mut problems = first_blocks::check_roots(disambiguated, local, organizations)?;
         if !problems.is_empty() {
             return Ok(problems);
         }
@@ -217,9 +217,9 @@ impl Import {
             previous_block,
             local,
         )?);
-        if new_entry.unchecked
+        if new_lock_entry.unchecked
             && let Some(problem) =
-                trust::check_block(content, &block.fingerprint, local, organizations)?
+                trust::check_block(disambiguated, &block.fingerprint, local, organizations)?
         {
             problems.push(problem);
         }
@@ -244,14 +244,14 @@ impl Import {
         for block in genesis_blocks {
             let content = &block.received.content;
             let msp_ids = content.org_roots.iter().map(|org| org.msp_id.as_str());
-            let mut member_problems = lookalike_msp_id_warnings(msp_ids, known_ids.iter().copied());
-            let disambiguated = first_blocks::with_distinct_orderer_ids(content, local)?;
-            if let Some(problem) = first_blocks::missing_own_orgs_problem(&disambiguated, local) {
-                member_problems.push(problem);
-            }
-
             let at_block = |problem: Problem| problem.at(&block.place);
-            problems.extend(member_problems.into_iter().map(at_block));
+            let lookalike_warnings = lookalike_msp_id_warnings(msp_ids, known_ids.iter().copied());
+            let disambiguated = first_blocks::with_distinct_orderer_ids(content, local)?;
+
+            problems.extend(lookalike_warnings.into_iter().map(at_block));
+            if let Some(problem) = first_blocks::missing_own_orgs_problem(&disambiguated, local) {
+                problems.push(at_block(problem));
+            }
             problems.extend(self.trust_problems(block, local)?.into_iter().map(at_block));
         }
         Ok(())
@@ -371,10 +371,9 @@ impl Import {
         let file = PathBuf::from(file);
         let stored_bytes = local.block_store.read(&file)?;
         let earlier_import_bytes = self.genesis_files.insert(file.clone(), bytes.clone());
-        let has_conflict = earlier_import_bytes
-            .iter()
-            .chain(&stored_bytes)
-            .any(|existing_bytes| existing_bytes != bytes);
+        let differs = |other_bytes: &Vec<u8>| other_bytes != bytes;
+        let has_conflict = earlier_import_bytes.as_ref().is_some_and(differs)
+            || stored_bytes.as_ref().is_some_and(differs);
         if has_conflict {
             problems.push(
                 first_blocks::store_conflict_problem(&file)
@@ -385,6 +384,7 @@ impl Import {
 
         let hash = channel::sha256(bytes);
         let old_entry = local.lock.channels.get(name);
+        // The fingerprint is that of the file as it was sent, which may include a peer's metadata.
         let is_trusted = local.trusts(&hash) || local.trusts(&sent_block.fingerprint);
         let was_checked = old_entry.is_some_and(|entry| entry.block == hash && !entry.unchecked);
         let new_entry = ChannelLock {
@@ -429,19 +429,9 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
         return None;
     }
 
-    // A block begins with its header, whose tag is a line feed.
-    let is_binary = |c: char| c.is_control() && !c.is_whitespace();
-    let is_block =
-        str::from_utf8(bytes).is_err() || (text.starts_with('\n') && text.contains(is_binary));
-    let is_json = text
-        .trim_start_matches('\u{feff}')
-        .trim_start()
-        .starts_with('{');
-    let is_printed_org = is_json && !text.contains("apiVersion");
-
-    let result = if is_block {
+    let result = if looks_like_block(bytes) {
         SentBlock::read(party_file).map(Content::Block)
-    } else if is_printed_org {
+    } else if looks_like_printed_org(&text) {
         read_printed_org(party_file).map(Content::Organization)
     } else {
         return read_export(file, &text, problems).map(Content::Export);
@@ -453,6 +443,26 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
             None
         }
     }
+}
+
+fn looks_like_block(bytes: &[u8]) -> bool {
+    let Ok(text) = str::from_utf8(bytes) else {
+        return true;
+    };
+    // A block begins with its header, whose protobuf tag is a line feed.
+    let is_binary = |c: char| c.is_control() && !c.is_whitespace();
+    text.starts_with('\n') && text.contains(is_binary)
+}
+
+fn looks_like_printed_org(text: &str) -> bool {
+    const BYTE_ORDER_MARK: char = '\u{feff}';
+
+    let is_json = text
+        .trim_start_matches(BYTE_ORDER_MARK)
+        .trim_start()
+        .starts_with('{');
+    let is_export = text.contains("apiVersion");
+    is_json && !is_export
 }
 
 fn read_printed_org(party_file: &PartyFile) -> Result<Spanned<Organization>, Box<Problem>> {
@@ -482,11 +492,8 @@ fn read_printed_org(party_file: &PartyFile) -> Result<Spanned<Organization>, Box
 
 fn read_export(file: &Path, text: &str, problems: &mut Problems) -> Option<ImportedFile> {
     let tree = yaml::parse(file, text, problems)?;
-    let export: ImportedFile = yaml::read(
-        &tree.apply_merges(Dialect::Strict, problems),
-        STRICT,
-        problems,
-    )?;
+    let merged_tree = tree.apply_merges(Dialect::Strict, problems);
+    let export: ImportedFile = yaml::read(&merged_tree, STRICT, problems)?;
 
     let version = &export.api_version;
     let kind = &export.kind;

@@ -107,17 +107,17 @@ pub(crate) fn export(
     problems: &mut Problems,
 ) -> Result<Export, Stop> {
     let recipients = options.recipients;
-    let orgs: Vec<&Org> = match options.org {
+    let selected_orgs: Vec<&Org> = match options.org {
         Some(name) => network.select_org(name, problems).into_iter().collect(),
         None => network.orgs.iter().collect(),
     };
     let blocks = select_blocks(blocks, options.channel, problems);
-    let organizations: Vec<Organization> = orgs
+    let exported_orgs: Vec<Organization> = selected_orgs
         .into_iter()
         .map(|org| export_organization(network, material, org, recipients, problems))
         .collect();
 
-    let mut fingerprints: Vec<_> = organizations.iter().flat_map(trust::describe).collect();
+    let mut fingerprint_lines: Vec<_> = exported_orgs.iter().flat_map(trust::describe).collect();
     let mut channels = Vec::new();
     for block in &blocks {
         let is_followed = network
@@ -128,7 +128,7 @@ pub(crate) fn export(
         {
             check_addresses(network, block, external_access, problems)?;
         }
-        fingerprints.push(trust::describe_block(&block.channel, &block.sha256));
+        fingerprint_lines.push(trust::describe_block(&block.channel, &block.sha256));
         channels.push(PartyChannel {
             name: block.channel.clone(),
             block: BASE64_STANDARD.encode(&block.bytes),
@@ -139,20 +139,23 @@ pub(crate) fn export(
     let exported_file = ExportedFile {
         api_version: API_VERSION,
         kind: KIND,
-        organizations,
+        organizations: exported_orgs,
         channels,
     };
     let yaml = yaml::to_text(&yaml::to_value(&exported_file).map_err(Stop::Internal)?);
     if guard::contains_private_key(yaml.as_bytes()) {
-        let source = blocks
+        let leaking_file = blocks
             .iter()
             .find(|block| guard::contains_private_key(&block.bytes))
             .map_or("crypto-config", |block| &block.file);
         return Err(Problem::key_in_public_text("the export")
-            .at(&Place::option(source))
+            .at(&Place::option(leaking_file))
             .into());
     }
-    Ok(Export { yaml, fingerprints })
+    Ok(Export {
+        yaml,
+        fingerprints: fingerprint_lines,
+    })
 }
 
 /// The genesis block of one channel, or all of them.
@@ -256,13 +259,15 @@ fn export_node(
     let resolves_externally = has_same_address_outside(network, node, &address);
     // If external DNS resolves the node's name, only an IP address is worth adding.
     let is_ip = |address: &HostPort| address.host.parse::<IpAddr>().is_ok();
-    let real_address = match external_access.address_of(node) {
-        Some(real_address) if !resolves_externally || is_ip(&real_address) => real_address,
-        _ if resolves_externally => return Some(party_node(address)),
-        _ => {
-            problems.push(not_exposed_problem(network, node));
-            return None;
+    let real_address = external_access
+        .address_of(node)
+        .filter(|real_address| !resolves_externally || is_ip(real_address));
+    let Some(real_address) = real_address else {
+        if resolves_externally {
+            return Some(party_node(address));
         }
+        problems.push(not_exposed_problem(network, node));
+        return None;
     };
 
     let external_node = ExternalNode {

@@ -159,11 +159,13 @@ pub(super) fn check(
         |message: String| Problem::new(Code::InvalidImport, message).at(&organization.place);
 
     if let Some(value) = organization.first_invalid_value() {
-        let message = match organization.printed_org {
-            Some(_) => format!("the organization has an invalid name or address: {value:?}"),
-            None => format!(
+        let is_from_configtxgen = organization.printed_org.is_some();
+        let message = if is_from_configtxgen {
+            format!("the organization has an invalid name or address: {value:?}")
+        } else {
+            format!(
                 "an organization contains a value that `fabkube export` never writes: {value:?}"
-            ),
+            )
         };
         return Err(import_problem(message).help(ASK_AGAIN));
     }

@@ -59,12 +59,12 @@ fn collect_known_nodes<'a>(
     let mut known_nodes = Vec::new();
     for org in &network.orgs {
         for node in &org.nodes {
-            let address = HostPort::new(node.common_name.clone(), port::grpc(node.role));
+            let default_address = HostPort::new(node.common_name.clone(), port::grpc(node.role));
             let exposed_address = node
                 .exposure
                 .as_ref()
                 .and_then(|exposure| exposure.address(Listener::Grpc));
-            let addresses = std::iter::once(address).chain(exposed_address);
+            let addresses = std::iter::once(default_address).chain(exposed_address);
             known_nodes.extend(addresses.map(|address| KnownNode {
                 org_dir: org.dir(),
                 name: &node.common_name,
@@ -74,18 +74,18 @@ fn collect_known_nodes<'a>(
         }
     }
 
-    for (dir, nodes) in &lock.external_nodes {
+    for (org_key, nodes) in &lock.external_nodes {
         // Only an organization's new addresses count, because its nodes may have exchanged them.
         let is_being_imported = imported_orgs
             .iter()
-            .any(|org| lock::folder_key(&org.dir()) == *dir);
+            .any(|org| lock::folder_key(&org.dir()) == *org_key);
         if is_being_imported {
             continue;
         }
         let is_in_channel = network
             .channels
             .iter()
-            .any(|channel| channel.has_external_org(Path::new(dir)));
+            .any(|channel| channel.has_external_org(Path::new(org_key)));
         known_nodes.extend(nodes.iter().map(|(name, node)| {
             // An org that no channel uses cannot cause a conflict of addresses.
             let address = if is_in_channel {
@@ -94,7 +94,7 @@ fn collect_known_nodes<'a>(
                 None
             };
             KnownNode {
-                org_dir: dir.into(),
+                org_dir: org_key.into(),
                 name,
                 address,
                 real_address: node.at.as_deref(),
@@ -130,7 +130,10 @@ pub(super) fn check(
             let conflict = known_nodes
                 .iter()
                 .filter(|other_node| other_node.org_dir != dir)
-                .find_map(|other_node| Some((other_node, node.describe_conflict(other_node)?)));
+                .find_map(|other_node| {
+                    let shared_detail = node.describe_conflict(other_node)?;
+                    Some((other_node, shared_detail))
+                });
             if let Some((other_node, shared_detail)) = conflict {
                 let message = format!(
                     "the node `{}` of `{}` and the node `{}` of `{}` have {shared_detail}",

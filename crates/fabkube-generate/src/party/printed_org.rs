@@ -53,17 +53,18 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
         files.insert("msp/config.yaml".to_owned(), config);
     }
 
-    let endpoints = array_or_empty(&values["Endpoints"]["value"]["addresses"]);
-    let (kind, addresses): (_, Vec<String>) = if endpoints.is_empty() {
+    let orderer_endpoints = array_or_empty(&values["Endpoints"]["value"]["addresses"]);
+    let (kind, addresses): (_, Vec<String>) = if orderer_endpoints.is_empty() {
         // The printed entry has no notation for IPv6, and the company sets its own anchor peers.
+        let has_ipv6_host = |peer: &Value| str_or_empty(&peer["host"]).parse::<Ipv6Addr>().is_ok();
         let addresses = array_or_empty(&values["AnchorPeers"]["value"]["anchor_peers"])
             .iter()
-            .filter(|peer| str_or_empty(&peer["host"]).parse::<Ipv6Addr>().is_err())
+            .filter(|peer| !has_ipv6_host(peer))
             .map(|peer| format!("{}:{}", str_or_empty(&peer["host"]), peer["port"]))
             .collect();
         (OrgKind::Peer, addresses)
     } else {
-        let addresses = endpoints
+        let addresses = orderer_endpoints
             .iter()
             .map(|address| str_or_empty(address).to_owned())
             .collect();
@@ -134,48 +135,53 @@ fn short_key_fingerprint(pem: &str) -> String {
 
 /// `config.yaml`, if the MSP has organizational units.
 fn ou_config(msp: &Value, files: &BTreeMap<String, String>) -> Result<Option<String>, String> {
-    let ou_entry = |ou: &Value| -> Result<Value, String> {
-        let name = str_or_empty(&ou["organizational_unit_identifier"]);
-        let mut entry = json!({ "OrganizationalUnitIdentifier": name });
-        let certificate = decode_pem_field(&ou["certificate"])?;
-        if !certificate.is_empty() {
-            let is_ca_path = |path: &str| {
-                path.starts_with("msp/cacerts/") || path.starts_with("msp/intermediatecerts/")
-            };
-            let (path, _) = files
-                .iter()
-                .find(|(path, pem)| is_ca_path(path) && pem.trim() == certificate.trim())
-                .ok_or_else(|| format!("its unit {name:?} does not name one of its CAs"))?;
-            entry["Certificate"] = path.trim_start_matches("msp/").into();
-        }
-        Ok(entry)
-    };
-
     let mut config = json!({});
     let ous = array_or_empty(&msp["organizational_unit_identifiers"]);
     if ous.len() > MAX_ENTRIES {
         return Err(format!("it has more than {MAX_ENTRIES} units"));
     }
     if !ous.is_empty() {
-        config["OrganizationalUnitIdentifiers"] =
-            ous.iter().map(ou_entry).collect::<Result<_, _>>()?;
+        config["OrganizationalUnitIdentifiers"] = ous
+            .iter()
+            .map(|ou| ou_entry(ou, files))
+            .collect::<Result<_, _>>()?;
     }
 
     let node_ous = &msp["fabric_node_ous"];
     if node_ous["enable"] == true {
         config["NodeOUs"] = json!({ "Enable": true });
-        for (json_key, yaml_key) in ROLES
-            .into_iter()
-            .filter(|(json_key, _)| node_ous[json_key].is_object())
-        {
-            config["NodeOUs"][yaml_key] = ou_entry(&node_ous[json_key])?;
+        for (json_key, yaml_key) in ROLES {
+            let role_ou = &node_ous[json_key];
+            if role_ou.is_object() {
+                config["NodeOUs"][yaml_key] = ou_entry(role_ou, files)?;
+            }
         }
     }
 
     if config == json!({}) {
         return Ok(None);
     }
+    // JSON is valid YAML.
     Ok(Some(format!("{config:#}\n")))
+}
+
+/// An OU as `config.yaml` has it, which names its CA by a path among `files`.
+fn ou_entry(ou: &Value, files: &BTreeMap<String, String>) -> Result<Value, String> {
+    let name = str_or_empty(&ou["organizational_unit_identifier"]);
+    let mut entry = json!({ "OrganizationalUnitIdentifier": name });
+
+    let ca_pem = decode_pem_field(&ou["certificate"])?;
+    if !ca_pem.is_empty() {
+        let is_ca_path = |path: &str| {
+            path.starts_with("msp/cacerts/") || path.starts_with("msp/intermediatecerts/")
+        };
+        let (ca_path, _) = files
+            .iter()
+            .find(|(path, pem)| is_ca_path(path) && pem.trim() == ca_pem.trim())
+            .ok_or_else(|| format!("its unit {name:?} does not name one of its CAs"))?;
+        entry["Certificate"] = ca_path.trim_start_matches("msp/").into();
+    }
+    Ok(entry)
 }
 
 fn read_policies(policies_json: &Value) -> Result<BTreeMap<String, Policy>, String> {

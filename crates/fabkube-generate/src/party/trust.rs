@@ -35,7 +35,8 @@ pub(super) fn known_msp_folders(
         }
     }
 
-    msp_folders.retain(|folder| !folder.cacerts.is_empty());
+    let exists = |folder: &MspFolder| !folder.cacerts.is_empty();
+    msp_folders.retain(exists);
     Ok(msp_folders)
 }
 
@@ -58,11 +59,13 @@ pub(super) fn check_organization(
     known_msps.retain(|msp| !msp.cacerts.is_empty());
 
     let msp_id = &organization.msp_id;
-    let mut require_consent = |addition: &TrustedKey, message: String| {
+    let mut require_consent = |item: &TrustedKey, message: String| {
+        // configtxgen prints no fingerprints, so its JSON is confirmed as a whole file.
         let printed_org = organization.printed_org.as_ref();
-        let fingerprint = printed_org.map_or(&addition.fingerprint, |printed_org| {
-            &printed_org.file_fingerprint
-        });
+        let fingerprint = match printed_org {
+            Some(printed_org) => &printed_org.file_fingerprint,
+            None => &item.fingerprint,
+        };
         if !local.trusts(fingerprint) {
             let help = match printed_org {
                 Some(_) => confirm_checksum_help(fingerprint),
@@ -121,13 +124,14 @@ pub(super) fn check_block(
 ) -> Result<Option<Problem>, Stop> {
     let mut lines = Vec::new();
     for (msp_id, msp) in block.msps() {
-        if local.network.orgs.iter().any(|org| org.msp_id == msp_id) {
+        let is_own_org = local.network.orgs.iter().any(|org| org.msp_id == msp_id);
+        if is_own_org {
             continue;
         }
         let known_msps = known_msp_folders(&msp_id, local, imported_orgs)?;
         if let Some(known_msp) = known_msps.first() {
-            for certificate in msp.trusted_keys_not_in(known_msp) {
-                lines.push(format!("\n`{msp_id}` has the {certificate}"));
+            for unknown_key in msp.trusted_keys_not_in(known_msp) {
+                lines.push(format!("`{msp_id}` has the {unknown_key}"));
             }
         }
     }
@@ -141,8 +145,8 @@ pub(super) fn check_block(
     );
     let help = format!(
         "ask the company that created the channel; only if all of this is intended, add `--trust \
-         {hash}`:{}",
-        lines.concat()
+         {hash}`:\n{}",
+        lines.join("\n")
     );
     Ok(Some(Problem::new(Code::NewTrust, message).help(help)))
 }
@@ -151,16 +155,16 @@ pub(super) fn check_block(
 pub(super) fn describe(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
     let mut trusted_items = msp.trusted_keys();
-    if let Some(ou_config) = msp.ou_fingerprint() {
-        trusted_items.push(ou_config);
+    if let Some(ou_item) = msp.ou_fingerprint() {
+        trusted_items.push(ou_item);
     }
-    if let Some(addresses) = addresses_fingerprint(organization) {
-        trusted_items.push(addresses);
+    if let Some(addresses_item) = addresses_fingerprint(organization) {
+        trusted_items.push(addresses_item);
     }
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
-    if let Some(printed) = &organization.printed_org {
-        lines.push(format!("  the file ({})", printed.file_fingerprint));
+    if let Some(printed_org) = &organization.printed_org {
+        lines.push(format!("  the file ({})", printed_org.file_fingerprint));
     }
     lines.extend(trusted_items.iter().map(|item| format!("  {item}")));
     lines.extend(address_lines(organization));

@@ -40,7 +40,8 @@ impl Template {
     /// Why this copy is outdated, if it is.
     fn outdated_problem(&self, built_in: &Templates) -> Option<Problem> {
         let (_, after_prefix) = self.text.split_once(EJECTED_PREFIX)?;
-        let (name, ejected_digest) = after_prefix.split_whitespace().next()?.split_once('@')?;
+        let name_and_digest = after_prefix.split_whitespace().next()?;
+        let (name, ejected_digest) = name_and_digest.split_once('@')?;
         let Some(current_template) = built_in.get(name) else {
             let message = "the built-in template that you ejected no longer exists";
             let help = "move your changes to a template from `fabkube templates list`, and delete \

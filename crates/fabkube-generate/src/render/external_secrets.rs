@@ -59,7 +59,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
         "spec": {
             "secretStoreRef": { "name": settings.store, "kind": settings.kind },
             "target": { "template": { "type": fields["type"], "metadata": { "labels": labels } } },
-            // With the defaults of older versions: Argo CD would otherwise always see a change.
+            // The defaults of older versions are explicit, or Argo CD would always see a change.
             "dataFrom": [{ "extract": {
                 "key": remote_key(secret, settings), "decodingStrategy": "Base64",
                 "conversionStrategy": "Default", "metadataPolicy": "None",

@@ -21,7 +21,8 @@ pub(super) fn write_value(out: &mut Output, _: &mut State, value: &Value) -> Res
     if value.is_undefined() {
         return Err(Error::from(ErrorKind::UndefinedError));
     }
-    if value.is_safe() {
+    let is_already_yaml = value.is_safe();
+    if is_already_yaml {
         return Ok(out.write_str(value.as_str().unwrap_or_default())?);
     }
 
@@ -65,14 +66,16 @@ pub(super) fn script_lookup(
 /// Replaces each line `. ./NAME` that names another script by its text. A pod verifies only one
 /// file, so that file must have all the code.
 fn with_sourced_scripts(script: &str, templates: &Templates) -> String {
+    const SOURCE_COMMAND: &str = ". ./";
+
     let mut text = String::new();
     for line in script.lines() {
-        let sourced = line.strip_prefix(". ./").and_then(|name| {
+        let sourced_script = line.strip_prefix(SOURCE_COMMAND).and_then(|name| {
             templates
                 .iter()
                 .find(|file| file.is_script() && file.name == name)
         });
-        match sourced {
+        match sourced_script {
             Some(file) => text.push_str(&file.text),
             None => text.push_str(line),
         }
@@ -129,8 +132,8 @@ fn escape_property(text: &str, special_chars: &[char]) -> String {
             c if special_chars.contains(&c) => escaped.extend(['\\', c]),
             // Java reads these files as Latin-1, and skips a leading form feed.
             c if !c.is_ascii() || c.is_control() => {
-                for unit in c.encode_utf16(&mut [0; 2]) {
-                    escaped.push_str(&format!("\\u{unit:04x}"));
+                for code_unit in c.encode_utf16(&mut [0; 2]) {
+                    escaped.push_str(&format!("\\u{code_unit:04x}"));
                 }
             }
             c => escaped.push(c),

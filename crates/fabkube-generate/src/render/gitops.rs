@@ -11,7 +11,7 @@ use fabkube_model::yaml::Value;
 pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
     // Deleting a namespace deletes its claims. Those of StatefulSets need no annotations: they have
     // no owner, and only the labels of the selector. Secrets are often not in git at all.
-    let has_data = matches!(
+    let holds_irreplaceable_data = matches!(
         object["kind"].as_str(),
         Some("Namespace" | "PersistentVolumeClaim" | "Secret")
     );
@@ -21,7 +21,7 @@ pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
     let runs_once = template_name.starts_with("job/")
         || matches!(object["kind"].as_str(), Some("Job" | "Workflow"));
 
-    if has_data || (is_managed_by_fabkube && !runs_once) {
+    if holds_irreplaceable_data || (is_managed_by_fabkube && !runs_once) {
         for (key, value) in names::KEEP_ANNOTATIONS {
             annotate(object, key, value);
         }

@@ -64,17 +64,17 @@ impl Manifest {
 
     /// Adds the annotation [`names::MANIFEST_CHECKSUM`].
     pub(super) fn add_checksum(&mut self, checksum: &str) {
-        let range = self.section_range("metadata:\n");
-        let mut section = yaml::parse_documents(&self.text[range.clone()])
+        let metadata_range = self.section_range("metadata:\n");
+        let mut metadata_section = yaml::parse_documents(&self.text[metadata_range.clone()])
             .unwrap_or_default()
             .pop()
             .unwrap_or_default();
-        super::metadata::annotate(&mut section, names::MANIFEST_CHECKSUM, checksum);
-        let annotated = yaml::to_text(&section);
+        super::metadata::annotate(&mut metadata_section, names::MANIFEST_CHECKSUM, checksum);
+        let annotated_text = yaml::to_text(&metadata_section);
         self.text = [
-            &self.text[..range.start],
-            &annotated,
-            &self.text[range.end..],
+            &self.text[..metadata_range.start],
+            &annotated_text,
+            &self.text[metadata_range.end..],
         ]
         .concat();
     }

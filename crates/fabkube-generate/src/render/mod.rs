@@ -126,8 +126,9 @@ fn misplaced_key_problem(object: &Object, scope: &Scope) -> Option<Problem> {
     let manifest = &object.manifest;
     // Chaincode packages can contain test keys, and their files were checked one by one.
     let may_contain_package = !object.supplied_files.is_empty();
-    let problem = if !may_contain_package && guard::contains_private_key(manifest.text().as_bytes())
-    {
+    let has_literal_key =
+        !may_contain_package && guard::contains_private_key(manifest.text().as_bytes());
+    let problem = if has_literal_key {
         Problem::key_in_public_text(&format!("the {} `{}`", manifest.kind, manifest.name))
     } else if scope.supplied.has_secret_in(manifest.text()) {
         let message =

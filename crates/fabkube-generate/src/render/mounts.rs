@@ -25,22 +25,22 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
             continue;
         };
 
-        let volumes = volume_names(workload);
-        for name in &node.pod.expected_volumes {
+        let defined_volumes = volume_names(workload);
+        for mounted_volume in &node.pod.expected_volumes {
             // Nodes can share a setting, which is reported only once.
-            let mount = (name, &name.place);
-            if volumes.contains(&name.value) || reported_mounts.contains(&mount) {
+            let mount = (mounted_volume, &mounted_volume.place);
+            if defined_volumes.contains(&mounted_volume.value) || reported_mounts.contains(&mount) {
                 continue;
             }
             reported_mounts.push(mount);
-            let message = format!("`{}` has no volume `{name}` to mount", node.name);
+            let message = format!("`{}` has no volume `{mounted_volume}` to mount", node.name);
             let help = format!(
                 "mount one of `{}`, or add your own volume to `extraVolumes`",
-                volumes.join("`, `")
+                defined_volumes.join("`, `")
             );
             problems.push(
                 Problem::new(Code::MountWithoutVolume, message)
-                    .at(&name.place)
+                    .at(&mounted_volume.place)
                     .help(help),
             );
         }

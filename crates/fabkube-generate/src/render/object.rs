@@ -52,7 +52,7 @@ impl Object {
             return Err("it is a list; write each item as a document, after `---`".to_owned());
         }
 
-        // A custom resource can have the same kind, and other readers.
+        // A custom resource can also be called `Secret`, but lacks the protection of a real one.
         let is_core_api = fields["apiVersion"] == "v1";
         let mut secret_data = SecretData::default();
         if is_core_api
@@ -105,7 +105,7 @@ fn supplied_file_names(
         .filter_map(|field| config_map[field].as_mapping())
         .flatten();
 
-    let mut keys = Vec::new();
+    let mut file_names = Vec::new();
     for (key, value) in entries {
         let key = key.as_str().unwrap_or_default();
         let is_in_both_fields = DATA_FIELDS
@@ -117,8 +117,8 @@ fn supplied_file_names(
         if let Some(text) = value.as_str()
             && supplied.has_public_entry(key, text)
         {
-            keys.push(key.to_owned());
+            file_names.push(key.to_owned());
         }
     }
-    Ok(keys)
+    Ok(file_names)
 }

@@ -111,7 +111,8 @@ fn fits_last_applied_annotation(object: &Object, size: usize) -> bool {
 fn check_sizes(objects: &[Object], problems: &mut Problems) {
     for object in objects {
         let size = object.manifest.text().len() + object.secret_data.size;
-        if size <= MAX_OBJECT_SIZE && fits_last_applied_annotation(object, size) {
+        let is_too_large = size > MAX_OBJECT_SIZE;
+        if !is_too_large && fits_last_applied_annotation(object, size) {
             continue;
         }
 
@@ -119,7 +120,7 @@ fn check_sizes(objects: &[Object], problems: &mut Problems) {
             kind, name, place, ..
         } = &object.manifest;
         let size_text = format!("the {kind} `{name}` has {} KiB", size / 1024);
-        let problem = if size > MAX_OBJECT_SIZE {
+        let problem = if is_too_large {
             let message = format!("{size_text}, but Kubernetes accepts at most 1024");
             let help = if object.manifest.belongs_to_job() {
                 advice!(

@@ -50,7 +50,8 @@ fn shorten_files(config_map: &mut Value, supplied_keys: &[String]) {
     let mut binary_files = take_field("binaryData");
 
     for key in supplied_keys {
-        if text_files.shift_remove(key).is_some() {
+        let was_text_file = text_files.shift_remove(key).is_some();
+        if was_text_file {
             // The note is not base64, so in `binaryData` it keeps anyone from applying the object.
             binary_files.insert(key.as_str().into(), REPETITION_NOTE.into());
         } else if let Some(Value::String(encoded)) = binary_files.get_mut(key) {

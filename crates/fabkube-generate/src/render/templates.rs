@@ -153,8 +153,7 @@ impl Templates {
     /// replaces a template; other files are added. A missing folder is reported.
     pub fn load(path: &UserPath, problems: &mut Problems) -> Result<Self, Stop> {
         let dir = fs::Dir::from_user_path(path)?;
-        let root = Path::new("");
-        if !dir.is_dir(root)? {
+        if !dir.is_dir(fs::Dir::itself())? {
             let path = path.display();
             let message = format!("the template folder `{path}` was not found");
             let help = advice!(
@@ -175,7 +174,7 @@ impl Templates {
     pub fn for_project(project: &Project, problems: &mut Problems) -> Result<Self, Stop> {
         warn_of_misnamed_folders(project, problems);
         let dir = fs::Dir::from_user_path(&project.templates_dir())?;
-        let root = Path::new("");
+        let root = fs::Dir::itself();
         if !dir.is_dir(root)? {
             return Ok(Self::built_in());
         }
@@ -194,8 +193,7 @@ impl Templates {
 
     fn read(dir: &fs::Dir, folder_use: FolderUse, problems: &mut Problems) -> Result<Self, Stop> {
         let mut templates = Self::built_in();
-        let root = Path::new("");
-        let files = dir.walk(root)?;
+        let files = dir.walk(fs::Dir::itself())?;
         let is_helm_chart = dir.real_path().with_file_name("Chart.yaml").exists();
         if !is_helm_chart {
             templates.warn_of_misnamed(dir, &files, problems);
@@ -211,19 +209,7 @@ impl Templates {
             }
 
             let path = dir.display_path(&relative_path);
-            if name.contains(|c: char| c.is_control()) {
-                let message = "the name of the template contains a control character";
-                let problem = Problem::new(Code::UnusedTemplate, message).at(&Place::file(&path));
-                problems.push(problem.help("rename it"));
-                continue;
-            }
-
-            dir.check_link_type(&relative_path)?;
-            let Ok(text) = String::from_utf8(dir.read(&relative_path)?.unwrap_or_default()) else {
-                problems.push(
-                    Problem::new(Code::TemplateFailed, "the template is not UTF-8 text")
-                        .at(&Place::file(&path)),
-                );
+            let Some(text) = read_template_text(dir, &relative_path, problems)? else {
                 continue;
             };
             // In fabkube's own repository, the folder has the built-in templates.
@@ -275,16 +261,16 @@ impl Templates {
     /// The right name of a file with a wrong extension, or of a partial with a typo.
     fn corrected_name(&self, name: &str) -> Option<String> {
         let (stem, extension) = name.rsplit_once('.')?;
-        let template_name = format!(
+        let standard_name = format!(
             "{}.yaml{TEMPLATE_EXTENSION}",
             stem.trim_end_matches(".yaml")
         );
         match extension {
-            "jinja" | "jinja2" => Some(template_name),
+            "jinja" | "jinja2" => Some(standard_name),
             "yaml" | "yml" => {
-                let origin = &self.get(&template_name)?.origin;
+                let origin = &self.get(&standard_name)?.origin;
                 let is_built_in = matches!(origin, TemplateOrigin::BuiltIn(_));
-                is_built_in.then_some(template_name)
+                is_built_in.then_some(standard_name)
             }
             "j2" | "sh" | "jq" if self.get(name).is_none() => self
                 .files
@@ -331,8 +317,7 @@ fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
             .is_ok_and(|files| files.iter().any(is_template))
     };
 
-    let root = Path::new("");
-    for name in dir.list(root).unwrap_or_default() {
+    for name in dir.list(fs::Dir::itself()).unwrap_or_default() {
         let is_misspelled = name != "templates" && is_misspelling_of(&name, "templates");
         if is_misspelled && has_templates(name.as_ref()) {
             problems.push(misnamed_problem(
@@ -341,6 +326,29 @@ fn warn_of_misnamed_folders(project: &Project, problems: &mut Problems) {
             ));
         }
     }
+}
+
+/// Reads a user's template. Reports it and returns `None` if its name or encoding is invalid.
+fn read_template_text(
+    dir: &fs::Dir,
+    relative_path: &Path,
+    problems: &mut Problems,
+) -> Result<Option<String>, Stop> {
+    let place = Place::file(&dir.display_path(relative_path));
+    if relative_path.to_string_lossy().contains(char::is_control) {
+        let message = "the name of the template contains a control character";
+        let problem = Problem::new(Code::UnusedTemplate, message).at(&place);
+        problems.push(problem.help("rename it"));
+        return Ok(None);
+    }
+
+    dir.check_link_type(relative_path)?;
+    let Ok(text) = String::from_utf8(dir.read(relative_path)?.unwrap_or_default()) else {
+        let message = "the template is not UTF-8 text";
+        problems.push(Problem::new(Code::TemplateFailed, message).at(&place));
+        return Ok(None);
+    };
+    Ok(Some(text))
 }
 
 fn is_for_other_tool(template: &Template, folder_use: FolderUse) -> bool {

@@ -41,7 +41,7 @@ impl Part {
             }),
             ("counter", Some(Ok(first))) => Some(Self::Counter { first }),
             ("random", Some(Ok(bound))) => {
-                NonZeroU64::new(bound).map(|below| Self::Random { below })
+                NonZeroU64::new(bound).map(|bound| Self::Random { below: bound })
             }
             ("payload", Some(Ok(bytes))) if bytes <= MAX_PAYLOAD_BYTES => {
                 bytes.try_into().ok().map(|bytes| Self::Payload { bytes })
@@ -59,15 +59,15 @@ impl FromStr for ArgumentPattern {
         let mut pieces = text.split('{');
         let leading_text = pieces.next().unwrap_or_default();
         let mut parts = vec![Part::Text(leading_text.to_owned())];
-        for piece in pieces {
-            if let Some((between_braces, rest)) = piece.split_once('}')
+        for after_brace in pieces {
+            if let Some((between_braces, rest)) = after_brace.split_once('}')
                 && let Some(placeholder) = Part::parse_placeholder(between_braces)
             {
                 parts.push(placeholder?);
                 parts.push(Part::Text(rest.to_owned()));
             } else {
                 // The brace is ordinary text, as in JSON.
-                parts.push(Part::Text(format!("{{{piece}")));
+                parts.push(Part::Text(format!("{{{after_brace}")));
             }
         }
         Ok(Self(parts))

@@ -117,10 +117,11 @@ impl Bottleneck {
     /// Finds the bottleneck of a benchmark. `None` if no call has ended, or if the peers' metrics
     /// would be needed and are missing.
     pub(super) fn find(tally: &Tally, evidence: &Evidence) -> Option<Self> {
-        let calls = (tally.valid_calls + tally.failed_calls()) as f64;
+        let call_count = (tally.valid_calls + tally.failed_calls()) as f64;
         if let Some(concurrency_limit) = tally.exceeded_limit
-            && tally.refusals as f64 >= calls * REFUSAL_RATIO_THRESHOLD
+            && tally.refusals as f64 >= call_count * REFUSAL_RATIO_THRESHOLD
         {
+            let suggested_limit = concurrency_limit.max_requests.saturating_mul(4);
             return Some(Self {
                 cause: BottleneckCause::ConcurrencyLimit,
                 message: format!(
@@ -131,12 +132,12 @@ impl Bottleneck {
                     "send fewer calls at once; or, if the peers have CPU to spare, set \
                      `peer.config.peer.limits.concurrency.{}` to {} in values.yaml",
                     concurrency_limit.config_key,
-                    concurrency_limit.max_requests.saturating_mul(4)
+                    suggested_limit
                 ),
             });
         }
 
-        let conflict_ratio = ratio(tally.conflicts as f64, calls);
+        let conflict_ratio = ratio(tally.conflicts as f64, call_count);
         if conflict_ratio >= CONFLICT_RATIO_THRESHOLD {
             return Some(Self::new(
                 BottleneckCause::KeyConflicts,
@@ -145,11 +146,11 @@ impl Bottleneck {
             ));
         }
 
-        let call_seconds = tally.total_latency.mean() / MICROSECONDS_PER_SECOND;
+        let mean_call_seconds = tally.total_latency.mean() / MICROSECONDS_PER_SECOND;
         let (cause, seconds) = seconds_by_cause(tally, evidence)
             .into_iter()
             .max_by(|(_, left), (_, right)| left.total_cmp(right))?;
-        (seconds > 0.0).then(|| Self::new(cause, ratio(seconds, call_seconds), evidence))
+        (seconds > 0.0).then(|| Self::new(cause, ratio(seconds, mean_call_seconds), evidence))
     }
 
     fn new(cause: BottleneckCause, fraction: f64, evidence: &Evidence) -> Self {
@@ -234,7 +235,7 @@ impl Bottleneck {
 /// `docs/source/metrics_reference.rst`.
 fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause, f64)> {
     let call_seconds = tally.total_latency.mean() / MICROSECONDS_PER_SECOND;
-    let batch_seconds = batch_wait_seconds(tally, evidence);
+    let estimated_batch_seconds = batch_wait_seconds(tally, evidence);
     let is_query_run = tally.calls_by_block.is_empty();
     let endorsements = evidence.gateway_requests(if is_query_run { "Evaluate" } else { "Endorse" });
 
@@ -242,41 +243,36 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
     let lacks_gateway_metrics = endorsements.count < completed_calls / 2.0;
     if lacks_gateway_metrics {
         // Only an obvious cause can be named.
-        if batch_seconds > call_seconds / 2.0 {
-            return vec![(BottleneckCause::BatchTimeout, batch_seconds)];
+        if estimated_batch_seconds > call_seconds / 2.0 {
+            return vec![(BottleneckCause::BatchTimeout, estimated_batch_seconds)];
         }
         return Vec::new();
     }
 
     // Endorsers can work side by side, so their times can add up to more than the gateway's.
-    let proposal_seconds = evidence.histogram_seconds("endorser_proposal_duration");
-    let endorse_seconds = proposal_seconds.min(endorsements.seconds) / endorsements.count;
+    let total_proposal_seconds = evidence.histogram_seconds("endorser_proposal_duration");
+    let endorse_seconds = total_proposal_seconds.min(endorsements.seconds) / endorsements.count;
     let state_read_seconds = endorse_seconds * database_share_of_proposals(tally, evidence);
 
     // A block also waits for those before it, which are slow for the same reasons.
     let commit_wait_seconds = evidence.gateway_requests("CommitStatus").mean_seconds();
-    let batch_seconds = batch_seconds.min(commit_wait_seconds);
+    let batch_seconds = estimated_batch_seconds.min(commit_wait_seconds);
     let state_write_seconds =
         (commit_wait_seconds - batch_seconds) * database_share_of_commits(evidence);
 
     let gateway_seconds = endorsements.mean_seconds()
         + evidence.gateway_requests("Submit").mean_seconds()
         + commit_wait_seconds;
+    let database_seconds = state_read_seconds + state_write_seconds;
+    let chaincode_seconds = endorse_seconds - state_read_seconds;
+    let connection_seconds = call_seconds - gateway_seconds;
+    let remaining_seconds = gateway_seconds - batch_seconds - state_write_seconds - endorse_seconds;
     vec![
         (BottleneckCause::BatchTimeout, batch_seconds),
-        (
-            BottleneckCause::StateDatabase,
-            state_read_seconds + state_write_seconds,
-        ),
-        (
-            BottleneckCause::Chaincode,
-            endorse_seconds - state_read_seconds,
-        ),
-        (BottleneckCause::Connection, call_seconds - gateway_seconds),
-        (
-            BottleneckCause::Nodes,
-            gateway_seconds - batch_seconds - state_write_seconds - endorse_seconds,
-        ),
+        (BottleneckCause::StateDatabase, database_seconds),
+        (BottleneckCause::Chaincode, chaincode_seconds),
+        (BottleneckCause::Connection, connection_seconds),
+        (BottleneckCause::Nodes, remaining_seconds),
     ]
 }
 
@@ -308,9 +304,9 @@ fn batch_wait_seconds(tally: &Tally, evidence: &Evidence) -> f64 {
     let timeout_nanos =
         fabkube_model::network::parse_go_duration(&evidence.config.batch_timeout).unwrap_or(0);
     let timeout_seconds = timeout_nanos as f64 / NANOSECONDS_PER_SECOND;
-    let block_count = tally.calls_by_block.len() as f64;
+    let gaps_between_blocks = tally.calls_by_block.len() as f64 - 1.0;
     // If blocks come faster than the timeout allows, orderers cut them by their size in bytes.
-    let seconds_if_cut_by_timeout = (block_count - 1.0) * timeout_seconds;
+    let seconds_if_cut_by_timeout = gaps_between_blocks * timeout_seconds;
     let tolerance = 1.1;
     let is_cut_by_bytes = seconds_if_cut_by_timeout > tally.elapsed.as_secs_f64() * tolerance;
     if tally.calls_by_block.is_empty() || is_cut_by_bytes {
@@ -321,12 +317,13 @@ fn batch_wait_seconds(tally: &Tally, evidence: &Evidence) -> f64 {
     let calls_in_full_blocks: u64 = tally
         .calls_by_block
         .values()
-        .filter(|size| **size >= batch_size)
+        .filter(|call_count| **call_count >= batch_size)
         .sum();
     let committed_calls = tally.total_latency.len();
-    let waiting_ratio = 1.0 - ratio(calls_in_full_blocks as f64, committed_calls as f64);
+    let share_waiting_for_timeout =
+        1.0 - ratio(calls_in_full_blocks as f64, committed_calls as f64);
     let mean_commit_seconds = tally.commit_latency.mean() / MICROSECONDS_PER_SECOND;
-    waiting_ratio * timeout_seconds.min(mean_commit_seconds)
+    share_waiting_for_timeout * timeout_seconds.min(mean_commit_seconds)
 }
 
 /// Divides two numbers. Returns 0 unless the divisor is positive.

@@ -118,16 +118,16 @@ impl Latency {
 
 /// Bars of equal width from the fastest to the slowest call.
 fn latency_buckets(histogram: &Histogram<u64>) -> Vec<LatencyBucket> {
-    let min = histogram.min();
-    let width = histogram.max().saturating_sub(min) / MAX_BUCKETS + 1;
+    let min_latency = histogram.min();
+    let bucket_width = histogram.max().saturating_sub(min_latency) / MAX_BUCKETS + 1;
 
     let mut buckets = Vec::new();
     for value in histogram.iter_recorded() {
-        let bucket_index = (value.value_iterated_to() - min) / width;
+        let bucket_index = (value.value_iterated_to() - min_latency) / bucket_width;
         let first_missing_index = buckets.len() as u64;
         for new_index in first_missing_index..=bucket_index {
             buckets.push(LatencyBucket {
-                up_to: milliseconds(min + (new_index + 1) * width),
+                up_to: milliseconds(min_latency + (new_index + 1) * bucket_width),
                 calls: 0,
             });
         }

@@ -84,7 +84,8 @@ impl Tally {
         record_latency(&mut self.total_latency, times.ended);
         let Some(Commit { block, code }) = commit else {
             // Queries are not committed.
-            return self.count_valid(elapsed);
+            self.count_valid(elapsed);
+            return;
         };
 
         record_latency(&mut self.endorsement_latency, times.endorsed);
@@ -94,12 +95,16 @@ impl Tally {
         record_latency(&mut self.commit_latency, commit_time);
         *self.calls_by_block.entry(block).or_default() += 1;
 
-        match code {
-            ValidationCode::VALID => return self.count_valid(elapsed),
-            ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
-                self.conflicts += 1;
-            }
-            _ => {}
+        if code == ValidationCode::VALID {
+            self.count_valid(elapsed);
+            return;
+        }
+
+        if matches!(
+            code,
+            ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT
+        ) {
+            self.conflicts += 1;
         }
         let empty_example_message = String::new;
         self.count_failure(&code.to_string(), empty_example_message);
@@ -114,7 +119,8 @@ impl Tally {
     pub fn count_error(&mut self, error: &Error) {
         self.count_if_refusal(error);
         if error.exceeded_limit().is_some() {
-            return self.count_failure("refused by a concurrency limit", || error.to_string());
+            self.count_failure("refused by a concurrency limit", || error.to_string());
+            return;
         }
 
         let cause = match error {

@@ -38,17 +38,17 @@ impl Cluster {
         let old_templates = &live["spec"]["volumeClaimTemplates"];
         let new_templates = &manifests.by_key[stateful_set]["spec"]["volumeClaimTemplates"];
 
-        for template in array_items(new_templates) {
-            let name = name_of(template);
+        for new_template in array_items(new_templates) {
+            let name = name_of(new_template);
             let old_template = array_items(old_templates).find(|old| name_of(old) == name);
-            let labels = label_changes(old_template.unwrap_or(&Value::Null), template);
-            if labels.is_empty() {
+            let changed_labels = label_changes(old_template.unwrap_or(&Value::Null), new_template);
+            if changed_labels.is_empty() {
                 continue;
             }
 
             let claim = stateful_set.key.claim(name);
             match self
-                .patch_claim_metadata(&claim, json!({"labels": labels}))
+                .patch_claim_metadata(&claim, json!({"labels": changed_labels}))
                 .await
             {
                 Err(Error::NotFound(_)) => {}
@@ -79,15 +79,15 @@ impl Cluster {
             .collect())
     }
 
-    /// All volume claims in a namespace. For those that are smaller than in `volumes`, a dry run
-    /// finds out whether the cluster would refuse to enlarge them.
+    /// All volume claims in a namespace. For those that are smaller than in `desired_volumes`, a
+    /// dry run finds out whether the cluster would refuse to enlarge them.
     pub async fn claims(
         &self,
         namespace: &str,
-        volumes: &[DesiredVolume],
+        desired_volumes: &[DesiredVolume],
     ) -> Result<BTreeMap<Key, Claim>, Error> {
         let path = resource_api("v1", "PersistentVolumeClaim", namespace).url_path;
-        let desired_sizes: BTreeMap<_, _> = volumes
+        let desired_sizes: BTreeMap<_, _> = desired_volumes
             .iter()
             .map(|volume| (volume.workload.claim(volume.name), &volume.storage.size))
             .collect();
@@ -112,19 +112,24 @@ impl Cluster {
             if let Some(desired_size) = desired_sizes.get(&key)
                 && parse_quantity(desired_size) > parse_quantity(&claim.size)
             {
-                let dry_run = self
-                    .resize_claim(&key, desired_size, WriteMode::DryRun)
-                    .await;
-                match dry_run {
-                    Err(Error::Forbidden(reason) | Error::Rejected(reason)) => {
-                        claim.resize_error = Some(reason);
-                    }
-                    result => result?,
-                }
+                claim.resize_error = self.resize_refusal_reason(&key, desired_size).await?;
             }
             claims.insert(key, claim);
         }
         Ok(claims)
+    }
+
+    /// Why a dry run cannot resize a claim; `None` if it can.
+    async fn resize_refusal_reason(
+        &self,
+        claim: &Key,
+        size: &str,
+    ) -> Result<Option<String>, Error> {
+        match self.resize_claim(claim, size, WriteMode::DryRun).await {
+            Ok(()) => Ok(None),
+            Err(Error::Forbidden(reason) | Error::Rejected(reason)) => Ok(Some(reason)),
+            Err(error) => Err(error),
+        }
     }
 }
 

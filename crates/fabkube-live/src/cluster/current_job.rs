@@ -41,12 +41,13 @@ impl Cluster {
         Ok(Some(ObservedJob { name, state }))
     }
 
-    /// The state of a Job that has not succeeded. If it has failed, `find_reason` gets its pods.
+    /// The state of a Job that has not succeeded. If it has failed, `find_failure_reason` gets its
+    /// pods.
     pub(super) async fn incomplete_job_state(
         &self,
         namespace: &str,
         job: &objects::Job,
-        find_reason: fn(&[objects::Pod]) -> Option<&str>,
+        find_failure_reason: fn(&[objects::Pod]) -> Option<&str>,
     ) -> Result<JobState, Error> {
         // An earlier Job with the same name may have left pods.
         let selector = format!("batch.kubernetes.io/controller-uid={}", job.metadata.uid);
@@ -55,7 +56,7 @@ impl Cluster {
         let pods: Vec<objects::Pod> = self.list(path, &list_params).await?;
 
         if let Some(failure) = job.true_condition("Failed") {
-            let reason = find_reason(&pods).unwrap_or(&failure.message);
+            let reason = find_failure_reason(&pods).unwrap_or(&failure.message);
             return Ok(JobState::Failed(reason.to_owned()));
         }
         if let Some(sidecar) = pods.iter().find_map(lingering_sidecar) {

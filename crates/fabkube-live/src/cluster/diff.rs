@@ -159,14 +159,15 @@ fn find_leftovers<'a>(
         // In `fieldsV1`, `f:` names a field, and `k:` gives the keys of a list item.
         let (child_path, live_value, manifest_value) = match key.split_once(':') {
             Some(("f", name)) => (field_path(path, name), &live[name], manifest.get(name)),
-            Some(("k", id)) => {
-                let id: Value = serde_json::from_str(id).unwrap_or_default();
+            Some(("k", id_json)) => {
+                let id: Value = serde_json::from_str(id_json).unwrap_or_default();
                 let Some(index) = array_items(live).position(|item| has_id(item, &id)) else {
                     continue;
                 };
-                let name = short_text(&live[index]["name"]).unwrap_or(index.to_string());
-                let manifest_value = array_items(manifest).find(|item| has_id(item, &id));
-                (format!("{path}[{name}]"), &live[index], manifest_value)
+                let live_item = &live[index];
+                let name_or_index = short_text(&live_item["name"]).unwrap_or(index.to_string());
+                let manifest_item = array_items(manifest).find(|item| has_id(item, &id));
+                (format!("{path}[{name_or_index}]"), live_item, manifest_item)
             }
             _ => continue,
         };

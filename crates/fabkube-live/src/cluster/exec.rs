@@ -75,14 +75,14 @@ pub struct Stream<'a, T> {
 }
 
 impl<T: AsyncRead + Unpin> Stream<'_, T> {
-    /// Reads the next `size` bytes of the script's output; fewer only at its end. Fails if the
+    /// Reads the next `max_bytes` bytes of the script's output; fewer only at its end. Fails if the
     /// connection breaks or stalls.
-    pub async fn read(&mut self, size: usize) -> Result<Vec<u8>, Error> {
-        let mut bytes = Vec::with_capacity(size);
-        let mut reader = (&mut self.pipe).take(size as u64);
+    pub async fn read(&mut self, max_bytes: usize) -> Result<Vec<u8>, Error> {
+        let mut bytes = Vec::with_capacity(max_bytes);
+        let mut reader = (&mut self.pipe).take(max_bytes as u64);
         let connection_lost = async {
-            let has_exited_normally = self.exit.clone().await != ScriptExit::ConnectionLost;
-            if has_exited_normally {
+            let has_reported_exit = self.exit.clone().await != ScriptExit::ConnectionLost;
+            if has_reported_exit {
                 // The pipe still has its last bytes, so let the read finish.
                 std::future::pending::<()>().await;
             }
@@ -223,6 +223,7 @@ impl Cluster {
         let pipe = process.stdout();
         let mut stream = Stream::new(script, process, pipe)?;
 
+        // The script prints something when it is ready.
         let first_byte = stream.read(1).await?;
         let has_ended_early = first_byte.is_empty();
         if has_ended_early {
@@ -271,6 +272,7 @@ impl Cluster {
                 () = sleep(STALL_LIMIT) => return Err(Error::Disconnected(from.pod.clone())),
             };
             if bytes_read == end_of_output {
+                // The sender must outlive the receiver, so it has ended too early.
                 sender.finish().await?;
                 return Err(Error::Disconnected(from.pod.clone()));
             }

@@ -50,13 +50,13 @@ impl Cluster {
                 .await?;
         }
 
-        let entry_key = format!(
-            "{ENTRY_KEY_PREFIX}{:020}",
-            entry.time.unix_timestamp_nanos()
-        );
-        let mut stored_entries = stored_entries.unwrap_or_default();
-        stored_entries.remove(&entry_key);
-        let mut data_patch: Map<_, _> = keys_to_drop(&stored_entries)
+        // The padding makes the keys sort by time.
+        let timestamp = entry.time.unix_timestamp_nanos();
+        let entry_key = format!("{ENTRY_KEY_PREFIX}{timestamp:020}");
+        let mut other_entries = stored_entries.unwrap_or_default();
+        other_entries.remove(&entry_key);
+        // In a merge patch, null deletes a key.
+        let mut data_patch: Map<_, _> = keys_to_drop(&other_entries)
             .map(|key| (key.clone(), Value::Null))
             .collect();
         let text = serde_json::to_string(entry).map_err(unexpected_error)?;

@@ -62,10 +62,10 @@ enum Owner<'a> {
 /// Finds out which network a live object belongs to. No single label is enough: Helm replaces
 /// `managed-by` and uses `instance` for its own releases, and Argo CD can replace `instance`.
 fn find_owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a> {
-    let instance = label_value(live, NETWORK_LABEL);
-    let part_of = label_value(live, PART_OF);
-    let has_fabkube_labels = !instance.is_empty()
-        && (label_value(live, MANAGED_BY) == MANAGER_NAME || part_of == instance);
+    let network_label = label_value(live, NETWORK_LABEL);
+    let part_of_label = label_value(live, PART_OF);
+    let has_fabkube_labels = !network_label.is_empty()
+        && (label_value(live, MANAGED_BY) == MANAGER_NAME || part_of_label == network_label);
     let [primary_network, alternative_network] = tools::network_names(live);
     let is_labelled_for_network = primary_network == network || alternative_network == network;
     let belongs_to_other_network = has_fabkube_labels
@@ -118,8 +118,8 @@ impl Cluster {
             .by_key
             .keys()
             .partition(|object| object.kind == "Namespace");
-        for stage in [namespace_keys, other_keys] {
-            let checks = stage.iter().map(|&object| {
+        for batch in [namespace_keys, other_keys] {
+            let checks = batch.iter().map(|&object| {
                 let cluster_scope = "";
                 let namespace = ObjectKey::new("Namespace", cluster_scope, &object.key.namespace);
                 let listed_object = live_objects.remove(object);
@@ -131,15 +131,15 @@ impl Cluster {
                     object_states.get(&namespace),
                 )
             });
-            let stage_states = run_concurrently(checks).await;
-            for (object, state) in stage.into_iter().zip(stage_states) {
+            let batch_states = run_concurrently(checks).await;
+            for (object, state) in batch.into_iter().zip(batch_states) {
                 object_states.insert(object.clone(), state?);
             }
         }
 
         // Only the objects without a manifest are left.
         for (object, live) in live_objects {
-            let component = label_value(&live, "app.kubernetes.io/component").to_owned();
+            let component = label_value(&live, names::COMPONENT_LABEL).to_owned();
             // Controllers copy labels to the objects that they own.
             let has_owner = !live["metadata"]["ownerReferences"].is_null();
             let is_deleting = !live["metadata"]["deletionTimestamp"].is_null();
@@ -197,9 +197,9 @@ impl Cluster {
         network: &str,
         namespaces: &SearchedNamespaces<'_>,
     ) -> Result<FoundObjects<String>, Error> {
-        let inventory = self.list_labelled_objects(network, namespaces).await?;
+        let labelled_objects = self.list_labelled_objects(network, namespaces).await?;
         let mut components = BTreeMap::new();
-        for (key, object) in inventory.objects {
+        for (key, object) in labelled_objects.objects {
             let component = label_value(&object, names::COMPONENT_LABEL);
             let has_owner = !object["metadata"]["ownerReferences"].is_null();
             if component != NOTE_COMPONENT && !has_owner {
@@ -209,9 +209,9 @@ impl Cluster {
 
         Ok(FoundObjects {
             objects: components,
-            copied_objects: inventory.copied_objects,
-            helm_release_object: inventory.helm_release_object,
-            unlistable_kinds: inventory.unlistable_kinds,
+            copied_objects: labelled_objects.copied_objects,
+            helm_release_object: labelled_objects.helm_release_object,
+            unlistable_kinds: labelled_objects.unlistable_kinds,
         })
     }
 
@@ -326,7 +326,8 @@ impl Cluster {
             }
             Owner::ThisNetwork | Owner::Unknown => {}
         }
-        if !live["metadata"]["deletionTimestamp"].is_null() {
+        let is_deleting = !live["metadata"]["deletionTimestamp"].is_null();
+        if is_deleting {
             return Ok(ObjectState::Deleting);
         }
         if let Some(state) = secrets::controlled_secret_state(manifests, object, &live) {
@@ -396,7 +397,7 @@ impl Cluster {
         let last_applied = tools::last_applied(live);
         let mut removed_fields = diff::changed_fields(&last_applied, manifest);
         removed_fields.retain(|field| field.new.is_null());
-        // Kubernetes adds defaults, but no data.
+        // A field that only the live object has may be a default, except below `data`.
         let mut changed_fields = diff::changed_fields(live, manifest);
         changed_fields.retain(|field| !field.new.is_null() || field.path.starts_with("data."));
 
@@ -409,13 +410,7 @@ impl Cluster {
             ObjectState::Same
         };
 
-        // A field stays while any manager owns it, whichever has applied the last manifest. The
-        // entry of a client-side apply is of no use, because it also has all defaults.
-        let mut leftover_fields: Vec<_> = field_managers(live)
-            .filter(|entry| entry["operation"] == "Apply")
-            .filter(|entry| entry["manager"] == MANAGER_NAME || is_kubectl(entry))
-            .flat_map(|entry| diff::leftover_fields(&entry["fieldsV1"], live, manifest))
-            .collect();
+        let mut leftover_fields = fields_left_by_applies(live, manifest);
         if changed_fields.is_empty() && removed_fields.is_empty() && leftover_fields.is_empty() {
             return Ok(unchanged_state);
         }
@@ -448,10 +443,11 @@ impl Cluster {
         }
 
         changed_fields.extend(removed_fields);
-        leftover_fields.retain(|field| {
-            !changed_fields.iter().any(|changed_field| {
-                field.is_within(changed_field) || changed_field.is_within(field)
-            })
+        leftover_fields.retain(|leftover| {
+            let is_already_listed = changed_fields
+                .iter()
+                .any(|changed| leftover.is_within(changed) || changed.is_within(leftover));
+            !is_already_listed
         });
         changed_fields.extend(leftover_fields);
 
@@ -514,6 +510,17 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> (Option<Vec<Stri
         dry_run_manifest["spec"]["template"] = live["spec"]["template"].clone();
     }
     (Some(old_names), dry_run_manifest)
+}
+
+/// The fields that an earlier server-side apply has set, and that the manifest no longer has.
+fn fields_left_by_applies<'a>(live: &'a Value, manifest: &Value) -> Vec<diff::FieldChange<'a>> {
+    // A field stays while any manager owns it, whichever has applied the last manifest. The
+    // entry of a client-side apply is of no use, because it also has all defaults.
+    field_managers(live)
+        .filter(|entry| entry["operation"] == "Apply")
+        .filter(|entry| entry["manager"] == MANAGER_NAME || is_kubectl(entry))
+        .flat_map(|entry| diff::leftover_fields(&entry["fieldsV1"], live, manifest))
+        .collect()
 }
 
 /// Whether two claim templates have the same name, labels, size and class.

@@ -94,11 +94,11 @@ impl Cluster {
             self.delete_job(namespace, name).await?;
         }
 
-        let operator = names::operator(network);
+        let operator_name = names::operator(network);
         let deployments = resource_api("apps/v1", "Deployment", namespace);
-        self.delete_if_exists(&deployments, &operator, DeleteParams::background())
+        self.delete_if_exists(&deployments, &operator_name, DeleteParams::background())
             .await?;
-        let first_bundle_part = names::bundle_part(&operator, 0);
+        let first_bundle_part = names::bundle_part(&operator_name, 0);
         self.delete_config_map(namespace, &first_bundle_part)
             .await?;
         Ok(true)

@@ -100,11 +100,14 @@ impl Cluster {
         work: impl Future<Output = T>,
     ) -> Result<T, Error> {
         let held_namespaces = RefCell::new(namespaces.iter().copied().collect::<Vec<_>>());
-        let renewed_at = timeout(wait_limit, self.renew_with_retries(&held_namespaces))
-            .await
-            .map_err(|_| {
-                Error::Lease(format!("{}, after {wait_limit:?}", Error::LeaseNotRenewed))
-            })??;
+        let renewal = self.renew_with_retries(&held_namespaces);
+        let renewed_at = match timeout(wait_limit, renewal).await {
+            Ok(result) => result?,
+            Err(_elapsed) => {
+                let message = format!("{}, after {wait_limit:?}", Error::LeaseNotRenewed);
+                return Err(Error::Lease(message));
+            }
+        };
         tokio::select! {
             biased;
             error = self.keep_renewing(&held_namespaces, renewed_at) => Err(error),
@@ -166,6 +169,7 @@ impl Cluster {
 
             if is_available {
                 match self.write_lease(namespace, &lease).await {
+                    // Another run has written the Lease first.
                     Err(Error::Conflict(_)) => {}
                     result => return result,
                 }

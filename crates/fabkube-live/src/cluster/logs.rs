@@ -115,7 +115,7 @@ impl Cluster {
             return Ok(seen_runs.len());
         }
 
-        let mut streams: FuturesUnordered<_> = print_tasks.collect();
+        let mut running_tasks: FuturesUnordered<_> = print_tasks.collect();
         loop {
             let mut next_poll = std::pin::pin!(async {
                 tokio::time::sleep(POLL_PERIOD).await;
@@ -124,7 +124,7 @@ impl Cluster {
             let latest_runs = loop {
                 tokio::select! {
                     latest_runs = &mut next_poll => break latest_runs,
-                    Some(result) = streams.next() => match result {
+                    Some(result) = running_tasks.next() => match result {
                         Ok(Err(_print_error)) => return Ok(seen_runs.len()),
                         Err(error @ Error::Forbidden(_)) => return Err(error),
                         // The pod has gone.
@@ -140,7 +140,7 @@ impl Cluster {
             {
                 if seen_runs.insert(run.clone()) {
                     let no_tail_limit = None;
-                    streams.push(self.print_log(run, no_tail_limit, request));
+                    running_tasks.push(self.print_log(run, no_tail_limit, request));
                 }
             }
         }
@@ -181,14 +181,14 @@ impl Cluster {
         log_request: &LogRequest<'_>,
     ) -> Result<io::Result<()>, Error> {
         if let Some(time) = &run.crashed_at {
-            let mut lines = self
+            let mut crashed_run_lines = self
                 .read_run_log(&run, WhichRun::Previous, tail.map(i64::from))
                 .await;
-            lines.push(format!(
+            crashed_run_lines.push(format!(
                 "--- the container crashed at {time}, and was restarted ---"
             ));
 
-            let print_result = lines
+            let print_result = crashed_run_lines
                 .iter()
                 .try_for_each(|line| (log_request.print)(&run.pod, line));
             if print_result.is_err() {
@@ -285,6 +285,7 @@ impl Cluster {
     /// none.
     pub async fn last_stack_trace(&self, pods: &BTreeSet<PodSelector<'_>>) -> Vec<String> {
         let mut runs = Vec::from_iter(self.latest_runs(pods).await.unwrap_or_default());
+        // The most recent crash comes first.
         runs.sort_by(|left, right| right.crashed_at.cmp(&left.crashed_at));
         // Until its restart, the crashed run is the current one.
         let current_runs = runs.iter().map(|run| (run, WhichRun::Current));

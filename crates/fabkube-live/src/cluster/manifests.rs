@@ -146,7 +146,7 @@ impl Manifests {
     /// Secrets and ConfigMaps that their pods mount.
     pub(super) fn for_stopped_workloads(&self, workloads: &[&Key]) -> Self {
         let mut mounted_objects = BTreeSet::new();
-        let mut manifests = BTreeMap::new();
+        let mut needed_manifests = BTreeMap::new();
         for (object, manifest) in &self.by_key {
             if object.kind != "StatefulSet" || !workloads.contains(&&object.key) {
                 continue;
@@ -157,18 +157,19 @@ impl Manifests {
             }
             let mut stopped_workload = manifest.clone();
             stopped_workload["spec"]["replicas"] = 0.into();
-            manifests.insert(object.clone(), stopped_workload);
+            needed_manifests.insert(object.clone(), stopped_workload);
         }
 
         for (object, manifest) in &self.by_key {
             // Pods read some Secrets through variables, such as CouchDB's password.
-            let owner = Key::new(&object.key.namespace, label_value(manifest, "app"));
-            let is_workload_secret = object.kind == "Secret" && workloads.contains(&&owner);
+            let owning_workload = Key::new(&object.key.namespace, label_value(manifest, "app"));
+            let is_workload_secret =
+                object.kind == "Secret" && workloads.contains(&&owning_workload);
             if is_workload_secret || mounted_objects.contains(object) {
-                manifests.insert(object.clone(), manifest.clone());
+                needed_manifests.insert(object.clone(), manifest.clone());
             }
         }
-        manifests.into()
+        needed_manifests.into()
     }
 
     /// A request builder for the API collection that contains an object. The API version is that of

@@ -244,16 +244,7 @@ impl Cluster {
             .or(kubeconfig.current_context.clone());
         let (context, mut config) = match selected_context {
             Some(context) if !context.is_empty() => {
-                let options = KubeConfigOptions {
-                    context: Some(context.clone()),
-                    ..KubeConfigOptions::default()
-                };
-                let configured_proxy = proxy::in_kubeconfig(&kubeconfig, &context);
-                let mut config = Config::from_custom_kubeconfig(kubeconfig, &options)
-                    .await
-                    .map_err(no_config_error)?;
-                let read_env = |name: &str| env::var(name).ok();
-                config.proxy_url = proxy::choose(&config.cluster_url, configured_proxy, read_env)?;
+                let config = config_for_context(kubeconfig, &context).await?;
                 (context, config)
             }
             _ => {
@@ -262,6 +253,7 @@ impl Cluster {
                 (IN_CLUSTER.to_owned(), config)
             }
         };
+        // `send_with_retries` decides which requests are repeated.
         config.default_retry = false;
 
         // The URL may contain a password, which messages must not show.
@@ -475,7 +467,8 @@ fn without_credentials(url: &http::Uri) -> String {
 async fn log_in(config: Config) -> Result<Client, Error> {
     let is_interactive = std::io::stdin().is_terminal();
     // At a terminal, the exec plug-in may wait for the user to log in.
-    let limit = REQUEST_DEADLINE * if is_interactive { 30 } else { 2 };
+    let deadline_factor = if is_interactive { 30 } else { 2 };
+    let time_limit = REQUEST_DEADLINE * deadline_factor;
     let login_task = tokio::task::spawn_blocking(|| {
         Client::try_from(config).map_err(|error| match &error {
             kube::Error::Auth(error) => login_error(error),
@@ -492,12 +485,27 @@ async fn log_in(config: Config) -> Result<Client, Error> {
         })
     });
 
-    match tokio::time::timeout(limit, login_task).await {
+    match tokio::time::timeout(time_limit, login_task).await {
         Ok(join_result) => join_result.map_err(unexpected_error)?,
         Err(_) => Err(Error::Login(format!(
-            "the exec plug-in did not end within {limit:?}"
+            "the exec plug-in did not end within {time_limit:?}"
         ))),
     }
+}
+
+async fn config_for_context(kubeconfig: Kubeconfig, context: &str) -> Result<Config, Error> {
+    let options = KubeConfigOptions {
+        context: Some(context.to_owned()),
+        ..KubeConfigOptions::default()
+    };
+    let configured_proxy = proxy::in_kubeconfig(&kubeconfig, context);
+    let mut config = Config::from_custom_kubeconfig(kubeconfig, &options)
+        .await
+        .map_err(no_config_error)?;
+
+    let read_env = |name: &str| env::var(name).ok();
+    config.proxy_url = proxy::choose(&config.cluster_url, configured_proxy, read_env)?;
+    Ok(config)
 }
 
 /// Converts an authentication error to an [`Error::Login`] that reveals no secrets. kube's own

@@ -62,9 +62,10 @@ pub(super) fn choose(
 /// lists it.
 fn bypasses_proxy(server: &Uri, no_proxy: &str) -> bool {
     let host = server.host().unwrap_or_default();
-    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    let ip_address = host.trim_matches(['[', ']']).parse::<IpAddr>();
     let entries = no_proxy.split(',').map(str::trim);
-    let is_loopback = host == "localhost" || address.is_ok_and(|address| address.is_loopback());
+    let is_loopback =
+        host == "localhost" || ip_address.is_ok_and(|ip_address| ip_address.is_loopback());
     if is_loopback || entries.clone().any(|entry| entry == "*") {
         return true;
     }
@@ -80,7 +81,8 @@ fn bypasses_proxy(server: &Uri, no_proxy: &str) -> bool {
         .all(placeholder_proxy)
         .no(entries.join(","))
         .build();
-    matcher.intercept(server).is_none()
+    let uses_proxy = matcher.intercept(server).is_some();
+    !uses_proxy
 }
 
 #[cfg(test)]

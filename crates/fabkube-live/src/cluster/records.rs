@@ -199,14 +199,14 @@ impl Cluster {
     }
 
     /// Gives the genesis blocks of the files to the records and digests of their channels in a
-    /// namespace, if these have one of the `wrong_blocks`. All other content stays.
+    /// namespace, if these have one of the `wrong_hashes`. All other content stays.
     pub async fn correct_notes(
         &self,
         desired: &Desired,
         namespace: &str,
-        wrong_blocks: &BTreeSet<String>,
+        wrong_hashes: &BTreeSet<String>,
     ) -> Result<(), Error> {
-        if wrong_blocks.is_empty() {
+        if wrong_hashes.is_empty() {
             return Ok(());
         }
 
@@ -220,7 +220,7 @@ impl Cluster {
                 names::digests_config_map(&desired.name, &channel.name),
             ] {
                 if let Some(hashes) = noted_hashes.get(&name)
-                    && hashes.split(' ').any(|hash| wrong_blocks.contains(hash))
+                    && hashes.split(' ').any(|hash| wrong_hashes.contains(hash))
                 {
                     let request = config_maps.patch(&name, &PatchParams::default(), &patch);
                     self.send::<IgnoredAny>(request).await?;
@@ -309,10 +309,10 @@ impl Cluster {
 
     /// Deletes a network's history, digests, markers and records in a namespace.
     pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
-        let record_prefix = format!("{network}-record-");
+        let digests_name_prefix = format!("{network}-record-");
         let notes = self.read_notes(namespace).await?;
         for key in notes.digests.keys() {
-            if key.name.starts_with(&record_prefix) {
+            if key.name.starts_with(&digests_name_prefix) {
                 self.delete_config_map(namespace, &key.name).await?;
             }
         }

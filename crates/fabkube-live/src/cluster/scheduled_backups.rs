@@ -35,9 +35,9 @@ impl Cluster {
             .or(cron_job.metadata.creation_timestamp)
             .unwrap_or_else(|| self.now());
 
-        let all_jobs = self.backup_jobs(key).await?;
-        let mut jobs = Vec::new();
-        for job in all_jobs
+        let jobs_newest_first = self.backup_jobs(key).await?;
+        let mut unresolved_jobs = Vec::new();
+        for job in jobs_newest_first
             .iter()
             .filter(|job| is_unresolved(job, unsuccessful_since))
         {
@@ -45,17 +45,17 @@ impl Cluster {
                 .incomplete_job_state(&key.namespace, job, error_line)
                 .await?;
             let name = job.metadata.name.clone();
-            jobs.push(ObservedJob { name, state });
+            unresolved_jobs.push(ObservedJob { name, state });
         }
 
         Ok(Some(ObservedCronJob {
             schedule: cron_job.spec.schedule,
             is_suspended: cron_job.spec.suspend,
             unsuccessful_since,
-            last_run: all_jobs
+            last_run: jobs_newest_first
                 .first()
                 .and_then(|job| job.metadata.creation_timestamp),
-            jobs,
+            jobs: unresolved_jobs,
         }))
     }
 

@@ -25,11 +25,11 @@ pub(super) fn applying_tool(live: &Value) -> Option<&'static str> {
 /// An overlay can replace [`PART_OF`]. If Argo CD tracks by label, [`NETWORK_LABEL`] is the name of
 /// its application, which can be that of another network, so both values are [`PART_OF`].
 pub(super) fn network_names(live: &Value) -> [&str; 2] {
-    let is_tracked_by_label = field_managers(live)
+    let is_tracked_by_argo_label = field_managers(live)
         .any(|entry| entry["manager"] == "argocd-controller")
         && live["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_null();
     // Argo CD then overwrites the network label with the name of its application.
-    let preferred_label = if is_tracked_by_label {
+    let preferred_label = if is_tracked_by_argo_label {
         PART_OF
     } else {
         NETWORK_LABEL
@@ -83,7 +83,8 @@ pub(super) fn is_manual_copy(live: &Value) -> bool {
     if is_written_by_fabkube {
         return false;
     }
-    if !applied_manifest.is_null() {
+    let has_applied_manifest = !applied_manifest.is_null();
+    if has_applied_manifest {
         // No manifest has these, but the output of `kubectl get` does.
         return differs_from_applied("uid") || differs_from_applied("creationTimestamp");
     }

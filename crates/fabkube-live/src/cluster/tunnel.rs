@@ -24,9 +24,13 @@ pub struct Tunnel<'a> {
 }
 
 impl Cluster {
-    /// Forwards the connections of a tunnel to their pods, until the future is dropped. `report`
-    /// gets the reason for each connection that cannot be made.
-    pub async fn serve_tunnel(&self, tunnel: Tunnel<'_>, report: &dyn Fn(String)) -> Infallible {
+    /// Forwards the connections of a tunnel to their pods, until the future is dropped.
+    /// `report_error` gets the reason for each connection that cannot be made.
+    pub async fn serve_tunnel(
+        &self,
+        tunnel: Tunnel<'_>,
+        report_error: &dyn Fn(String),
+    ) -> Infallible {
         let mut connections = FuturesUnordered::new();
         loop {
             tokio::select! {
@@ -37,7 +41,7 @@ impl Cluster {
                 },
                 Some(result) = connections.next() => {
                     if let Err(message) = result {
-                        report(message);
+                        report_error(message);
                     }
                 }
             }
@@ -58,7 +62,8 @@ impl Cluster {
             Ok(Some(name)) => name,
             Ok(None) | Err(_) => String::new(),
         };
-        if hello_bytes.is_empty() {
+        let has_client_sent_nothing = hello_bytes.is_empty();
+        if has_client_sent_nothing {
             return Ok(());
         }
 

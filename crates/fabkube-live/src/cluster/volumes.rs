@@ -271,7 +271,8 @@ impl Cluster {
         }
 
         // With `generateName`, a repeated request would start a second pod.
-        let pod = Key::new(namespace, &format!("{claim:.50}-{:08x}", OsRng.next_u32()));
+        let random_suffix = OsRng.next_u32();
+        let pod = Key::new(namespace, &format!("{claim:.50}-{random_suffix:08x}"));
         let manifest = stateful_set
             .helper_pod_manifest(&pod.name, volume, claim, idle_timeout)
             .to_string()
@@ -290,7 +291,8 @@ impl Cluster {
             .wait_for_pod(&pod, start_timeout, has_left_pending)
             .await
         {
-            let _ = self.delete_helper_pod(&pod, Duration::ZERO).await;
+            let no_wait = Duration::ZERO;
+            let _ = self.delete_helper_pod(&pod, no_wait).await;
             return Err(error);
         }
         Ok(pod)

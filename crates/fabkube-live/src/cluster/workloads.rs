@@ -130,7 +130,7 @@ impl Cluster {
         let template_tag = live_workload.spec.template.image_tag(main_container_name);
 
         let mut pods = Vec::new();
-        let mut has_old_image = false;
+        let mut still_serves_old_image = false;
         for live_pod in namespace_pods {
             // Evicted pods of a Deployment stay after they are replaced, also on a dead machine.
             let is_abandoned = is_deployment
@@ -142,16 +142,16 @@ impl Cluster {
                 continue;
             }
 
-            let has_other_tag = match (&live_pod.image_tag(main_container_name), &template_tag) {
+            let has_outdated_tag = match (&live_pod.image_tag(main_container_name), &template_tag) {
                 (Some(pod_tag), Some(template_tag)) => pod_tag != template_tag,
                 _ => false,
             };
             // A Deployment is replacing this pod. It only matters while it answers.
-            if is_deployment && has_other_tag {
+            if is_deployment && has_outdated_tag {
                 if !live_pod.is_ready() {
                     continue;
                 }
-                has_old_image = true;
+                still_serves_old_image = true;
             }
 
             let mut pod = to_observed_pod(live_pod, main_container_name, revision);
@@ -160,7 +160,7 @@ impl Cluster {
         }
 
         let mut workload = to_observed_workload(live_workload, pods);
-        workload.is_changing |= has_old_image;
+        workload.is_changing |= still_serves_old_image;
         if workload.pods.is_empty() {
             workload.failure = self.creation_failure(namespace, live_workload).await;
         }
@@ -198,10 +198,8 @@ impl Cluster {
 
         // Before Kubernetes 1.32, only an event has the registry's answer between two attempts.
         if matches!(pod.state, PodState::NoImage { .. }) {
-            let selector_suffix = format!(",involvedObject.uid={},reason=Failed", pod.uid);
-            let events = self
-                .list_events(namespace, &pod.name, &selector_suffix)
-                .await;
+            let selector = format!("involvedObject.uid={},reason=Failed", pod.uid);
+            let events = self.list_events(namespace, &pod.name, &selector).await;
             let pull_failure = events
                 .into_iter()
                 .rfind(|event| event.message.starts_with("Failed to pull"));
@@ -230,7 +228,7 @@ impl Cluster {
         live_pod: &objects::Pod,
         pod: &mut ObservedPod,
     ) {
-        // The scheduler keeps this reason until it tries again.
+        // This reason may be outdated, because the scheduler keeps it until it tries again.
         if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
             pod.state = PodState::Starting;
             pod.details = Vec::new();
@@ -247,8 +245,8 @@ impl Cluster {
             };
 
             // Events outlive an earlier claim with the same name.
-            let selector_suffix = format!(",involvedObject.uid={}", claim.metadata.uid);
-            let events = self.list_events(namespace, name, &selector_suffix).await;
+            let selector = format!("involvedObject.uid={}", claim.metadata.uid);
+            let events = self.list_events(namespace, name, &selector).await;
             let Some(event) = most_relevant_claim_event(&events) else {
                 continue;
             };
@@ -271,7 +269,7 @@ impl Cluster {
     /// none, or events cannot be read.
     pub(super) async fn last_warning_event(&self, namespace: &str, name: &str) -> Option<String> {
         let event = self
-            .list_events(namespace, name, ",type=Warning")
+            .list_events(namespace, name, "type=Warning")
             .await
             .pop()?;
         Some(event.message)
@@ -285,19 +283,19 @@ impl Cluster {
         namespace: &str,
         controller: &objects::Metadata,
     ) -> Option<String> {
-        let filter = format!(",involvedObject.uid={},reason=FailedCreate", controller.uid);
+        let selector = format!("involvedObject.uid={},reason=FailedCreate", controller.uid);
         let event = self
-            .list_events(namespace, &controller.name, &filter)
+            .list_events(namespace, &controller.name, &selector)
             .await
             .pop()?;
         Some(event.message)
     }
 
-    /// The events of an object, oldest first; empty if they cannot be read. `filter` is appended to
-    /// the field selector, and so is empty or begins with a comma.
-    async fn list_events(&self, namespace: &str, name: &str, filter: &str) -> Vec<Event> {
+    /// The events of an object, oldest first; empty if they cannot be read. `selector` is a field
+    /// selector that they must match too.
+    async fn list_events(&self, namespace: &str, name: &str, selector: &str) -> Vec<Event> {
         let list_params =
-            ListParams::default().fields(&format!("involvedObject.name={name}{filter}"));
+            ListParams::default().fields(&format!("involvedObject.name={name},{selector}"));
         let path = format!("/api/v1/namespaces/{namespace}/events");
         let mut events: Vec<Event> = self.list(path, &list_params).await.unwrap_or_default();
         events.sort_by(|a, b| a.last_timestamp.cmp(&b.last_timestamp));
@@ -401,13 +399,13 @@ fn to_observed_pod(
         PodState::NotReady
     };
 
-    let crashing_user = match &state {
+    let crashing_run_as_user = match &state {
         PodState::Crashing { container, .. } => pod.spec.run_as_user(container),
         _ => None,
     };
     let pod_revision = pod.metadata.labels.get("controller-revision-hash");
     ObservedPod {
-        crashing_run_as_user: crashing_user,
+        crashing_run_as_user,
         name: pod.metadata.name.clone(),
         uid: pod.metadata.uid.clone(),
         state,

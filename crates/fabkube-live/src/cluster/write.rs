@@ -150,7 +150,8 @@ impl Cluster {
 
     /// Gives the claims of a StatefulSet the label [`CLAIM_OWNER_LABEL`], because they outlive it.
     async fn label_claims(&self, stateful_set: &ObjectKey) -> Result<(), Error> {
-        let Some(live) = self.get_object(&Manifests::default(), stateful_set).await? else {
+        let no_manifests = Manifests::default();
+        let Some(live) = self.get_object(&no_manifests, stateful_set).await? else {
             return Ok(());
         };
         let network = label_value(&live["spec"]["template"], NETWORK_LABEL);
@@ -257,7 +258,8 @@ impl Cluster {
             for pod in &remaining_pods {
                 let metadata = &pod.metadata;
                 let is_orphan = metadata.owner_references.is_empty();
-                if is_orphan && metadata.deletion_timestamp.is_none() {
+                let is_deleting = metadata.deletion_timestamp.is_some();
+                if is_orphan && !is_deleting {
                     self.delete_if_exists(&pod_api, &metadata.name, DeleteParams::default())
                         .await?;
                 }

@@ -31,11 +31,11 @@ pub async fn plan(
 
     loop {
         let (plan, _unbuilt_servers) = target.plan().await?;
-        if plan.is_empty() && target.advance_ca_stage()? {
-            continue;
+        let has_entered_next_stage = plan.is_empty() && target.advance_ca_stage()?;
+        if !has_entered_next_stage {
+            target.announce_stage(user);
+            return Ok(plan);
         }
-        target.announce_stage(user);
-        return Ok(plan);
     }
 }
 
@@ -88,6 +88,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             live,
             ..
         } = &self.target;
+        // The options have rotations only if this run has rebuilt the target for another stage.
         let has_replaced_ca = options.ca_rotations.is_some();
         if has_replaced_ca {
             self.user.note(&format!(
@@ -121,10 +122,11 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
         self.state.set_done();
         let name = &network.name;
-        self.user.note(&match &options.org {
+        let message = match &options.org {
             Some(org) => format!("{org}'s part of the network `{name}` equals your files"),
             None => format!("the network `{name}` equals your files"),
-        });
+        };
+        self.user.note(&message);
         Ok(())
     }
 
@@ -168,6 +170,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         if !plan.is_empty() {
             user.build_images(unbuilt_servers, self.target.live.cluster.context.clone())
                 .await?;
+            // The keys, blocks and images now exist, so only the loop's steps are left.
             plan.steps.retain(|step| step.action != Action::OutsideLoop);
         }
 
@@ -175,7 +178,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         while !plan.is_empty() {
             plan = match self.state.converge(target, plan, &consent, user).await? {
                 Ending::Done => return Ok(self.state.plan().foreign_rights.clone()),
-                Ending::Unconfirmed(plan) => plan,
+                Ending::Unconfirmed(changed_plan) => changed_plan,
                 Ending::WaitsForOtherOrgs(plan) => {
                     proposals::write(
                         target,
@@ -205,7 +208,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             return Err(Error::Refused(plan.refusals.clone()));
         }
 
-        // The foreign rights explain the destructive steps that take them back.
+        // If a destructive step revokes another company's rights, these warnings explain why.
         let has_destructive_steps = !plan.hazard_ids().is_empty();
         if has_destructive_steps && !plan.foreign_rights.is_empty() {
             let mut warnings = Problems::new();
@@ -230,9 +233,9 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             ));
         }
 
-        if let Some(ca_replacements) = &options.ca_rotations {
+        if let Some(ca_rotations) = &options.ca_rotations {
             without_warnings(|problems| {
-                pipeline::save_ca_rotations(&options.project, ca_replacements, problems)
+                pipeline::save_ca_rotations(&options.project, ca_rotations, problems)
             })?;
         }
         Ok(())

@@ -4,7 +4,7 @@ use crate::cluster::Manifests;
 use crate::engine::Deployment;
 use crate::reconcile::status::RenderedFiles;
 use crate::reconcile::{CliRun, PlanInput, RunLimits, RunMode};
-use fabkube_generate::crypto::{Credentials, RetiredKeys, Wallet};
+use fabkube_generate::crypto::{self, Credentials, RetiredKeys, Wallet};
 use fabkube_generate::desired::{Desired, Key, ProjectFacts, SettingDigests, WorkloadSettings};
 use fabkube_generate::pipeline::{self, Build, Generated};
 use fabkube_generate::render::{SecretsMode, Templates};
@@ -148,19 +148,22 @@ pub fn rendered_files(
     )?;
     let manifests = build.manifests_without_jobs(SecretsMode::Omit, problems)?;
 
-    let mut digests_by_workload = BTreeMap::new();
-    for manifest in manifests.iter().filter(|manifest| manifest.is_workload()) {
-        let value = manifest.to_value();
-        // Overlays can change all other settings.
-        let checksum_only = WorkloadSettings {
-            image: "",
-            variables: Vec::new(),
-            annotations: Vec::new(),
-            checksum: WorkloadSettings::from_manifest(&value).checksum,
-        };
-        let namespace = manifest.namespace.as_deref().unwrap_or_default();
-        digests_by_workload.insert(Key::new(namespace, &manifest.name), checksum_only.digests());
-    }
+    let digests_by_workload = manifests
+        .iter()
+        .filter(|manifest| manifest.is_workload())
+        .map(|manifest| {
+            let workload = manifest.to_value();
+            // Only the checksum is compared, because overlays can change all other settings.
+            let checksum_only = WorkloadSettings {
+                image: "",
+                variables: Vec::new(),
+                annotations: Vec::new(),
+                checksum: WorkloadSettings::from_manifest(&workload).checksum,
+            };
+            let namespace = manifest.namespace.as_deref().unwrap_or_default();
+            (Key::new(namespace, &manifest.name), checksum_only.digests())
+        })
+        .collect();
 
     let jobs = build.job_names().map(str::to_owned).collect();
     let input = prepare_from_build(build, options, problems)?.input;
@@ -184,10 +187,9 @@ fn prepare_from_build(
         network, stores, ..
     } = &build.generated;
     let key_store = &stores.keys;
-    let key_request =
-        fabkube_generate::crypto::KeyRequest::new(network, key_store, &stores.old_lock);
-    let wallets = fabkube_generate::crypto::read_wallets(&key_request, problems)?;
-    fabkube_generate::crypto::warn_of_unsealed(
+    let key_request = crypto::KeyRequest::new(network, key_store, &stores.old_lock);
+    let wallets = crypto::read_wallets(&key_request, problems)?;
+    crypto::warn_of_unsealed(
         &Store::with_keys(&options.project.crypto_store())?,
         problems,
     )?;
@@ -198,7 +200,7 @@ fn prepare_from_build(
     let channel_facts = bundle.channel_facts(problems)?;
     let backup_key = match &bundle.facts.backup_key {
         Some(key) => Some(key.clone()),
-        None => fabkube_generate::crypto::backup_recipient(key_store)?,
+        None => crypto::backup_recipient(key_store)?,
     };
 
     let secrets_mode = options.applied_by.secrets_mode();
@@ -221,20 +223,24 @@ fn prepare_from_build(
     };
 
     let mut signers = signer_msp_ids(network, &wallets, selected_org);
-    let mut administrators = fabkube_generate::crypto::read_administrators(&key_request, problems)?;
-    administrators.extend(fabkube_generate::crypto::former_administrators(
-        network, key_store,
-    )?);
+    let mut administrators = crypto::read_administrators(&key_request, problems)?;
+    administrators.extend(crypto::former_administrators(network, key_store)?);
     if selected_org.is_none() {
-        let removed_admins = fabkube_generate::crypto::removed_administrators(&key_request);
-        signers.extend(removed_admins.iter().map(|admin| admin.msp_id().to_owned()));
-        administrators.extend(removed_admins);
+        // An org that the files no longer have may have to sign its own removal.
+        let removed_org_admins = crypto::removed_administrators(&key_request);
+        signers.extend(
+            removed_org_admins
+                .iter()
+                .map(|admin| admin.msp_id().to_owned()),
+        );
+        administrators.extend(removed_org_admins);
     }
 
     let additional_admins = valid_additional_admins(network, &wallets, &signers);
+    let selected_org_name = selected_org.map(|org| desired.orgs[org.id.index()].name.clone());
     let limits = RunLimits {
         mode,
-        orgs: selected_org.map(|org| [desired.orgs[org.id.index()].name.clone()].into()),
+        orgs: selected_org_name.map(|name| BTreeSet::from([name])),
         signers,
         additional_admins: additional_admins
             .iter()
@@ -326,17 +332,17 @@ fn signer_msp_ids(
     signers
 }
 
-/// The named administrators of `signers` whose keys are here, and whose certificates are valid.
+/// The named administrators of these orgs whose keys are here, and whose certificates are valid.
 fn valid_additional_admins(
     network: &Network,
     wallet_per_org: &[Wallet],
-    signers: &BTreeSet<String>,
+    signer_msp_ids: &BTreeSet<String>,
 ) -> Vec<Arc<Credentials>> {
     network
         .orgs
         .iter()
         .zip(wallet_per_org)
-        .filter(|(org, _)| signers.contains(&org.msp_id))
+        .filter(|(org, _)| signer_msp_ids.contains(&org.msp_id))
         .flat_map(|(org, wallet)| {
             org.users
                 .iter()
@@ -400,6 +406,6 @@ pub(super) fn read_retired_keys(
     project: &Project,
     network: &Network,
 ) -> Result<Vec<RetiredKeys>, Stop> {
-    let store = fabkube_generate::crypto::open_key_store(&project.crypto_store())?;
-    fabkube_generate::crypto::retired_orderer_keys(network, &store)
+    let store = crypto::open_key_store(&project.crypto_store())?;
+    crypto::retired_orderer_keys(network, &store)
 }

@@ -96,13 +96,14 @@ pub(super) async fn sign(
     journal: &Journal,
     user: &impl UserInterface,
 ) -> Result<Option<WaitingProposal>, Error> {
-    let file = target
+    let proposal_file = target
         .options
         .project
         .proposals_dir()
         .join(proposal.file_name());
-    if fs::named::exists(&file).map_err(Stop::from)? {
-        let saved_proposal = without_warnings(|problems| SignableUpdate::read(&file, problems))?;
+    if fs::named::exists(&proposal_file).map_err(Stop::from)? {
+        let saved_proposal =
+            without_warnings(|problems| SignableUpdate::read(&proposal_file, problems))?;
         proposal.merge(&saved_proposal);
     }
 
@@ -124,21 +125,22 @@ pub(super) async fn sign(
         return Ok(None);
     };
 
-    fs::named::write(&file, &proposal.to_envelope(), FileMode::Public).map_err(Stop::from)?;
+    fs::named::write(&proposal_file, &proposal.to_envelope(), FileMode::Public)
+        .map_err(Stop::from)?;
     let missing_signers: BTreeSet<_> = missing_signers.into_iter().map(str::to_owned).collect();
     let mut missing_own_signers: BTreeSet<_> = missing_signers
         .intersection(&target.live.limits.signers)
         .cloned()
         .collect();
-    // The orderers of a followed channel can have the MSP ID of ours.
+    // Another company's orderers can have the same MSP ID as ours.
     if let Some(channel) = target.live.desired.channel(&proposal.channel) {
-        missing_own_signers.retain(|id| !channel.external_msp_ids.contains(id));
+        missing_own_signers.retain(|msp_id| !channel.external_msp_ids.contains(msp_id));
     }
     Ok(Some(WaitingProposal {
         missing_own_signers,
         missing_signers,
         changes: review.changes,
-        file: file.to_path_buf(),
+        file: proposal_file.to_path_buf(),
     }))
 }
 
@@ -177,10 +179,10 @@ pub(super) async fn write(
         let is_already_waiting = waiting_proposals
             .iter()
             .any(|earlier_proposal| earlier_proposal.changes == review.changes);
-        if !is_already_waiting
-            && let Some(waiting_proposal) =
-                sign(target, &proposals, proposal, journal, user).await?
-        {
+        if is_already_waiting {
+            continue;
+        }
+        if let Some(waiting_proposal) = sign(target, &proposals, proposal, journal, user).await? {
             waiting_proposals.push(waiting_proposal);
         }
     }

@@ -5,6 +5,7 @@ use super::state::CommandState;
 use super::target::DeployTarget;
 use super::{Error, Question, UserInterface, run_until};
 use crate::engine::backup::{BackupStore, RepairOutcome, VolumeRun};
+use crate::reconcile::action::Step;
 use crate::reconcile::damage::{self, Cure, Damage, NodeFault};
 use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
@@ -21,22 +22,31 @@ pub async fn repair(
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let mut state = CommandState::new(RunKind::Repair, &target.options.project);
-    let result = Box::pin(repair_until_healthy(&mut target, node, &mut state, user)).await;
-    state.finish(&target, result.transpose()).await
+    let result = match Box::pin(repair_until_healthy(&mut target, node, &mut state, user)).await {
+        Ok(RepairEnding::Healthy) => Some(Ok(())),
+        Ok(RepairEnding::Interrupted) => None,
+        Err(error) => Some(Err(error)),
+    };
+    state.finish(&target, result).await
 }
 
-/// Alternates between cures and runs of the loop, until the network shows no damage. Returns `None`
-/// if the user has interrupted it.
+/// How a repair has ended, unless it has failed.
+enum RepairEnding {
+    Healthy,
+    Interrupted,
+}
+
+/// Alternates between cures and runs of the loop, until the network shows no damage or the user
+/// interrupts.
 async fn repair_until_healthy(
     target: &mut DeployTarget,
     selected_node: Option<&Key>,
     state: &mut CommandState,
     user: &impl UserInterface,
-) -> Result<Option<()>, Error> {
+) -> Result<RepairEnding, Error> {
     let input = Rc::clone(&target.input);
-    let interrupted = None;
     let mut applied_cures = Vec::new();
-    let mut last_ending = None;
+    let mut failed_ending = None;
     // The user may know of damage that nothing shows, such as a changed value in CouchDB.
     let mut suspected_node = selected_node;
     loop {
@@ -47,43 +57,43 @@ async fn repair_until_healthy(
             return Err(Error::Refused(plan.refusals));
         }
         // A crashing pod shows no damage while it starts again.
-        if let Some(Ending::Refused(last_plan)) = &last_ending {
+        if let Some(Ending::Refused(last_plan)) = &failed_ending {
             plan.damage.clone_from(&last_plan.damage);
         }
 
         let damage = damage_to_cure(&plan, selected_node, suspected_node.take());
         let cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
         if cures.is_empty() {
-            if let Some(ending) = last_ending {
+            if let Some(ending) = failed_ending {
                 return Err(Error::NotConverged(ending.into(), user.timeout()));
             }
             if plan.is_empty() {
                 break;
             }
         }
-        last_ending = None;
+        failed_ending = None;
 
         let confirmation = confirm_repair(target, &plan, &cures, user);
         match run_until(user.interrupted(), confirmation).await {
             Some(answer) => answer?,
-            None => return Ok(interrupted),
+            None => return Ok(RepairEnding::Interrupted),
         }
 
-        if apply_cures(target, &cures, state, user).await? == RepairOutcome::LacksBlocks {
-            suspected_node = selected_node;
-        }
+        let outcome = apply_cures(target, &cures, state, user).await?;
         applied_cures.extend(cures);
-        if suspected_node.is_some() {
+        if outcome == RepairOutcome::LacksBlocks && selected_node.is_some() {
+            // The node was not rebuilt, so it needs the next cure.
+            suspected_node = selected_node;
             continue;
         }
 
         let follow_up = Box::pin(state.converge_without_consent(target, user));
         let Some(result) = run_until(user.interrupted(), follow_up).await else {
-            return Ok(interrupted);
+            return Ok(RepairEnding::Interrupted);
         };
         match result? {
             Ending::Done => break,
-            ending => last_ending = Some(ending),
+            ending => failed_ending = Some(ending),
         }
     }
 
@@ -92,7 +102,7 @@ async fn repair_until_healthy(
         "the network `{}` shows no damage, and equals your files",
         input.desired.name
     ));
-    Ok(Some(()))
+    Ok(RepairEnding::Healthy)
 }
 
 /// The plan's damage that concerns `selected_node`, or without a node all that is certain. If there
@@ -129,10 +139,10 @@ async fn confirm_repair(
         .iter()
         .map(|cure| cure.to_step(&target.live.desired))
         .collect();
-    // The cures take the place of the plan's own repair steps.
+    let is_replaced_by_cures = |step: &Step| !cure_steps.is_empty() && step.action.is_repair();
     let other_steps: Vec<_> = plan
         .changes()
-        .filter(|step| cure_steps.is_empty() || !step.action.is_repair())
+        .filter(|step| !is_replaced_by_cures(step))
         .collect();
     if cure_steps.is_empty() && other_steps.is_empty() {
         return Ok(());
@@ -159,14 +169,14 @@ async fn apply_cures(
     let progress = user.copy_progress();
     let mut overall_outcome = RepairOutcome::Repaired;
     for cure in cures {
-        let node = &cure.nodes_to_stop()[0].key;
-        let run = VolumeRun::new(&target.live, &unused_store, user.timeout(), &progress);
-        let outcome = run
+        let cured_node = &cure.nodes_to_stop()[0].key;
+        let volume_run = VolumeRun::new(&target.live, &unused_store, user.timeout(), &progress);
+        let outcome = volume_run
             .apply_cure(cure, cures, &state.journal, user.interrupted())
             .await?;
         if outcome == RepairOutcome::LacksBlocks {
             user.note(&format!(
-                "{node} has started from a snapshot, and lacks the blocks for a rebuild"
+                "{cured_node} has started from a snapshot, and lacks the blocks for a rebuild"
             ));
             overall_outcome = RepairOutcome::LacksBlocks;
             continue;
@@ -176,7 +186,7 @@ async fn apply_cures(
         state.journal.add(&step.title, &step.subject);
         user.note(&format!("done: {}", step.label()));
         if let Some(live) = Rc::get_mut(&mut target.live) {
-            live.emptied_databases.insert(node.clone());
+            live.emptied_databases.insert(cured_node.clone());
         }
     }
     Ok(overall_outcome)

@@ -37,6 +37,7 @@ impl BackupSession {
             user.note(&format!("warning: in the backup `{name}`, {flaw}"));
         }
         let adjustments = index.restore_adjustments(input, &retired_keys)?;
+
         let progress = user.copy_progress();
         let new_volume_run = || VolumeRun::new(live, &self.store, user.timeout(), &progress);
         let observed = new_volume_run().observe_objects().await?;
@@ -58,10 +59,11 @@ impl BackupSession {
         let deploys_missing_workloads =
             !missing_workloads.is_empty() && matches!(applied_by, AppliedBy::Fabkube);
         if deploys_missing_workloads {
+            let max_listed = 3;
             user.note(&format!(
                 "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or \
                  Flux, add `--skip-manifests`",
-                first_few(3, missing_workloads.iter().map(|key| &key.name))
+                first_few(max_listed, missing_workloads.iter().map(|key| &key.name))
             ));
         }
 
@@ -79,54 +81,53 @@ impl BackupSession {
             } else {
                 None
             };
-        let mut manifests = match &full_build {
+        let mut updated_manifests = match &full_build {
             Some(full_build) if updates_manifests => full_build.deployment.manifests.clone(),
             _ => Manifests::default(),
         };
         for (orderer, keys) in &adjustments.retired_keys {
-            manifests.use_retired_keys(orderer, &input.facts, keys);
+            updated_manifests.use_retired_keys(orderer, &input.facts, keys);
         }
 
         new_volume_run()
-            .check_secrets_writable(&manifests, &targets)
+            .check_secrets_writable(&updated_manifests, &targets)
             .await?;
         let data_loss = describe_data_loss(&input.desired, &index, &targets);
         user.confirm(Question::DataLoss(&data_loss)).await?;
 
+        let manifests_for_missing = match &full_build {
+            Some(full_build) if deploys_missing_workloads => Some(&full_build.deployment.manifests),
+            _ => None,
+        };
         let restoration = Restoration {
             index: &index,
             targets: &targets,
             missing: MissingStatefulSets {
                 keys: missing_workloads,
-                manifests: match &full_build {
-                    Some(full_build) if deploys_missing_workloads => {
-                        Some(&full_build.deployment.manifests)
-                    }
-                    _ => None,
-                },
+                manifests: manifests_for_missing,
             },
-            manifests: &manifests,
+            manifests: &updated_manifests,
             accepts_old_keys: adjustments.accepts_old_keys,
             unusable_copies,
         };
         let journal = CommandState::new(RunKind::Restore, &self.options.project).journal;
-        let salvage = new_volume_run()
+        let restored_part = new_volume_run()
             .restore(&restoration, &journal, user.interrupted())
             .await?;
         drop(progress);
         user.note(&format!("restored `{name}`"));
-        warn_of_forgotten_revocations(&index, &salvage.targets, user);
+        warn_of_forgotten_revocations(&index, &restored_part.targets, user);
 
         if adjustments.accepts_old_keys
             && let Some(mut full_build) = full_build
         {
             // An older backup needs an older key, which is not meant for new ones.
             full_build.input.facts.backup_key = None;
-            return replace_old_keys(&DeployTarget::new(full_build, live.cluster.clone()), user)
-                .await;
+            let target = DeployTarget::new(full_build, live.cluster.clone());
+            return replace_old_keys(&target, user).await;
         }
 
-        self.wait_for_catch_up(live, &salvage, user).await?;
+        self.wait_for_catch_up(live, &restored_part, user).await?;
         advise_apply(applied_by, user);
         Ok(())
     }
@@ -134,14 +135,17 @@ impl BackupSession {
     async fn wait_for_catch_up(
         &self,
         live: &Live,
-        salvage: &Salvage<'_>,
+        restored_part: &Salvage<'_>,
         user: &impl UserInterface,
     ) -> Result<(), BackupError> {
         let progress = user.copy_progress();
-        let run = VolumeRun::new(live, &self.store, user.timeout(), &progress);
-        let result = run_until(user.interrupted(), Box::pin(run.wait_for_catch_up(salvage)))
-            .await
-            .unwrap_or(Err(BackupError::Interrupted));
+        let volume_run = VolumeRun::new(live, &self.store, user.timeout(), &progress);
+        let result = run_until(
+            user.interrupted(),
+            Box::pin(volume_run.wait_for_catch_up(restored_part)),
+        )
+        .await
+        .unwrap_or(Err(BackupError::Interrupted));
         if result.is_err() {
             user.note("note: the data is restored, and the peers catch up without fabkube");
         }
@@ -237,10 +241,12 @@ fn describe_data_loss(
     if has_external_couchdb {
         text += ", empty their external CouchDB";
     }
+
     let restores_fabric_ca = fabric_ca_names(targets).next().is_some();
     if restores_fabric_ca {
         text += ", undo the later registrations and revocations of Fabric CAs";
     }
+
     let heights = index.channel_heights();
     if !backup::restores_orderers(targets) || heights.is_empty() {
         return text;
@@ -248,6 +254,6 @@ fn describe_data_loss(
 
     let lost_blocks = heights
         .iter()
-        .map(|(name, height)| format!("`{name}` from block {height} on"));
+        .map(|(channel, height)| format!("`{channel}` from block {height} on"));
     format!("{text}, and lose {}", first_few(max_listed, lost_blocks))
 }

@@ -31,16 +31,16 @@ fn managed_orgs_with_lock_keys(
 fn earliest_stage(target: &DeployTarget) -> Option<RotationStage> {
     managed_orgs_with_lock_keys(target)
         .filter_map(|(key, _)| target.ca_rotations.get(&key))
-        .map(|replacement| replacement.stage)
+        .map(|rotation| rotation.stage)
         .min()
 }
 
 impl DeployTarget {
     /// Rebuilds the target for these stages of CA replacements, unless it already has them.
-    fn rebuild_for_stages(&mut self, replacements: Replacements) -> Result<(), Error> {
-        if replacements != self.ca_rotations {
+    fn rebuild_for_stages(&mut self, rotations: Replacements) -> Result<(), Error> {
+        if rotations != self.ca_rotations {
             let mut options = self.options.clone();
-            options.ca_rotations = Some(replacements);
+            options.ca_rotations = Some(rotations);
             let prepared = without_warnings(|problems| {
                 prepare_despite_faults(self.network.clone(), options, problems)
             })?;
@@ -55,12 +55,13 @@ impl DeployTarget {
     /// the Secret, so a later stage in the records counts.
     pub async fn adopt_cluster_ca_stages(&mut self) -> Result<(), Error> {
         let mut rotations = self.ca_rotations.clone();
-        for (lock_key, org) in
-            managed_orgs_with_lock_keys(self).filter(|(_, org)| !org.retired_cas.is_empty())
-        {
+        for (lock_key, org) in managed_orgs_with_lock_keys(self) {
+            if org.retired_cas.is_empty() {
+                continue;
+            }
             let secret = match self.live.cluster.read_secret(&org.secret).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
-                secret => secret?,
+                result => result?,
             };
             let retired_cas = org.retired_cas.keys().cloned().collect();
             let current_cas = org.authorities.difference(&retired_cas).cloned().collect();
@@ -70,6 +71,7 @@ impl DeployTarget {
             };
         }
 
+        // Older manifests can overwrite a Secret, so a later stage in the inventory wins.
         if !rotations.is_empty() {
             let inventory = self.live.read_inventory().await?;
             rotations = rotations
@@ -85,13 +87,13 @@ impl DeployTarget {
     /// Advances the CA replacements of the orgs in the earliest stage, and rebuilds the target.
     /// Returns `false` if no org that this run may change has a stage left.
     pub(super) fn advance_ca_stage(&mut self) -> Result<bool, Error> {
-        let Some(stage) = earliest_stage(self) else {
+        let Some(finished_stage) = earliest_stage(self) else {
             return Ok(false);
         };
 
         let mut rotations = self.ca_rotations.clone();
         for (lock_key, _) in managed_orgs_with_lock_keys(self) {
-            if stage == RotationStage::Switch {
+            if finished_stage == RotationStage::Switch {
                 // The last stage drops the old CA, and has no entry.
                 rotations.remove(&lock_key);
             } else if let Some(rotation) = rotations.get_mut(&lock_key) {
@@ -108,16 +110,19 @@ impl DeployTarget {
         let stage = match earliest_stage(self) {
             None => return,
             Some(RotationStage::Switch) => "2 of 3: nodes and administrators get their new keys",
-            Some(_) => "1 of 3: nodes and channels get the new CA beside the old one",
+            Some(RotationStage::Trust) => {
+                "1 of 3: nodes and channels get the new CA beside the old one"
+            }
         };
         let users: Vec<_> = managed_orgs_with_lock_keys(self)
             .filter(|(_, org)| org.is_replacing_ca())
             .flat_map(|(_, org)| &org.users)
             .collect();
+        let max_listed = 20;
         user.note(&format!(
             "note: replacing a CA, stage {stage}. Stage 3 drops the old CA, and needs consent. \
              From stage 2 on, give applications the new certificates and keys of {}",
-            first_few(20, users.iter())
+            first_few(max_listed, users.iter())
         ));
     }
 }

@@ -11,6 +11,7 @@ use fabkube_model::diag::{Code, Problem};
 use fabkube_model::fs::Dir;
 use fabkube_model::project::Project;
 use fabkube_model::{advice, command};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use tokio::time::Instant;
 
@@ -63,7 +64,7 @@ impl CommandState {
                 live: &target.live,
                 deployment: &target.deployment,
                 journal: &self.journal,
-                needs_domain_check: true.into(),
+                needs_domain_check: Cell::new(true),
             },
             consent,
             timeout: user.timeout(),
@@ -106,26 +107,23 @@ impl CommandState {
             "update your files if they are outdated, and finish with {}",
             command::apply()
         );
-        Ok(Ending::Refused(Plan {
-            refusals: vec![problem.help(help)],
-            ..Plan::default()
-        }))
+        Ok(Ending::Refused(Plan::refused([problem.help(help)])))
     }
 
-    /// Writes the command's history entry, and returns its `result`. After a success, also
+    /// Writes the command's history entry, and returns its result. After a success, also
     /// deletes outdated Jobs. `None` means that the command was interrupted: this then releases the
     /// Leases, and fails with [`Error::Interrupted`].
     pub(super) async fn finish<T>(
         self,
         target: &DeployTarget,
-        result: Option<Result<T, Error>>,
+        result_unless_interrupted: Option<Result<T, Error>>,
     ) -> Result<T, Error> {
         let live = &target.live;
-        let Some(result) = result else {
+        let Some(result) = result_unless_interrupted else {
             return Err(self.finish_interrupted(target).await);
         };
 
-        // A Job can have ended during this run.
+        // After a change, even a Job that has succeeded no longer describes the network.
         let has_changed_network = self.journal.change_count() > 0;
         let outdated_jobs = if has_changed_network {
             OutdatedJobs::Finished
@@ -143,7 +141,7 @@ impl CommandState {
     async fn finish_interrupted(self, target: &DeployTarget) -> Error {
         let live = &target.live;
         live.cluster.release_leases(&live.lease_namespaces()).await;
-        self.journal.end(live, RunOutcome::Interrupted, None).await;
+        self.journal.end_interrupted(live).await;
 
         let mut remaining_plan = self.progress.plan;
         remaining_plan

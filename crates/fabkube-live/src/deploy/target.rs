@@ -71,17 +71,17 @@ impl DeployTarget {
         }
 
         if let Some(Stores { additions, .. }) = &self.unsaved_stores {
-            for folder in &additions.keys {
-                plan.steps.push(preparation_step("generate keys", folder));
+            for key_dir in &additions.keys {
+                plan.steps.push(preparation_step("generate keys", key_dir));
             }
-            for file in &additions.blocks {
+            for block_file in &additions.blocks {
                 plan.steps
-                    .push(preparation_step("generate genesis block", file));
+                    .push(preparation_step("generate genesis block", block_file));
             }
         }
 
-        let servers: Vec<_> = self.unbuilt_servers(&observed).cloned().collect();
-        let images: BTreeSet<_> = servers
+        let unbuilt_servers: Vec<_> = self.unbuilt_servers(&observed).cloned().collect();
+        let images: BTreeSet<_> = unbuilt_servers
             .iter()
             .map(|server| &server.image.reference)
             .collect();
@@ -93,7 +93,7 @@ impl DeployTarget {
                 image,
             ));
         }
-        Ok((plan, servers))
+        Ok((plan, unbuilt_servers))
     }
 
     /// The problem to report if a certificate is not valid yet by the cluster's clock. It names the
@@ -114,7 +114,7 @@ impl DeployTarget {
             newest_certificate.holder,
             format_minute(newest_certificate.begins)
         );
-        let option = if newest_certificate.role == EntryRole::Ca {
+        let renew_flag = if newest_certificate.role == EntryRole::Ca {
             "--ca"
         } else {
             "--node"
@@ -122,7 +122,7 @@ impl DeployTarget {
         let help = advice!(
             "wait until then, or run {}",
             command::fabkube(format!(
-                "crypto renew {option} {}",
+                "crypto renew {renew_flag} {}",
                 newest_certificate.holder
             ))
         );
@@ -202,7 +202,7 @@ fn preparation_step(title: &str, path: &str) -> Step {
         .map(|name| name.to_string_lossy());
     let file_name = segments_from_end.next().unwrap_or_default();
     let subject = if file_name == "ca" || file_name == "tlsca" {
-        // All organizations have these folders, so this is the name in their certificates.
+        // Every org has these folders, so use the name in the CA's certificate instead.
         let org_domain = segments_from_end.next().unwrap_or_default();
         format!("{file_name}.{org_domain}")
     } else {

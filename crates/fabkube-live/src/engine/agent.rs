@@ -90,7 +90,7 @@ pub async fn load_agent(
     checksum: &str,
     task: &AgentTask,
 ) -> Result<LoadedAgent, String> {
-    let text = cluster
+    let bundle_text = cluster
         .read_bundle(bundle_key, checksum)
         .await
         .map_err(|error| error.to_string())?
@@ -99,7 +99,7 @@ pub async fn load_agent(
         })?;
     let version_mismatch = "another version of fabkube has rendered the manifests: set \
                             `fabkube.image` to an image of that version";
-    let agent_bundle = AgentBundle::from_text(&text).ok_or(version_mismatch)?;
+    let agent_bundle = AgentBundle::from_text(&bundle_text).ok_or(version_mismatch)?;
     let channel_facts = agent_bundle
         .bundle
         .channel_facts(&mut Problems::new())
@@ -121,12 +121,12 @@ pub async fn load_agent(
         let has_mounted_keys = org.secret.namespace == bundle_key.namespace && keys_dir.is_dir();
         if has_mounted_keys {
             let admin_name = &org.admin;
-            let (admin, identities) =
+            let (credentials, signing_identities) =
                 read_mounted_admin(org, certificates, &keys_dir).ok_or_else(|| {
                     format!("the Secrets of `{admin_name}` have other keys than the files")
                 })?;
-            wallet.users.insert(admin_name.clone(), admin.into());
-            administrators.extend(identities);
+            wallet.users.insert(admin_name.clone(), credentials.into());
+            administrators.extend(signing_identities);
         }
         wallets.push(wallet);
     }
@@ -202,7 +202,7 @@ impl AgentLoop {
         let git_commit = None;
         Self {
             input: loaded.input,
-            live: loaded.live.into(),
+            live: Rc::new(loaded.live),
             deployment: loaded.deployment,
             run_kind,
             metrics: Metrics::default(),
@@ -211,7 +211,7 @@ impl AgentLoop {
             pending_outcome: Cell::default(),
             publisher_wakeup: Notify::new(),
             logged_lines: RefCell::default(),
-            last_progress: Instant::now().into(),
+            last_progress: Cell::new(Instant::now()),
         }
     }
 
@@ -223,43 +223,11 @@ impl AgentLoop {
     /// Runs the operator: keeps making the network equal to the files, until `stop_signal`
     /// completes.
     pub async fn operate(&self, stop_signal: impl Future) {
-        let reconcile_forever = async {
-            // If the files go back to Jobs, one must run again, because it deletes the operator.
-            while let Err(error) = self.live.delete_jobs(OutdatedJobs::Finished).await {
-                self.log_if_stalled(Reason::Waiting, vec![error.to_string()]);
-                sleep(SHORT_PAUSE).await;
-            }
-
-            loop {
-                let retry_delay = |ending: &Ending| match ending {
-                    Ending::Refused(_) | Ending::WaitsForOtherOrgs(_) => Some(IDLE_PAUSE),
-                    Ending::Broken(_) => Some(SHORT_PAUSE),
-                    _ => None,
-                };
-                let ending = self.converge(Duration::MAX, retry_delay).await;
-
-                let (outcome, failure_reason) = outcome_and_reason(&ending);
-                self.queue_outcome(outcome, failure_reason.clone());
-                if let Some(failure_reason) = failure_reason {
-                    self.log_once(Reason::Failed, failure_reason);
-                    sleep(FAILURE_PAUSE).await;
-                } else {
-                    // Forget all other lines, so that a problem that returns is logged again.
-                    self.logged_lines
-                        .borrow_mut()
-                        .retain(|line| line.reason == Reason::InSync);
-                    self.last_progress.set(Instant::now());
-                    self.log_once(Reason::InSync, "the network equals the files".to_owned());
-                    sleep(IDLE_PAUSE).await;
-                }
-            }
-        };
-
         tokio::select! {
             biased;
             _ = stop_signal => {}
             _ = self.publish_events_and_history() => {}
-            _ = reconcile_forever => {}
+            _ = self.reconcile_forever() => {}
         }
 
         self.live
@@ -267,9 +235,40 @@ impl AgentLoop {
             .release_leases(&self.live.lease_namespaces())
             .await;
         if self.journal.is_unfinished() {
-            self.journal
-                .end(&self.live, RunOutcome::Interrupted, None)
-                .await;
+            self.journal.end_interrupted(&self.live).await;
+        }
+    }
+
+    async fn reconcile_forever(&self) -> Infallible {
+        // If the user switches back to Jobs, a Job must run again to delete the operator.
+        while let Err(error) = self.live.delete_jobs(OutdatedJobs::Finished).await {
+            self.log_if_stalled(Reason::Waiting, vec![error.to_string()]);
+            sleep(SHORT_PAUSE).await;
+        }
+
+        let no_timeout = Duration::MAX;
+        loop {
+            let retry_delay = |ending: &Ending| match ending {
+                Ending::Refused(_) | Ending::WaitsForOtherOrgs(_) => Some(IDLE_PAUSE),
+                Ending::Broken(_) => Some(SHORT_PAUSE),
+                _ => None,
+            };
+            let ending = self.converge(no_timeout, retry_delay).await;
+
+            let (outcome, failure_reason) = outcome_and_reason(&ending);
+            self.queue_outcome(outcome, failure_reason.clone());
+            if let Some(failure_reason) = failure_reason {
+                self.log_once(Reason::Failed, failure_reason);
+                sleep(FAILURE_PAUSE).await;
+            } else {
+                // Forget all other lines, so that a problem that returns is logged again.
+                self.logged_lines
+                    .borrow_mut()
+                    .retain(|line| line.reason == Reason::InSync);
+                self.last_progress.set(Instant::now());
+                self.log_once(Reason::InSync, "the network equals the files".to_owned());
+                sleep(IDLE_PAUSE).await;
+            }
         }
     }
 
@@ -279,13 +278,9 @@ impl AgentLoop {
         let desired = &self.live.desired;
         if let Some(org) = desired.orgs.iter().find(|org| org.is_replacing_ca()) {
             let message = format!("a CA of `{}` is being replaced", org.name);
-            return Some(Ending::Refused(Plan {
-                refusals: vec![
-                    Problem::new(Code::NoConsent, message)
-                        .help(advice!("run {}", command::apply())),
-                ],
-                ..Plan::default()
-            }));
+            let problem =
+                Problem::new(Code::NoConsent, message).help(advice!("run {}", command::apply()));
+            return Some(Ending::Refused(Plan::refused([problem])));
         }
 
         let retry_delay = |ending: &Ending| match ending {
@@ -336,7 +331,7 @@ impl AgentLoop {
                 live: &self.live,
                 deployment: &self.deployment,
                 journal: &self.journal,
-                needs_domain_check: false.into(),
+                needs_domain_check: Cell::new(false),
             },
             // An agent's plans hold back what needs consent.
             consent: &Consent::All,
@@ -346,11 +341,17 @@ impl AgentLoop {
         };
 
         let mut state = RunState::default();
-        let mut forbidden_since = None;
+        let mut forbidden_since: Option<Instant> = None;
         while !run.time_left(&state).is_zero() {
             let result = run.converge(&mut state).await;
-            // Any result other than `Forbidden` resets this time.
-            let first_forbidden_at = forbidden_since.take().unwrap_or_else(Instant::now);
+            if !matches!(result, Err(cluster::Error::Forbidden(_))) {
+                forbidden_since = None;
+            } else if forbidden_since.is_none() {
+                forbidden_since = Some(Instant::now());
+            }
+            let is_forbidden_too_long =
+                forbidden_since.is_some_and(|since| since.elapsed() > RETRY_PERIOD);
+
             let foreign_rights = &state.plan.foreign_rights;
             let result = result.map(|ending| match ending {
                 Ending::Done if !foreign_rights.is_empty() => Ending::Refused(Plan {
@@ -365,21 +366,13 @@ impl AgentLoop {
                     Some(pause) => pause,
                     None => return ending,
                 },
-                // kubectl may not have applied the Role yet, but waiting longer cannot help.
-                Err(cluster::Error::Forbidden(reason))
-                    if first_forbidden_at.elapsed() > RETRY_PERIOD =>
-                {
+                // By now, kubectl would have applied this pod's Role.
+                Err(cluster::Error::Forbidden(reason)) if is_forbidden_too_long => {
                     let help = "apply the manifests again, which contain this pod's Role";
                     let problem = Problem::new(Code::ObjectRejected, reason).help(help);
-                    return Ending::Refused(Plan {
-                        refusals: vec![problem],
-                        ..Plan::default()
-                    });
+                    return Ending::Refused(Plan::refused([problem]));
                 }
                 Err(error) => {
-                    if let cluster::Error::Forbidden(_) = error {
-                        forbidden_since = Some(first_forbidden_at);
-                    }
                     self.log_if_stalled(Reason::Waiting, vec![error.to_string()]);
                     SHORT_PAUSE
                 }
@@ -411,7 +404,8 @@ impl AgentLoop {
                 self.log_once(Reason::Retrying, message);
             }
             RunEvent::Fault(finding) => {
-                let subjects = first_few(3, finding.subjects.iter());
+                let max_listed = 3;
+                let subjects = first_few(max_listed, finding.subjects.iter());
                 let help = finding.help.without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
                 self.log_once(Reason::PodFailure, message);
@@ -422,7 +416,8 @@ impl AgentLoop {
 
     fn report_change(&self, step: &Step) {
         self.logged_lines.borrow_mut().clear();
-        self.queue_outcome(RunOutcome::Unfinished, None);
+        let failure_reason = None;
+        self.queue_outcome(RunOutcome::Unfinished, failure_reason);
 
         let event_reason = if step.only_signs() {
             Reason::Signed
@@ -439,6 +434,9 @@ impl AgentLoop {
 
     /// Logs why a plan cannot proceed: its problems, or what its steps wait for.
     fn log_obstacles(&self, plan: &Plan) {
+        const MAX_LISTED_ORGS: usize = 5;
+        const MAX_LISTED_OBSTACLES: usize = 3;
+
         let problems: Vec<_> = plan
             .problems()
             .map(|problem| {
@@ -447,10 +445,10 @@ impl AgentLoop {
             })
             .collect();
         if !problems.is_empty() {
-            return self.log_if_stalled(Reason::Blocked, problems);
+            self.log_if_stalled(Reason::Blocked, problems);
+            return;
         }
-        let can_proceed = plan.ready_steps().next().is_some();
-        if can_proceed {
+        if plan.has_ready_steps() {
             return;
         }
 
@@ -460,7 +458,7 @@ impl AgentLoop {
             .collect();
         for step in &plan.steps {
             if step.wait == Some(Wait::OtherOrgs) {
-                let awaited_orgs = first_few(5, step.awaited_orgs.iter());
+                let awaited_orgs = first_few(MAX_LISTED_ORGS, step.awaited_orgs.iter());
                 obstacles.insert(format!("{}: needs {awaited_orgs}", step.label()));
             }
         }
@@ -468,7 +466,8 @@ impl AgentLoop {
             obstacles.extend(plan.changes().map(Step::label));
         }
         if !obstacles.is_empty() {
-            self.log_if_stalled(Reason::Waiting, vec![first_few(3, obstacles.iter())]);
+            let summary = first_few(MAX_LISTED_OBSTACLES, obstacles.iter());
+            self.log_if_stalled(Reason::Waiting, vec![summary]);
         }
     }
 
@@ -507,7 +506,7 @@ impl AgentLoop {
             return;
         }
 
-        // Messages can differ in each round, for months.
+        // The operator runs for months, and each round can have new messages.
         if logged_lines.len() >= MAX_REMEMBERED_LINES {
             logged_lines.clear();
         }

@@ -62,7 +62,7 @@ impl<'a> Bench<'a> {
         caller: &'a Caller,
         load: Load,
         invocation: &Invocation,
-        arguments: &'a [ArgumentPattern],
+        argument_patterns: &'a [ArgumentPattern],
     ) -> Result<Self, NodeFailure> {
         let gateway = caller.connect_gateway(load.timeout).await?;
         // The first argument is the function's name. The patterns supply the others.
@@ -73,7 +73,7 @@ impl<'a> Bench<'a> {
             caller,
             load,
             base_invocation,
-            argument_patterns: arguments,
+            argument_patterns,
             gateway: Mutex::new(Gateway {
                 peer: gateway.peer.clone(),
                 connected_at: created_at,
@@ -109,8 +109,8 @@ impl<'a> Bench<'a> {
 
     /// Makes the calls, and waits for the outcome of each.
     pub async fn run(&self) -> Result<BenchReport, NodeFailure> {
-        let block = self.caller.block(BlockPosition::Config).await?;
-        let config = Outline::from_config(&block.config().unwrap_or_default());
+        let config_block = self.caller.block(BlockPosition::Config).await?;
+        let config = Outline::from_config(&config_block.config().unwrap_or_default());
         let metrics_before = self.peer_metrics().await;
 
         let start = Instant::now();
@@ -120,9 +120,13 @@ impl<'a> Bench<'a> {
             Pace::Clients(client_count) => {
                 let clients: FuturesUnordered<_> =
                     (0..client_count.get()).map(|_| self.run_client()).collect();
+                // Collecting runs all clients concurrently, until the last one ends.
                 clients.collect::<()>().await;
             }
-            Pace::Rate(rate) => self.run_at_rate(Duration::from_secs(1) / rate.get()).await,
+            Pace::Rate(calls_per_second) => {
+                let interval = Duration::from_secs(1) / calls_per_second.get();
+                self.run_at_rate(interval).await;
+            }
         }
 
         let metrics_after = self.peer_metrics().await;
@@ -206,19 +210,20 @@ impl<'a> Bench<'a> {
         let endorsed_after = due_at.elapsed();
         let mut submitted_after = endorsed_after;
         let mut commit = None;
+        // A query has no transaction to submit.
         if let Some(transaction) = transaction {
-            let submit_result = match gateway.peer.submit(&transaction).await {
+            let submit_error = match gateway.peer.submit(&transaction).await {
                 Err(error) if is_refusal(&error) || error.exceeded_limit().is_some() => {
                     return Err(error);
                 }
                 // After any other error, an orderer may have the transaction.
-                submit_result => submit_result,
+                result => result.err(),
             };
             submitted_after = due_at.elapsed();
             match self.wait_for_commit(&transaction).await {
                 Ok(observed_commit) => commit = Some(observed_commit),
                 Err(commit_error) => {
-                    let first_error = submit_result.err().or(commit_error);
+                    let first_error = submit_error.or(commit_error);
                     self.tally
                         .borrow_mut()
                         .count_unseen_commit(&transaction.id, first_error);

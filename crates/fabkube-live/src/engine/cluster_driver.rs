@@ -43,9 +43,9 @@ impl Driver for ClusterDriver<'_> {
                 .get(&node.key)
                 .is_some_and(|observed_node| observed_node.ledgers.is_ok())
         });
-        let has_worked_before = !observed.inventory.digests.is_empty();
+        let has_deployed_channels = !observed.inventory.digests.is_empty();
         // The domain is checked once a node runs, since no channel can start earlier.
-        if !has_worked_before
+        if !has_deployed_channels
             && self.needs_domain_check.get()
             && let Some(node) = running_node
         {
@@ -66,6 +66,7 @@ impl Driver for ClusterDriver<'_> {
         };
         let is_first_change = step.is_change() && self.journal.change_count() == 0;
         if is_first_change {
+            // The results of finished Jobs will no longer describe the network.
             self.live
                 .delete_jobs(cluster::OutdatedJobs::Finished)
                 .await?;

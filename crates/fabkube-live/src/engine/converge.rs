@@ -75,12 +75,11 @@ impl<O: Driver> Run<'_, O> {
     /// The Lease is taken when the first step is ready. A person's run then keeps it to the end. An
     /// agent releases it when it cannot continue, because it may wait for other agents.
     pub(crate) async fn converge(&self, state: &mut RunState) -> Result<Ending, cluster::Error> {
-        if let Some(ending) = self.create_namespaces(&state.plan).await {
-            return Ok(ending);
+        if let Some(failure) = self.create_namespaces(&state.plan).await {
+            return Ok(failure);
         }
 
-        let has_ready_steps = state.plan.ready_steps().next().is_some();
-        let mut transition = if has_ready_steps && !self.is_agent() {
+        let mut transition = if state.plan.has_ready_steps() && !self.is_agent() {
             Transition::TakeLease
         } else {
             self.run_rounds_with_timeout(state, Lease::NotHeld).await?
@@ -170,7 +169,8 @@ impl<O: Driver> Run<'_, O> {
                     return Ok(Transition::End(Ending::Done));
                 }
                 // Only a complete observation, after all steps, can show that nothing is left.
-                self.note_attempts(&running_steps.collect_ended_steps().await, state);
+                let ended_steps = running_steps.collect_ended_steps().await;
+                self.note_attempts(&ended_steps, state);
                 continue;
             }
 
@@ -179,15 +179,14 @@ impl<O: Driver> Run<'_, O> {
             for fault in state.note_pods(input.scope(), status.problems, self.elapsed()) {
                 (self.report)(RunEvent::Fault(&fault));
             }
-            let has_ready_steps = state.plan.ready_steps().next().is_some();
-            if has_ready_steps && lease == Lease::NotHeld {
+            if state.plan.has_ready_steps() && lease == Lease::NotHeld {
                 return Ok(Transition::TakeLease);
             }
 
             cached_objects = reusable_objects(&observed, &state.plan);
             running_steps.start(state.plan.ready_steps(), &Rc::new(observed));
-            let any_step_succeeded =
-                self.note_attempts(&running_steps.collect_ended_steps().await, state);
+            let ended_steps = running_steps.collect_ended_steps().await;
+            let any_step_succeeded = self.note_attempts(&ended_steps, state);
             if any_step_succeeded || !running_steps.is_empty() {
                 continue;
             }
@@ -204,12 +203,12 @@ impl<O: Driver> Run<'_, O> {
                 }
             }
 
-            let reasons = state
+            let wait_reasons = state
                 .plan
                 .network_waits()
                 .map(|(_, reason)| reason)
                 .collect();
-            (self.report)(RunEvent::Waiting(reasons));
+            (self.report)(RunEvent::Waiting(wait_reasons));
             sleep(retry::delay(state.idle_time(self.elapsed()))).await;
         }
     }
@@ -235,7 +234,7 @@ impl<O: Driver> Run<'_, O> {
     }
 
     fn is_agent(&self) -> bool {
-        self.driver.input().scope().agent_bundle().is_some()
+        self.driver.input().scope().is_agent()
     }
 
     /// The time since the run began.

@@ -82,6 +82,7 @@ impl Live {
             reconcile::other_network_problem(&desired_with_marked_cas, &observed);
         let refusal = match volume_fate {
             VolumeFate::Keep => other_network_problem.clone(),
+            // The user confirms a deletion by the network's name, so only the name must match.
             VolumeFate::Delete => other_network_name_problem(desired, &observed),
         };
         if let Some(refusal) = refusal {
@@ -111,7 +112,7 @@ impl Live {
             other_network_problem,
         };
 
-        // The namespaces of partners only get redirections.
+        // Leave out the namespaces of partners, where this project has only redirections.
         let mut ownable_namespaces = scope.project_namespaces();
         let no_component = "";
         ownable_namespaces
@@ -119,20 +120,31 @@ impl Live {
         self.add_claims(&ownable_namespaces, inventory, &mut teardown)
             .await?;
 
-        let used_namespaces = &mut teardown.namespaces;
-        for object in teardown.objects.iter().chain(&teardown.claims) {
-            used_namespaces.insert(object.key.namespace.clone());
-        }
+        teardown.namespaces = self.used_namespaces(&teardown, inventory);
+        teardown
+            .namespaces
+            .retain(|namespace| ownable_namespaces.contains(namespace.as_str()));
+        Ok(Ok(teardown))
+    }
+
+    /// The namespaces that have objects or claims of `teardown`, or notes of this network.
+    fn used_namespaces(&self, teardown: &Teardown, inventory: &Inventory) -> BTreeSet<String> {
+        let mut namespaces: BTreeSet<_> = teardown
+            .objects
+            .iter()
+            .chain(&teardown.claims)
+            .map(|object| object.key.namespace.clone())
+            .collect();
+
         // Another project with the same name may have left only its volumes and its records.
         let owns_all_records = inventory
             .records
             .values()
-            .all(|record| record.belongs_to(desired));
+            .all(|record| record.belongs_to(&self.desired));
         if owns_all_records {
-            used_namespaces.extend(inventory.namespaces_with_notes.iter().cloned());
+            namespaces.extend(inventory.namespaces_with_notes.iter().cloned());
         }
-        used_namespaces.retain(|namespace| ownable_namespaces.contains(namespace.as_str()));
-        Ok(Ok(teardown))
+        namespaces
     }
 
     /// Fills in [`Teardown::claims`] and [`Teardown::unproven_claims`].
@@ -170,6 +182,7 @@ impl Live {
                     let kind = "PersistentVolumeClaim".to_owned();
                     teardown.claims.push(ObjectKey { kind, key });
                 } else if is_named_after_workload && recorded_nodes.contains(&claim.app) {
+                    // A record is no proof of ownership, because others may be able to edit it.
                     teardown.unproven_claims.push(key);
                 }
             }
@@ -212,11 +225,11 @@ impl Live {
         on_wait: impl Fn(&str),
     ) -> Result<(), Error> {
         let cluster = &self.cluster;
-        let network = &self.desired.name;
+        let network_name = &self.desired.name;
         let namespaces: BTreeSet<_> = teardown.namespaces.iter().map(String::as_str).collect();
 
-        let work = async {
-            cluster.delete_jobs(network, &namespaces).await?;
+        let delete_network = async {
+            cluster.delete_jobs(network_name, &namespaces).await?;
             // A run that held the Lease before may have added objects.
             let mut objects: BTreeSet<_> = self
                 .find_deletable_objects()
@@ -228,21 +241,21 @@ impl Live {
             self.delete_all(objects.iter()).await?;
             for namespace in &namespaces {
                 cluster
-                    .wait_for_no_pods(network, namespace, &teardown.copied_objects, timeout)
+                    .wait_for_no_pods(network_name, namespace, &teardown.copied_objects, timeout)
                     .await?;
             }
 
             if volume_fate == VolumeFate::Delete {
-                // The notes protect the volumes, so they go last.
+                // The network's records protect its volumes, so they are deleted last.
                 self.delete_all(teardown.claims.iter()).await?;
                 for namespace in &namespaces {
-                    cluster.delete_notes(network, namespace).await?;
+                    cluster.delete_notes(network_name, namespace).await?;
                 }
             }
             Ok(())
         };
         cluster
-            .with_leases(&namespaces, timeout, on_wait, work)
+            .with_leases(&namespaces, timeout, on_wait, delete_network)
             .await?
     }
 }

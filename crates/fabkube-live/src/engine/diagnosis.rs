@@ -41,7 +41,7 @@ impl Caller {
 
             let first_effects = first_response.effects().ok()?;
             let second_effects = second_response.effects().ok()?;
-            // Another transaction can have changed a key meanwhile.
+            // The answers may differ if another transaction has changed a key between the calls.
             let has_state_changed = first_effects.read_different_state(&second_effects);
             Some(PeerAnswer {
                 peer: node.key.name.clone(),
@@ -73,11 +73,12 @@ impl Caller {
 
 fn parse_function_names(metadata: &[u8]) -> Vec<String> {
     let metadata: Value = serde_json::from_slice(metadata).unwrap_or_default();
+    let system_contract = "org.hyperledger.fabric";
     let contracts: Vec<_> = metadata["contracts"]
         .as_object()
         .into_iter()
         .flatten()
-        .filter(|(contract_name, _)| *contract_name != "org.hyperledger.fabric")
+        .filter(|(contract_name, _)| *contract_name != system_contract)
         .collect();
 
     let mut function_names = Vec::new();

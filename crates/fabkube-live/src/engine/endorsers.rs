@@ -22,6 +22,7 @@ impl Caller {
     ) -> Result<EndorsedTransaction, NodeFailure> {
         let Gateway { node, peer, .. } = gateway;
         let transaction = match peer.prepare_transaction(proposal).await {
+            // Peers before Fabric 2.4 have no gateway service.
             Err(Error::Unsupported(_)) => {
                 self.endorse_by_discovery(gateway, invocation, proposal)
                     .await?
@@ -31,13 +32,28 @@ impl Caller {
 
         let endorsers = transaction.endorsers().map_err(at_node(node))?;
         let endorsers: Vec<_> = endorsers.iter().map(String::as_str).collect();
-        let rule = self
+        match self
             .read_endorsement_rule(peer, &invocation.chaincode)
-            .await;
-        let Some(rule) = rule.filter(|rule| is_wrong_endorser_choice(rule, &endorsers)) else {
-            return Ok(transaction);
-        };
+            .await
+        {
+            Some(rule) if is_wrong_endorser_choice(&rule, &endorsers) => {
+                let layouts = self.layouts_for_rule(&rule, invocation, &endorsers);
+                if layouts.is_empty() {
+                    return Err(NodeFailure::new(node, wrong_endorsers_error(&rule)));
+                }
+                self.endorse_any_layout(gateway, &layouts, proposal).await
+            }
+            _ => Ok(transaction),
+        }
+    }
 
+    /// The combinations of the project's peers that satisfy `rule`, and may see the invocation.
+    fn layouts_for_rule(
+        &self,
+        rule: &Rule,
+        invocation: &Invocation,
+        earlier_endorsers: &[&str],
+    ) -> Vec<Vec<EndorserGroup>> {
         let mut candidate_msp_ids: Vec<_> = self
             .channel_nodes(Role::Peer)
             .into_iter()
@@ -45,18 +61,13 @@ impl Caller {
             .collect();
         if !invocation.transient.is_empty() {
             // Only the orgs that have already seen the transient data may get it.
-            candidate_msp_ids.retain(|msp_id| endorsers.contains(msp_id));
-        }
-        let endorser_sets = rule.endorser_sets(&candidate_msp_ids);
-        if endorser_sets.is_empty() {
-            return Err(NodeFailure::new(node, wrong_endorsers_error(&rule)));
+            candidate_msp_ids.retain(|msp_id| earlier_endorsers.contains(msp_id));
         }
 
-        let layouts: Vec<_> = endorser_sets
+        rule.endorser_sets(&candidate_msp_ids)
             .into_iter()
-            .map(|set| set.into_iter().map(single_peer_group).collect())
-            .collect();
-        self.endorse_any_layout(gateway, &layouts, proposal).await
+            .map(|msp_ids| msp_ids.into_iter().map(single_peer_group).collect())
+            .collect()
     }
 
     /// Fails if a gateway has chosen endorsers that would make a transaction invalid.
@@ -97,7 +108,7 @@ impl Caller {
         let mut layouts = match peer.endorsers(&self.channel, &invocation.chaincode).await {
             Ok(layouts) => layouts,
             Err(error) => {
-                // Discovery gives the same error for an unknown chaincode; the peer knows better.
+                // Discovery's error hides an unknown chaincode, so prefer that of a direct call.
                 peer.endorse(proposal).await.map_err(at_node(node))?;
                 return Err(NodeFailure::new(node, error));
             }
@@ -106,14 +117,14 @@ impl Caller {
         // Transient data reaches as few other orgs as possible.
         layouts.sort_by_key(|layout| count_other_orgs(layout, node));
         if !invocation.transient.is_empty() {
-            let must_choose_other_orgs =
+            let must_choose_among_other_orgs =
                 layouts.len() > 1 && count_other_orgs(&layouts[0], node) > 0;
-            if must_choose_other_orgs {
+            if must_choose_among_other_orgs {
                 let reason = "the policy lets several other organizations endorse, and only the \
                               gateway of Fabric 2.4 or later knows which may see the transient \
                               data";
                 return Err(NodeFailure::new(
-                    gateway.node,
+                    node,
                     Error::Unsupported(reason.to_owned()),
                 ));
             }
@@ -133,11 +144,11 @@ impl Caller {
         let mut endorsements = Ok(Vec::new());
         for layout in layouts {
             endorsements = self.endorse_layout(gateway, layout, proposal).await;
+            let Err(failure) = &endorsements else {
+                break;
+            };
             // Other endorsers would get the same error from the chaincode.
-            let may_try_other_peers = endorsements
-                .as_ref()
-                .is_err_and(|failure| !matches!(failure.error, Error::Chaincode(_)));
-            if !may_try_other_peers {
+            if matches!(failure.error, Error::Chaincode(_)) {
                 break;
             }
         }
@@ -157,37 +168,48 @@ impl Caller {
         unused_peers.sort_by_key(|node| node.key != gateway.node.key);
 
         let mut endorsements = Vec::new();
-        let group_per_endorsement = layout
-            .iter()
-            .flat_map(|group| (0..group.needed).map(move |_| group));
-        for group in group_per_endorsement {
-            let reason = "peers of other companies must endorse, and fabkube reaches them only \
-                          through the gateway of Fabric 2.4 or later";
-            let mut last_failure =
-                NodeFailure::new(gateway.node, Error::Unsupported(reason.to_owned()));
-            loop {
-                let Some(position) = unused_peers
-                    .iter()
-                    .position(|node| includes_org_of(group, node))
-                else {
-                    return Err(last_failure);
-                };
-                let node = unused_peers.remove(position);
-                let peer = self
-                    .live
-                    .peer_client(node, &self.user)
-                    .map_err(at_node(node))?;
-                match peer.with_timeout(gateway.timeout).endorse(proposal).await {
-                    Ok(endorsement) => {
-                        endorsements.push(endorsement);
-                        break;
-                    }
-                    Err(error @ Error::Chaincode(_)) => return Err(NodeFailure::new(node, error)),
-                    Err(error) => last_failure = NodeFailure::new(node, error),
-                }
+        for group in layout {
+            for _ in 0..group.needed {
+                let endorsement = self
+                    .endorse_by_one_peer(gateway, group, &mut unused_peers, proposal)
+                    .await?;
+                endorsements.push(endorsement);
             }
         }
         Ok(endorsements)
+    }
+
+    /// Asks the peers of a group in turn, until one endorses. Removes each peer that it has asked
+    /// from `unused_peers`.
+    async fn endorse_by_one_peer(
+        &self,
+        gateway: &Gateway<'_>,
+        group: &EndorserGroup,
+        unused_peers: &mut Vec<&DesiredNode>,
+        proposal: &Proposal,
+    ) -> Result<EndorserResponse, NodeFailure> {
+        let mut last_failure = None;
+        while let Some(position) = unused_peers
+            .iter()
+            .position(|node| includes_org_of(group, node))
+        {
+            let node = unused_peers.remove(position);
+            let peer = self
+                .live
+                .peer_client(node, &self.user)
+                .map_err(at_node(node))?;
+            match peer.with_timeout(gateway.timeout).endorse(proposal).await {
+                Ok(endorsement) => return Ok(endorsement),
+                Err(error @ Error::Chaincode(_)) => return Err(NodeFailure::new(node, error)),
+                Err(error) => last_failure = Some(NodeFailure::new(node, error)),
+            }
+        }
+
+        Err(last_failure.unwrap_or_else(|| {
+            let reason = "peers of other companies must endorse, and fabkube reaches them only \
+                          through the gateway of Fabric 2.4 or later";
+            NodeFailure::new(gateway.node, Error::Unsupported(reason.to_owned()))
+        }))
     }
 }
 

@@ -51,10 +51,10 @@ impl Journal {
             changes.push((title.to_owned(), vec![subject.to_owned()]));
             return;
         };
-        if !subjects
+        let is_noted = subjects
             .iter()
-            .any(|noted_subject| noted_subject == subject)
-        {
+            .any(|noted_subject| noted_subject == subject);
+        if !is_noted {
             subjects.push(subject.to_owned());
         }
     }
@@ -106,6 +106,11 @@ impl Journal {
         }
     }
 
+    /// Writes that the run was interrupted, if it has ever held the Lease.
+    pub(crate) async fn end_interrupted(&self, live: &Live) {
+        self.end(live, RunOutcome::Interrupted, None).await;
+    }
+
     /// Writes the entry, unless it says the same already. After [`RunOutcome::Done`], a new one
     /// begins. A failure is only logged: the network matters more than its history.
     pub(super) async fn write(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
@@ -116,9 +121,9 @@ impl Journal {
         let last_entry = self.last_entry.borrow().clone();
         let entry_to_update = last_entry
             .as_ref()
-            .filter(|entry| entry.outcome != RunOutcome::Done);
+            .filter(|last_entry| last_entry.outcome != RunOutcome::Done);
         let entry = HistoryEntry {
-            time: entry_to_update.map_or_else(OffsetDateTime::now_utc, |entry| entry.time),
+            time: entry_to_update.map_or_else(OffsetDateTime::now_utc, |old_entry| old_entry.time),
             command: self.command,
             who: live.cluster.user.clone(),
             commit: self.commit.clone(),
@@ -146,7 +151,7 @@ impl Journal {
                 self.last_entry.replace(Some(entry));
             }
             Ok(Err(error)) => warn!("cannot write the history: {error}"),
-            Err(_) => warn!("cannot write the history: no answer"),
+            Err(_timed_out) => warn!("cannot write the history: no answer"),
         }
     }
 
@@ -181,6 +186,9 @@ fn history_subject(step: &Step) -> String {
 /// The outcome that the history records for an ending, and its reason. The reason is `None` only if
 /// the run is done.
 pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
+    const MAX_LISTED: usize = 3;
+    const MAX_LISTED_ORGS: usize = 5;
+
     let (outcome, reason) = match ending {
         Ending::Done => return (RunOutcome::Done, None),
         Ending::Refused(plan) => {
@@ -190,7 +198,7 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
                 .chain(&plan.obstacles)
                 .map(|problem| &problem.message)
                 .collect();
-            (RunOutcome::Blocked, first_few(3, messages.iter()))
+            (RunOutcome::Blocked, first_few(MAX_LISTED, messages.iter()))
         }
         Ending::Unconfirmed(_) => (RunOutcome::Blocked, "a new step needs consent".to_owned()),
         Ending::WaitsForOtherOrgs(plan) => {
@@ -201,18 +209,15 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
                 .collect();
             (
                 RunOutcome::Waiting,
-                format!("needs {}", first_few(5, awaited_orgs.iter())),
+                format!("needs {}", first_few(MAX_LISTED_ORGS, awaited_orgs.iter())),
             )
         }
         Ending::Broken(findings) => {
             let lines = findings.iter().map(|finding| {
-                format!(
-                    "{}: {}",
-                    first_few(3, finding.subjects.iter()),
-                    finding.message
-                )
+                let subjects = first_few(MAX_LISTED, finding.subjects.iter());
+                format!("{subjects}: {}", finding.message)
             });
-            (RunOutcome::Failed, first_few(3, lines))
+            (RunOutcome::Failed, first_few(MAX_LISTED, lines))
         }
         Ending::Failed { step, reason } => {
             (RunOutcome::Failed, format!("{}: {reason}", step.label()))
@@ -233,7 +238,7 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
             let waits: Vec<_> = plan.network_waits().map(|(_, reason)| reason).collect();
             let reason = match &waits[..] {
                 [] => "timed out".to_owned(),
-                waits => format!("timed out: {}", first_few(3, waits.iter())),
+                waits => format!("timed out: {}", first_few(MAX_LISTED, waits.iter())),
             };
             (RunOutcome::Failed, reason)
         }

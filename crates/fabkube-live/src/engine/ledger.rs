@@ -104,6 +104,7 @@ impl Caller {
         mut on_block: impl AsyncFnMut(Block) -> Result<(), E>,
     ) -> Result<(), E> {
         let mut last_answer_at = Instant::now();
+        // The block that the last source lacked, which the next source must have.
         let mut missing_block = None;
         while !remaining_blocks.is_empty() {
             let source = match self.best_source(missing_block).await {
@@ -120,13 +121,13 @@ impl Caller {
             };
 
             // A node refuses to start beyond its next block.
-            let mut blocks = source
-                .blocks
-                .follow(remaining_blocks.start.min(source.height));
+            let first_block = remaining_blocks.start.min(source.height);
+            let mut blocks = source.blocks.follow(first_block);
             while !remaining_blocks.is_empty()
-                && let Some(block) = blocks.next().await
+                && let Some(answer) = blocks.next().await
             {
-                match block {
+                match answer {
+                    // A source that lags repeats blocks that were already delivered.
                     Ok(block) if block.number() < remaining_blocks.start => {}
                     Ok(block) => {
                         on_block(block).await?;
@@ -178,8 +179,9 @@ impl Caller {
         let mut best_source = loop {
             match answers.next().await {
                 Some(Ok(source)) => break source,
-                // A node that does not answer may have what the others lack.
                 Some(Err(failure)) => {
+                    // Any other error replaces `NotFound`, because a node that does not answer may
+                    // have what the others lack.
                     if matches!(failure_to_report.error, Error::NotFound(_)) {
                         failure_to_report = failure;
                     }

@@ -33,62 +33,84 @@ struct MetricValues {
     text: String,
 }
 
+/// One value of a gauge.
+struct Sample {
+    /// The labels in braces, or an empty string if there are none.
+    labels: String,
+    value: u64,
+}
+
+/// How many blocks each managed node lacks, in each of its channels.
+fn lag_samples(scope: RunScope<'_>, observed: &Observed) -> Vec<Sample> {
+    let mut samples = Vec::new();
+    for node in scope.managed_nodes() {
+        for (channel_name, channel) in &observed.channels {
+            if let Some(ledger) = observed.ledger(node, channel_name) {
+                samples.push(Sample {
+                    labels: format!(r#"{{channel="{channel_name}",member="{}"}}"#, node.key),
+                    value: channel.height.saturating_sub(ledger.height),
+                });
+            }
+        }
+    }
+    samples
+}
+
+/// The metrics of a plan and its observation, in Prometheus' text format.
+fn render_gauges(scope: RunScope<'_>, observed: &Observed, plan: &Plan) -> String {
+    let pending_steps = plan
+        .steps
+        .iter()
+        .filter(|step| step.effect != Effect::None)
+        .count();
+    let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
+    let unlabelled = |value: u64| Sample {
+        labels: String::new(),
+        value,
+    };
+
+    let mut text = String::new();
+    let mut write_gauge = |short_name: &str, help: &str, samples: &[Sample]| {
+        let name = format!("fabkube_operator_{short_name}");
+        let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} gauge");
+        for Sample { labels, value } in samples {
+            let _ = writeln!(text, "{name}{labels} {value}");
+        }
+    };
+
+    write_gauge(
+        "pending_steps",
+        "Steps until the network equals the files.",
+        &[unlabelled(pending_steps as u64)],
+    );
+    write_gauge(
+        "blocked_actions",
+        "Differences that need a person.",
+        &[unlabelled(plan.problems().count() as u64)],
+    );
+    write_gauge(
+        "damaged_ledgers",
+        "Nodes and channels that have forked, or have lost data.",
+        &[unlabelled(plan.damage.len() as u64)],
+    );
+    write_gauge(
+        "lag_blocks",
+        "Blocks that a node lacks.",
+        &lag_samples(scope, observed),
+    );
+    write_gauge(
+        "last_plan_timestamp_seconds",
+        "When the network was last observed.",
+        &[unlabelled(now)],
+    );
+    text
+}
+
 impl Metrics {
     /// Computes the metrics from the newest plan and its observation. A plan without steps or
     /// problems makes the operator ready for good.
     pub(super) fn update(&self, scope: RunScope<'_>, observed: &Observed, plan: &Plan) {
-        let mut lag_samples = Vec::new();
-        for node in scope.managed_nodes() {
-            for (channel_name, channel) in &observed.channels {
-                if let Some(ledger) = observed.ledger(node, channel_name) {
-                    let labels = format!(r#"{{channel="{channel_name}",member="{}"}}"#, node.key);
-                    lag_samples.push((labels, channel.height.saturating_sub(ledger.height)));
-                }
-            }
-        }
-
-        let pending_steps = plan
-            .steps
-            .iter()
-            .filter(|step| step.effect != Effect::None)
-            .count();
-        let problem_count = plan.problems().count();
-        let unlabelled_sample = |value: u64| vec![(String::new(), value)];
-        let now = OffsetDateTime::now_utc().unix_timestamp().unsigned_abs();
-
-        let gauges = [
-            (
-                "pending_steps",
-                "Steps until the network equals the files.",
-                unlabelled_sample(pending_steps as u64),
-            ),
-            (
-                "blocked_actions",
-                "Differences that need a person.",
-                unlabelled_sample(problem_count as u64),
-            ),
-            (
-                "damaged_ledgers",
-                "Nodes and channels that have forked, or have lost data.",
-                unlabelled_sample(plan.damage.len() as u64),
-            ),
-            ("lag_blocks", "Blocks that a node lacks.", lag_samples),
-            (
-                "last_plan_timestamp_seconds",
-                "When the network was last observed.",
-                unlabelled_sample(now),
-            ),
-        ];
-
-        let mut text = String::new();
-        for (name, help, samples) in gauges {
-            let name = format!("fabkube_operator_{name}");
-            let _ = writeln!(text, "# HELP {name} {help}\n# TYPE {name} gauge");
-            for (labels, value) in samples {
-                let _ = writeln!(text, "{name}{labels} {value}");
-            }
-        }
-
+        let text = render_gauges(scope, observed, plan);
         if let Ok(mut values) = self.values.lock() {
             values.text = text;
             if plan.is_empty() && plan.foreign_rights.is_empty() {
@@ -106,9 +128,8 @@ impl Metrics {
             };
             let metrics = self.clone();
             let service = service_fn(move |request: http::Request<_>| {
-                std::future::ready(Ok::<_, Infallible>(
-                    metrics.response_for(request.uri().path()),
-                ))
+                let response = metrics.response_for(request.uri().path());
+                std::future::ready(Ok::<_, Infallible>(response))
             });
             let connection = http1::Builder::new()
                 .keep_alive(false)

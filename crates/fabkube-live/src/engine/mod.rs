@@ -206,6 +206,11 @@ impl Live {
         }
     }
 
+    /// Whether this was created by [`Self::for_plans`], and so observes what plans need.
+    fn is_for_plans(&self) -> bool {
+        self.plan_input.is_some()
+    }
+
     /// The desired network together with this run's limits, which say what the run may change.
     pub fn scope(&self) -> RunScope<'_> {
         RunScope {
@@ -301,8 +306,8 @@ impl Live {
     /// calls a partner's orderer as the administrator of one of its own orgs in `channel`.
     fn orderer_client_as_admin(&self, node: &DesiredNode, channel: &str) -> Result<OrdererClient> {
         let scope = self.scope();
-        // An agent lacks the keys of a partner's administrator.
-        let org = if scope.is_partner_namespace(&node.key.namespace) {
+        // An agent lacks the keys of a partner's administrator, so it uses one of its own orgs.
+        let admin_org = if scope.is_partner_namespace(&node.key.namespace) {
             scope
                 .managed_nodes()
                 .find(|managed_node| managed_node.channels.iter().any(|name| name == channel))
@@ -310,11 +315,13 @@ impl Live {
         } else {
             &node.org
         };
-        let admin = self.admin(org).map_err(Error::Credentials)?;
-        self.with_session(node, |session| match session.orderers.entry(org.clone()) {
-            btree_map::Entry::Occupied(entry) => Ok(entry.get().clone()),
-            btree_map::Entry::Vacant(entry) => {
-                Ok(entry.insert(self.orderer_client(node, admin)?).clone())
+        let admin = self.admin(admin_org).map_err(Error::Credentials)?;
+        self.with_session(node, |session| {
+            match session.orderers.entry(admin_org.clone()) {
+                btree_map::Entry::Occupied(entry) => Ok(entry.get().clone()),
+                btree_map::Entry::Vacant(entry) => {
+                    Ok(entry.insert(self.orderer_client(node, admin)?).clone())
+                }
             }
         })
     }
@@ -393,8 +400,14 @@ impl Live {
         let roots = &wallet.tls_roots;
         let tls = match port.security {
             Security::Plain => None,
-            Security::Tls => Some(ClientTls::new(roots, None)?),
-            Security::MutualTls => Some(ClientTls::new(roots, user.and_then(|user| user.tls()))?),
+            Security::Tls => {
+                let no_client_identity = None;
+                Some(ClientTls::new(roots, no_client_identity)?)
+            }
+            Security::MutualTls => {
+                let client_identity = user.and_then(|user| user.tls());
+                Some(ClientTls::new(roots, client_identity)?)
+            }
         };
 
         let pod = node.pod();

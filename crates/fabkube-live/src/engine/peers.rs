@@ -47,6 +47,7 @@ impl Peers {
         if let Some(peer) = current_peer {
             match call(&peer).await {
                 Ok(answer) => return Ok(answer),
+                // This peer works, but another one may have the block.
                 Err(Error::NotFound(_)) => {}
                 Err(_) => {
                     self.current_peer.replace(None);
@@ -77,7 +78,8 @@ impl Peers {
         if self.current_peer.borrow().is_none() {
             // Choose a peer first, so that a missing channel is not taken for a missing block.
             let do_nothing = async |_: &PeerClient| Ok(());
-            self.call_peer(None, do_nothing).await?;
+            let no_needed_block = None;
+            self.call_peer(no_needed_block, do_nothing).await?;
         }
         match self.call_peer(Some(needed_block), call).await {
             Err(failure) if matches!(failure.error, Error::NotFound(_)) => Ok(None),
@@ -135,6 +137,8 @@ impl BlockSource for Peers {
                 remaining_blocks.start += 1;
             }
         }
+
+        // If that peer has failed, others deliver the remaining blocks.
         self.caller.follow(remaining_blocks, on_block).await
     }
 }

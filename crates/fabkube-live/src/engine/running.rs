@@ -58,13 +58,13 @@ impl<'a, O: Driver> Running<'a, O> {
         ready_steps: impl Iterator<Item = &'s Step>,
         observed: &Rc<Observed>,
     ) {
+        let is_blocked = |step: &Step| {
+            self.steps
+                .values()
+                .any(|running_step| disturbs(step, running_step))
+        };
         let startable_steps: Vec<_> = ready_steps
-            .filter(|step| {
-                !self
-                    .steps
-                    .values()
-                    .any(|running_step| disturbs(step, running_step))
-            })
+            .filter(|step| !is_blocked(step))
             .cloned()
             .collect();
         for step in startable_steps {

@@ -60,12 +60,13 @@ impl Caller {
                 Err(error)
             }
             // The peer's gateway tries other peers, but does not pass on the writes.
-            Err(error) => match peer.evaluate(&proposal).await {
-                Err(Error::Unsupported(_)) => Err(error),
-                result => result.map(|result| Reply {
+            Err(endorse_error) => match peer.evaluate(&proposal).await {
+                Ok(result) => Ok(Reply {
                     result,
                     write_count: 0,
                 }),
+                Err(Error::Unsupported(_)) => Err(endorse_error),
+                Err(gateway_error) => Err(gateway_error),
             },
         };
         reply.map_err(at_node(node))
@@ -101,14 +102,15 @@ impl Caller {
                     }
                     tokio::time::sleep(POLL_PERIOD).await;
                 }
-                endorsed => break endorsed?,
+                result => break result?,
             }
         };
 
         let commit_deadline = Instant::now() + timeout;
         let submission = match gateway.peer.submit(&transaction).await {
+            // Peers before Fabric 2.4 have no gateway service.
             Err(Error::Unsupported(_)) => self.broadcast(&transaction, gateway.node).await,
-            submission => submission.map_err(at_node(gateway.node)),
+            result => result.map_err(at_node(gateway.node)),
         };
         if let Err(failure) = &submission {
             if is_refusal(&failure.error) {
@@ -168,7 +170,7 @@ impl Caller {
             let start_block = initial_height.min(gateway.height);
             match peer.wait_for_commit(transaction, start_block).await {
                 Err(error) if error.is_transient() && Instant::now() < deadline => {}
-                // The peer may work, while the orderers have lost their quorum.
+                // Blame the channel: the peer may work, while the orderers have lost their quorum.
                 Err(Error::Timeout(_)) => {
                     return Err(NodeFailure {
                         node: self.channel.clone(),
@@ -177,7 +179,7 @@ impl Caller {
                         )),
                     });
                 }
-                commit => return commit.map_err(at_node(gateway.node)),
+                result => return result.map_err(at_node(gateway.node)),
             }
 
             tokio::time::sleep(POLL_PERIOD).await;
@@ -193,13 +195,14 @@ impl Caller {
     ) -> Result<(), NodeFailure> {
         let reason = "the orderers belong to other companies, and fabkube reaches them only \
                       through the gateway of Fabric 2.4 or later";
-        let mut failure = NodeFailure::new(peer, Error::Unsupported(reason.to_owned()));
+        let mut last_failure = NodeFailure::new(peer, Error::Unsupported(reason.to_owned()));
         for node in self.channel_nodes(Role::Orderer) {
             let orderer = self
                 .live
                 .orderer_client(node, &self.user)
                 .map_err(at_node(node))?;
             match orderer.blocks(&self.channel).is_served().await {
+                // A user who may not read blocks may still be allowed to send transactions.
                 Ok(true) | Err(Error::Denied(_)) => {
                     return orderer
                         .broadcast(&transaction.envelope)
@@ -207,15 +210,17 @@ impl Caller {
                         .map_err(at_node(node));
                 }
                 Ok(false) => {
-                    failure = NodeFailure::new(
+                    last_failure = NodeFailure::new(
                         node,
                         Error::Refused("it cannot order blocks now".to_owned()),
                     );
                 }
-                Err(error) => failure = NodeFailure::new(node, Error::Refused(error.to_string())),
+                Err(error) => {
+                    last_failure = NodeFailure::new(node, Error::Refused(error.to_string()));
+                }
             }
         }
-        Err(failure)
+        Err(last_failure)
     }
 
     /// The project's nodes that have this role and are in the caller's channel, of all orgs.

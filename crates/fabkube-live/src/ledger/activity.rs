@@ -91,15 +91,17 @@ impl ChannelActivity {
     /// so times after `now`, in seconds since 1970, count as `now`.
     pub(super) fn new(groups: &[TransactionGroup], now: i64) -> Self {
         let clamped_time = |group: &TransactionGroup| group.time.clamp(0, now.max(0));
-        let start = groups.first().map_or(0, clamped_time);
-        let end = groups.iter().map(clamped_time).max().unwrap_or(0);
+        let start_time = groups.first().map_or(0, clamped_time);
+        let end_time = groups.iter().map(clamped_time).max().unwrap_or(0);
         let [.., longest_period] = PERIOD_LENGTHS;
         let (period_secs, period_name) = PERIOD_LENGTHS
             .into_iter()
-            .find(|(period_secs, _)| end / period_secs - start / period_secs < MAX_PERIODS)
+            .find(|(period_secs, _)| {
+                end_time / period_secs - start_time / period_secs < MAX_PERIODS
+            })
             .unwrap_or(longest_period);
-        let last_period = end / period_secs;
-        let first_period = (start / period_secs).max(last_period + 1 - MAX_PERIODS);
+        let last_period = end_time / period_secs;
+        let first_period = (start_time / period_secs).max(last_period + 1 - MAX_PERIODS);
 
         let mut activity = Self {
             period: period_name,
@@ -113,12 +115,15 @@ impl ChannelActivity {
         };
         for group in groups {
             activity.total += group.count;
-            let index =
-                usize::try_from(clamped_time(group) / period_secs - first_period).unwrap_or(0);
+
+            // Older groups count toward the first period.
+            let period_number = clamped_time(group) / period_secs;
+            let index = usize::try_from(period_number - first_period).unwrap_or(0);
             if let Some(period) = activity.periods.get_mut(index) {
                 period.count += group.count;
             }
-            if !group.chaincode.is_empty() {
+            let is_chaincode_call = !group.chaincode.is_empty();
+            if is_chaincode_call {
                 *activity.orgs.entry(group.msp_id.clone()).or_default() += group.count;
                 *activity
                     .chaincodes

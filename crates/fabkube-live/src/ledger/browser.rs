@@ -128,9 +128,10 @@ impl<S: BlockSource> LedgerBrowser<S> {
                 let short_ids = summaries
                     .iter()
                     .map(|summary| format!("{:.16}", summary.id));
+                let max_listed = 3;
                 Err(Error::NotFound(format!(
                     "several transactions begin with `{id}`: {}",
-                    first_few(3, short_ids)
+                    first_few(max_listed, short_ids)
                 )))
             }
         }
@@ -204,7 +205,10 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let transaction = &located.transaction;
         if transaction.is_config
             && let Some(old_group) = &config.channel_group
-            && let Some(new_group) = block.config().ok().and_then(|config| config.channel_group)
+            && let Some(new_group) = block
+                .config()
+                .ok()
+                .and_then(|new_config| new_config.channel_group)
         {
             details.changes = fabkube_generate::channel::changes_between(old_group, &new_group)
                 .iter()
@@ -216,7 +220,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
             ValidationCode::MVCC_READ_CONFLICT | ValidationCode::PHANTOM_READ_CONFLICT => {
                 details.explanation = Some(self.explain_conflict(block, transaction).await?);
             }
-            // Any older transaction can have given a key a policy of its own.
+            // This needs the index, because any older transaction may have set a key's own policy.
             ValidationCode::ENDORSEMENT_POLICY_FAILURE => {
                 let explain =
                     |index: &LedgerIndex| policy::explain(transaction, &details, &config, index);
@@ -268,23 +272,23 @@ impl<S: BlockSource> LedgerBrowser<S> {
         if block.number() == 0 {
             return Ok(None);
         }
-        let config_number = match block.last_config_number() {
+        let config_block_number = match block.last_config_number() {
             // A config block names itself as the last one.
             Ok(number) if number == block.number() => self.last_config_number(number - 1).await?,
             Ok(number) => Some(number),
             Err(_) => None,
         };
-        let Some(config_number) = config_number else {
+        let Some(config_block_number) = config_block_number else {
             return Ok(None);
         };
-        if let Some(config_block) = self.source.block(config_number).await? {
+        if let Some(config_block) = self.source.block(config_block_number).await? {
             return Ok(config_block.config().ok());
         }
 
         // Peers that began from a snapshot lack that block, but it may still be in force.
         let current_config = self.source.config().await?;
         let newest_block = self.source.height().await?.saturating_sub(1);
-        let is_in_force = self.last_config_number(newest_block).await? == Some(config_number);
+        let is_in_force = self.last_config_number(newest_block).await? == Some(config_block_number);
         Ok(is_in_force.then_some(current_config))
     }
 
@@ -325,6 +329,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         };
         match attempt().await {
             Err(Error::Index(_) | Error::DamagedIndex | Error::BrokenChain(_)) => {
+                // The index is only a cache, so build it again.
                 self.cache.remove(&self.index_file_name())?;
                 attempt().await
             }
@@ -348,9 +353,9 @@ impl<S: BlockSource> LedgerBrowser<S> {
             return Ok(index);
         }
 
-        let missing_blocks = usize::try_from(height - next_block).unwrap_or(usize::MAX);
+        let missing_block_count = usize::try_from(height - next_block).unwrap_or(usize::MAX);
         let task = format!("reading the blocks of `{}`", self.channel);
-        progress.begin(&task, missing_blocks);
+        progress.begin(&task, missing_block_count);
 
         let mut batch = Vec::new();
         let mut batch_bytes = 0;
@@ -381,6 +386,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
     ) -> Result<(), Error> {
         let last_common_number = indexed_blocks.end.min(height).saturating_sub(1);
         let last_common_block = self.source.block(last_common_number).await?;
+        // An index can only grow at its end, so it must be rebuilt to include older blocks.
         let peers_have_older_blocks = indexed_blocks.start > 0
             && matches!(
                 self.source.block(indexed_blocks.start - 1).await,

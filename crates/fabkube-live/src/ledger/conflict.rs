@@ -54,8 +54,9 @@ impl<'a> ConflictSearch<'a> {
         transactions: &[BlockTransaction],
     ) -> Option<Explanation> {
         for transaction in transactions.iter().rev() {
-            if transaction.code != ValidationCode::VALID || transaction.height >= self.loser.height
-            {
+            let is_valid = transaction.code == ValidationCode::VALID;
+            let precedes_loser = transaction.height < self.loser.height;
+            if !is_valid || !precedes_loser {
                 continue;
             }
             for write in &transaction.effects.writes {
@@ -76,6 +77,7 @@ impl<'a> ConflictSearch<'a> {
 
     fn explain_stale_read(&mut self, write_height: Height, write: &Write) -> Option<Explanation> {
         let read_version = *self.suspect_reads.get(&write.key)?;
+        // A read has no version if the key did not exist.
         let conflict_verb = match (read_version, &write.update) {
             (None, ValueUpdate::Keep) => return None,
             (None, ValueUpdate::Put(_)) => Some("created"),
@@ -108,9 +110,12 @@ impl<'a> ConflictSearch<'a> {
                 .is_some_and(|keys| !keys.contains(&write.key.key))
         };
         let is_put = matches!(write.update, ValueUpdate::Put(_));
-        let range = self.ranges.iter().take(MAX_RANGES).find(|range| {
-            range.contains(&write.key) && (is_put || !is_missing_from_results(range))
-        })?;
+        let changes_results = |range: &RangeRead| is_put || !is_missing_from_results(range);
+        let range = self
+            .ranges
+            .iter()
+            .take(MAX_RANGES)
+            .find(|range| range.contains(&write.key) && changes_results(range))?;
 
         let verb = if write.update == ValueUpdate::Delete {
             "deleted"

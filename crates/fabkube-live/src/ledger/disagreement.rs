@@ -79,8 +79,8 @@ impl PeerAnswer {
             };
             values.insert(format!("the write of `{name}`"), value);
             if let Some(policy) = &write.policy {
-                let policy = Value::new(policy_text(policy).as_bytes());
-                values.insert(format!("the policy of `{name}`"), policy);
+                let policy_value = Value::new(policy_text(policy).as_bytes());
+                values.insert(format!("the policy of `{name}`"), policy_value);
             }
         }
         values
@@ -121,9 +121,12 @@ impl Disagreement {
 }
 
 /// Groups peers by their value. Long values are shown from shortly before their first difference.
-fn group_peers_by_value(answers: &[PeerAnswer], values: &[Option<&Value>]) -> Vec<AgreeingPeers> {
+fn group_peers_by_value(
+    answers: &[PeerAnswer],
+    value_per_answer: &[Option<&Value>],
+) -> Vec<AgreeingPeers> {
     let mut groups: Vec<(Option<&Value>, Vec<String>)> = Vec::new();
-    for (answer, value) in answers.iter().zip(values) {
+    for (answer, value) in answers.iter().zip(value_per_answer) {
         match groups
             .iter_mut()
             .find(|(group_value, _)| group_value == value)
@@ -133,7 +136,7 @@ fn group_peers_by_value(answers: &[PeerAnswer], values: &[Option<&Value>]) -> Ve
         }
     }
 
-    let skipped_chars = skippable_prefix_chars(values);
+    let skipped_chars = skippable_prefix_chars(value_per_answer);
     groups
         .into_iter()
         .map(|(value, peers)| AgreeingPeers {
@@ -190,12 +193,13 @@ fn likely_cause(
         .windows(2)
         .any(|pair| pair[0].effects.read_different_state(&pair[1].effects));
     let reads_state = answers.iter().any(|answer| {
-        !answer.effects.ranges.is_empty()
-            || answer
-                .effects
-                .reads
-                .iter()
-                .any(|read| read.key.chaincode == chaincode && read.version.is_some())
+        let has_range_query = !answer.effects.ranges.is_empty();
+        let reads_existing_key = answer
+            .effects
+            .reads
+            .iter()
+            .any(|read| read.key.chaincode == chaincode && read.version.is_some());
+        has_range_query || reads_existing_key
     });
 
     if answers.iter().any(|answer| !answer.is_repeatable) {

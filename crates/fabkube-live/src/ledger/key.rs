@@ -29,7 +29,7 @@ pub struct LedgerKey {
 impl LedgerKey {
     pub fn new(key: &StateKey) -> Self {
         let is_private = !key.collection.is_empty();
-        // Blocks have only the hash of a private key.
+        // Blocks have only the hash of a key in a private collection.
         let text = if is_private {
             hex::encode(&key.key)
         } else {
@@ -121,6 +121,7 @@ impl KeySelection {
         }
 
         let mut prefixes = if self.collection.is_some() {
+            // The text is either a key, which is stored as its hash, or the beginning of a hash.
             let mut hashes = vec![Sha256::digest(&self.text).to_vec()];
             if let Ok(hash_prefix) = hex::decode(self.text.trim_start_matches("sha256:"))
                 && hash_prefix.len() >= MIN_HASH_PREFIX_BYTES
@@ -131,6 +132,8 @@ impl KeySelection {
         } else {
             vec![self.composite_prefix(), self.text.clone().into_bytes()]
         };
+
+        // A prefix already selects all keys of any longer one.
         prefixes.sort();
         prefixes.dedup_by(|later, earlier| later.starts_with(earlier));
         prefixes

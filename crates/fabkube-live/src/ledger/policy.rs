@@ -44,7 +44,8 @@ pub(super) fn explain(
         .map(|peer| (peer.msp_id.as_str(), &peer.name))
         .collect();
     let endorser_msp_ids: Vec<_> = peers.into_iter().map(|(msp_id, _)| msp_id).collect();
-    if index.oldest_block()? > 0 {
+    let has_started_from_snapshot = index.oldest_block()? > 0;
+    if has_started_from_snapshot {
         return Ok(Explanation::new(
             format!(
                 "{}, which does not meet its endorsement policy; the peers began from a snapshot, \
@@ -162,17 +163,16 @@ fn explain_inherited_policy(
 fn explain_unmet_rule(endorsers: &[&str], owner: &str, rule: &Rule) -> Option<Explanation> {
     let missing_principals = rule.principals_missing_after(PrincipalRole::Peer, endorsers)?;
     let missing_names: BTreeSet<_> = missing_principals.iter().map(ToString::to_string).collect();
+    let message = format!(
+        "{}, which does not meet the endorsement policy of {owner}",
+        describe_endorsers(endorsers)
+    );
+    let help = "let the client collect the missing endorsements; Fabric's gateway does this for \
+                most policies";
     Some(Explanation {
         policy: Some(rule.to_string()),
         missing: missing_names.into_iter().collect(),
-        ..Explanation::new(
-            format!(
-                "{}, which does not meet the endorsement policy of {owner}",
-                describe_endorsers(endorsers)
-            ),
-            "let the client collect the missing endorsements; Fabric's gateway does this for \
-             most policies",
-        )
+        ..Explanation::new(message, help)
     })
 }
 

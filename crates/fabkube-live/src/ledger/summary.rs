@@ -49,7 +49,7 @@ impl fmt::Display for LedgerIdentity {
             return Ok(());
         }
 
-        // The mark comes first, where no name can push it out of sight.
+        // The warning comes first, so that a long name cannot push it out of sight.
         f.write_str(match self.signature {
             Verdict::Valid => "",
             Verdict::Invalid => "(invalid signature) ",

@@ -93,11 +93,11 @@ impl TransactionDetails {
             read.key.chaincode == transaction.chaincode || !is_definition
         });
         let arguments_after_function = transaction.arguments.iter().skip(1);
+        let is_invalid = transaction.code != ValidationCode::VALID;
 
         Self {
             summary: Summary::new(transaction),
-            explanation: (transaction.code != ValidationCode::VALID)
-                .then(|| Explanation::for_code(transaction.code)),
+            explanation: is_invalid.then(|| Explanation::for_code(transaction.code)),
             arguments: arguments_after_function
                 .map(|argument| Value::new(argument))
                 .collect(),

@@ -33,27 +33,30 @@ impl Consent {
             Self::Only(hazards) => return plan.hazard_ids().is_subset(hazards),
             Self::Nothing => return plan.changes().next().is_none(),
             Self::Shown {
-                plan,
+                plan: shown_plan,
                 allows_destructive,
-            } => (plan, *allows_destructive),
+            } => (shown_plan, *allows_destructive),
         };
         let shown_hazards = shown_plan.hazard_ids();
-        let shown_members: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
-        // A channel can seem new and yet exist, because new claims can get old volumes.
-        let unread_or_new_channels = &shown_plan.unread_channels | &shown_plan.new_channels;
-        let unread_channels = &unread_or_new_channels - created_channels;
+        let shown_admissions: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
+        let was_state_shown = |channel: &String| {
+            // A channel can seem new and yet exist, because new claims can get old volumes.
+            let was_unread = shown_plan.unread_channels.contains(channel)
+                || shown_plan.new_channels.contains(channel);
+            !was_unread || created_channels.contains(channel)
+        };
 
         plan.steps.iter().all(|step| {
-            let edits_read_channel =
-                edited_channel(step).is_some_and(|channel| !unread_channels.contains(channel));
+            let edits_shown_channel = edited_channel(step).is_some_and(was_state_shown);
             let are_hazards_shown = step
                 .hazards
                 .iter()
                 .all(|hazard| shown_hazards.contains(&hazard.id));
-            if edits_read_channel {
+            if edits_shown_channel {
                 are_hazards_shown || allows_destructive
             } else {
-                are_hazards_shown && admissions(step).all(|member| shown_members.contains(&member))
+                are_hazards_shown
+                    && admissions(step).all(|admission| shown_admissions.contains(&admission))
             }
         })
     }

@@ -21,7 +21,7 @@ pub(super) fn foreign_rights<'a>(
 ) -> Vec<&'a ForeignRight> {
     let inventory = &observed.inventory;
     let config_map_name = names::digests_config_map(&desired.name, channel);
-    let was_never_ours = |right: &&ForeignRight| {
+    let was_never_granted_by_us = |right: &&ForeignRight| {
         let Some((setting, digest)) = &right.setting else {
             return !right.may_be_outdated;
         };
@@ -36,12 +36,17 @@ pub(super) fn foreign_rights<'a>(
             || inventory.digests.iter().any(|(config_map, digests)| {
                 config_map.name == config_map_name && digests.has_value(&setting, Some(digest))
             });
-        // The others may admit us with the definition that we sent some time ago.
+        if was_deployed {
+            return false;
+        }
+
+        // The others may admit us with a definition that we sent some time ago, so an older
+        // definition excuses a right only until we are in the channel.
         let was_in_channel = !recorded_digests.is_empty()
             && recorded_digests
                 .iter()
                 .all(|recorded_digest| recorded_digest != ABSENT_DIGEST);
-        !was_deployed && (was_in_channel || !right.may_be_outdated)
+        was_in_channel || !right.may_be_outdated
     };
 
     let Some(observed_channel) = observed.channels.get(channel) else {
@@ -50,7 +55,7 @@ pub(super) fn foreign_rights<'a>(
     observed_channel
         .foreign_rights
         .iter()
-        .filter(was_never_ours)
+        .filter(was_never_granted_by_us)
         .collect()
 }
 

@@ -162,7 +162,8 @@ impl fmt::Display for Harm {
                 collection,
                 readers,
             } => {
-                let readers = first_few(5, readers.iter());
+                let max_listed = 5;
+                let readers = first_few(max_listed, readers.iter());
                 write!(
                     f,
                     "gives {readers} all private data of `{collection}`, also older data"

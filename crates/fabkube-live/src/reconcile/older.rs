@@ -27,7 +27,7 @@ pub fn outdated_files_help() -> Advice {
 pub(super) fn outdated_files_problem(input: &PlanInput, inventory: &Inventory) -> Option<Problem> {
     let scope = input.scope();
     let is_agent = scope.is_agent();
-    let org = scope.managed_orgs().find(|org| {
+    let outdated_org = scope.managed_orgs().find(|org| {
         if is_agent {
             let revocations = input.facts.revocations_of(org);
             inventory.is_further_in_ca_replacement(org)
@@ -39,7 +39,7 @@ pub(super) fn outdated_files_problem(input: &PlanInput, inventory: &Inventory) -
 
     let message = format!(
         "these files are older than the network, which has revoked or replaced keys of {} since",
-        org.msp_id
+        outdated_org.msp_id
     );
     Some(Problem::new(Code::OutdatedFiles, message).help(outdated_files_help()))
 }
@@ -108,7 +108,7 @@ impl Inventory {
             .values()
             .filter(|record| !record.authorities.is_disjoint(&org.authorities))
             .filter_map(|record| record.revoked.get(&org.msp_id))
-            .flat_map(|revoked| revoked.difference(revocations))
+            .flat_map(|recorded_revocations| recorded_revocations.difference(revocations))
             .any(|revocation| !is_from_retired_ca(revocation))
     }
 }
@@ -116,7 +116,7 @@ impl Inventory {
 impl Observed {
     /// Whether an org's Secrets are from before a revocation or a new CA.
     pub(super) fn has_older_secret(&self, desired: &Desired, org: &DesiredOrg) -> bool {
-        // kubectl keeps the lists of revocations that `fabkube apply` has added to a Secret.
+        // The org's Secret is not enough to tell: kubectl keeps the CRLs that `apply` has added.
         let has_revoked_node_secret = desired
             .nodes
             .iter()
@@ -137,7 +137,7 @@ impl Observed {
         match latest_retirement {
             Some(Retirement::Dropped) => true,
             Some(Retirement::Unused) if !secret_has_current_cas => true,
-            // Such files cannot tell which revocations have ended with their CA.
+            // Files that lack the newest CA cannot tell which revocations have ended with theirs.
             _ if inventory.has_newer_ca(org) => false,
             _ => self
                 .revoked
@@ -164,8 +164,8 @@ impl Observed {
             let secret_has_recorded_key = certificates
                 .iter()
                 .any(|certificate| record.has_key(node, &certificate.key_fingerprint));
-            is_node_recorded
-                && !secret_has_recorded_key
+            let has_given_up_key = is_node_recorded && !secret_has_recorded_key;
+            has_given_up_key
                 && record
                     .revoked
                     .get(&node.msp_id)

@@ -26,7 +26,7 @@ pub(super) enum VolumeOwner {
 
 /// What the ledgers say about marks that have our CAs, but other genesis blocks.
 pub(super) enum LedgerVerdict<'a> {
-    /// There is no such mark, or a ledger has a genesis block of the files.
+    /// No volume has such a mark, or a ledger starts with one of the project's genesis blocks.
     ThisNetwork,
     /// A volume has only other channels, or none has a ledger that could outweigh its mark.
     OtherNetwork,
@@ -134,13 +134,13 @@ impl Observed {
             .flat_map(|mark| mark.authorities.clone())
             .collect();
 
-        let mut completed = desired.clone();
-        for org in &mut completed.orgs {
+        let mut desired_with_cas = desired.clone();
+        for org in &mut desired_with_cas.orgs {
             if org.authorities.is_empty() {
                 org.authorities.extend(marked_cas.clone());
             }
         }
-        completed
+        desired_with_cas
     }
 
     /// Compares the marks of the volume claims with the genesis blocks and CAs in the files.
@@ -165,10 +165,11 @@ impl Observed {
             }
         }
 
-        // Other CAs come first, because no ledger outweighs them.
+        // Marks with other CAs sort first: unlike other genesis blocks, no ledger can refute them.
         foreign_marks.sort_by_key(|(node, _)| self.is_marked_with_other_blocks(desired, node));
         if let Some(&(node, mark)) = foreign_marks.first() {
-            // The Job of a new namespace marks its volumes without seeing those of the others.
+            // A volume is a stray if others belong to this network. Other namespaces count
+            // only with a shared genesis block, because each Job marks without seeing the others.
             let shares_genesis_block = !mark.blocks.is_disjoint(&desired.genesis_fingerprints);
             let is_stray = matching_nodes.iter().any(|matching_node| {
                 shares_genesis_block || matching_node.namespace == node.key.namespace
@@ -253,18 +254,20 @@ impl Observed {
 
         // A node on a new volume has its genesis block from the files, so that block alone says
         // nothing about the other volumes.
-        let is_witness = |node: &DesiredNode| {
-            self.matching_ledgers(input, node)
-                .any(|ledger| ledger.height > 1 || self.is_marked_with_other_blocks(desired, node))
+        let proves_ownership = |node: &DesiredNode| {
+            self.matching_ledgers(input, node).any(|ledger| {
+                let has_grown_past_genesis = ledger.height > 1;
+                has_grown_past_genesis || self.is_marked_with_other_blocks(desired, node)
+            })
         };
-        if doubtful_nodes.is_empty() || desired.nodes.iter().any(is_witness) {
+        if doubtful_nodes.is_empty() || desired.nodes.iter().any(proves_ownership) {
             return LedgerVerdict::ThisNetwork;
         }
 
-        let is_comparable = |channel: &String| input.channels.genesis.contains_key(channel);
+        let has_known_genesis = |channel: &String| input.channels.genesis.contains_key(channel);
         doubtful_nodes.retain(|node| {
             self.ledgers(node)
-                .is_none_or(|ledgers| ledgers.keys().any(is_comparable))
+                .is_none_or(|ledgers| ledgers.keys().any(has_known_genesis))
         });
         if doubtful_nodes.is_empty() {
             LedgerVerdict::OtherNetwork

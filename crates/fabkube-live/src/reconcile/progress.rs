@@ -112,6 +112,30 @@ struct Refusal {
     reason: String,
 }
 
+/// The steps that should leave the plan after one success, by ID.
+fn once_only_steps(plan: &Plan) -> BTreeMap<StepId, &Step> {
+    // Records and signatures have the same ID for different content.
+    plan.steps
+        .iter()
+        .filter(|step| step.action.kind() != ActionKind::Bookkeeping && !step.only_signs())
+        .map(|step| (step.id(), step))
+        .collect()
+}
+
+/// The names of the objects that a plan updates or restarts.
+fn updated_or_restarted_objects(plan: &Plan) -> BTreeSet<&String> {
+    plan.steps
+        .iter()
+        .filter(|step| match step.action.kind() {
+            ActionKind::Restart => true,
+            // A deletion waits until the pods work.
+            ActionKind::Deletion => false,
+            kind => kind.changes_object(),
+        })
+        .map(|step| &step.subject)
+        .collect()
+}
+
 impl RunState {
     /// The state of a run that begins with this plan.
     pub(crate) fn new(plan: Plan) -> Self {
@@ -135,33 +159,34 @@ impl RunState {
             if !consent.awaits_reading(&self.plan) {
                 return Some(Ending::Unconfirmed(self.plan.clone()));
             }
-            for step in self
-                .plan
-                .steps
-                .iter_mut()
-                .filter(|step| !only_prepares_node(step))
-            {
-                step.wait.get_or_insert(Wait::EarlierSteps);
+            // Until the user is asked again, only the steps that make ledgers readable may run.
+            for step in &mut self.plan.steps {
+                if !only_prepares_node(step) {
+                    step.wait.get_or_insert(Wait::EarlierSteps);
+                }
             }
         }
 
-        let plan = &self.plan;
-        let ready_ids: BTreeSet<_> = plan.ready_steps().map(Step::id).collect();
+        let ready_ids: BTreeSet<_> = self.plan.ready_steps().map(Step::id).collect();
         self.refusals.retain(|id, _| ready_ids.contains(id));
 
-        // Records and signatures have the same ID for different content.
-        let counted_steps: BTreeMap<_, _> = plan
-            .steps
-            .iter()
-            .filter(|step| step.action.kind() != ActionKind::Bookkeeping && !step.only_signs())
-            .map(|step| (step.id(), step))
-            .collect();
+        self.prune_success_counts();
+        let ineffective_step = self.ineffective_step()?;
+        Some(Ending::Ineffective(Box::new(ineffective_step.clone())))
+    }
+
+    /// Forgets the successes of steps that have left the plan.
+    fn prune_success_counts(&mut self) {
+        let planned_steps = once_only_steps(&self.plan);
         // Another program can be slower than the next observation in undoing a change of an object.
         self.success_counts.retain(|id, _| {
-            counted_steps.contains_key(id) || matches!(id, StepId::Object(_) | StepId::Volume(_))
+            planned_steps.contains_key(id) || matches!(id, StepId::Object(_) | StepId::Volume(_))
         });
+    }
 
-        let ineffective_step = counted_steps.into_values().find(|step| {
+    /// A step that is in the plan although it has succeeded too often.
+    fn ineffective_step(&self) -> Option<&Step> {
+        once_only_steps(&self.plan).into_values().find(|step| {
             let was_undone = step.last_writer.is_some();
             let max_repeats = if was_undone {
                 MAX_REPEATS_IF_UNDONE
@@ -171,8 +196,7 @@ impl RunState {
             self.success_counts
                 .get(&step.id())
                 .is_some_and(|successes| *successes >= max_repeats)
-        });
-        ineffective_step.map(|step| Ending::Ineffective(Box::new(step.clone())))
+        })
     }
 
     /// Stores the status findings that accompany the newest plan. Returns the findings about pods
@@ -188,36 +212,29 @@ impl RunState {
             .map(|workload| &workload.key.name)
             .collect();
         // A pod that a step is about to replace does not count, because the new one may run.
-        let mut replaced_workloads = BTreeSet::new();
-        for step in &self.plan.steps {
-            let kind = step.action.kind();
-            // A deletion waits until the pods work.
-            let updates_object = kind.changes_object() && kind != ActionKind::Deletion;
-            if updates_object || kind == ActionKind::Restart {
-                replaced_workloads.insert(&step.subject);
-            }
-        }
+        let replaced_workloads = updated_or_restarted_objects(&self.plan);
 
-        // An agent makes the edits that it can, and then says which node is missing.
-        let has_edits_left = self
+        // An agent makes the changes that it can, and then says which node is missing.
+        let are_only_restarts_left = self
             .plan
             .changes()
-            .any(|step| step.action.kind() != ActionKind::Restart);
-        let waits_for_machines = !scope.is_agent() || has_edits_left;
+            .all(|step| step.action.kind() == ActionKind::Restart);
+        let waits_for_machines = !scope.is_agent() || !are_only_restarts_left;
 
         self.faults
             .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_PERIOD);
         self.broken_pods.clear();
         let mut new_findings = Vec::new();
         for finding in &findings {
+            let has_known_reason = !finding.details.is_empty();
             // A registry, an autoscaler, a provisioner or a Secret's controller can take minutes.
-            let (can_heal, grace_period) = match finding.cause {
+            let (is_worth_waiting, grace_period) = match finding.cause {
                 Cause::NoImage | Cause::Crashing | Cause::NoBlocks => (false, Duration::ZERO),
                 Cause::MachineDown => (waits_for_machines, Duration::ZERO),
                 Cause::NoPod => (waits_for_machines, TIME_TO_STOP),
                 Cause::SlowPull => (true, Duration::ZERO),
                 Cause::Unschedulable | Cause::UnboundClaim => (true, TIME_TO_PROVISION),
-                Cause::NotRunning if !finding.details.is_empty() => (true, TIME_TO_START),
+                Cause::NotRunning if has_known_reason => (true, TIME_TO_START),
                 _ => continue,
             };
 
@@ -245,7 +262,7 @@ impl RunState {
                     fault.is_reported = true;
                     is_new = true;
                 }
-                is_broken |= !can_heal && fault_age > grace_period + RETRY_PERIOD;
+                is_broken |= !is_worth_waiting && fault_age > grace_period + RETRY_PERIOD;
             }
             if is_new {
                 new_findings.push(finding.clone());
@@ -321,43 +338,33 @@ impl RunState {
 
         let has_ready_steps = plan.ready_steps().next().is_some();
         if has_ready_steps {
-            // The success of another step can remove the cause of a refusal.
-            return plan.ready_steps().find_map(|step| {
-                let refusal = self.refusals.get(&step.id())?;
-                let refused_for = now.saturating_sub(refusal.since);
-                if idle_time <= RETRY_PERIOD || refused_for <= RETRY_PERIOD {
-                    return None;
-                }
-                Some(Ending::Failed {
-                    step: step.clone().into(),
-                    reason: refusal.reason.clone(),
-                })
-            });
+            return self.ending_if_step_keeps_failing(now);
         }
 
-        let is_waiting = plan.network_waits().next().is_some();
+        let waits_for_network = plan.network_waits().next().is_some();
         if self.is_unconfirmed {
-            let can_read_more = is_waiting && idle_time <= TIME_TO_READ_CHANNELS;
-            return (!can_read_more).then(|| Ending::Unconfirmed(plan.clone()));
+            let awaits_unread_channels = waits_for_network && idle_time <= TIME_TO_READ_CHANNELS;
+            return (!awaits_unread_channels).then(|| Ending::Unconfirmed(plan.clone()));
         }
 
-        let has_waited_enough = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
+        let has_discovery_timed_out = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
         // Whatever else waits now usually waits for a damaged node.
-        let is_starting = self.findings.iter().any(|finding| {
+        let is_any_node_starting = self.findings.iter().any(|finding| {
             matches!(
                 finding.cause,
                 Cause::NotRunning | Cause::NoPod | Cause::NoAnswer
             )
         });
-        let is_blocked_by_damage = !plan.damage.is_empty() && !is_starting;
-        let is_waiting_pointless = !is_waiting || has_waited_enough || is_blocked_by_damage;
+        let is_blocked_by_damage = !plan.damage.is_empty() && !is_any_node_starting;
+        let is_waiting_pointless =
+            !waits_for_network || has_discovery_timed_out || is_blocked_by_damage;
         if !plan.obstacles.is_empty() && is_waiting_pointless {
             return Some(Ending::Refused(plan.clone()));
         }
 
         let awaits_other_orgs = |step: &Step| !step.awaited_orgs.is_empty();
-        let depends_on_other_orgs = if is_waiting {
-            has_waited_enough
+        let depends_on_other_orgs = if waits_for_network {
+            has_discovery_timed_out
                 && plan
                     .network_waits()
                     .all(|(step, _)| awaits_other_orgs(step))
@@ -365,6 +372,22 @@ impl RunState {
             plan.steps.iter().any(awaits_other_orgs)
         };
         depends_on_other_orgs.then(|| Ending::WaitsForOtherOrgs(plan.clone()))
+    }
+
+    fn ending_if_step_keeps_failing(&self, now: Duration) -> Option<Ending> {
+        // The success of another step can remove the cause of a refusal.
+        if self.idle_time(now) <= RETRY_PERIOD {
+            return None;
+        }
+
+        self.plan.ready_steps().find_map(|step| {
+            let refusal = self.refusals.get(&step.id())?;
+            let refusal_age = now.saturating_sub(refusal.since);
+            (refusal_age > RETRY_PERIOD).then(|| Ending::Failed {
+                step: Box::new(step.clone()),
+                reason: refusal.reason.clone(),
+            })
+        })
     }
 
     /// Whether a node that this run has restarted may not work yet. Other runs cannot see that.

@@ -64,18 +64,21 @@ impl<'a> Quorum<'a> {
         channel: &'a DesiredChannel,
         membership: Option<&Membership>,
     ) -> Self {
-        let has_no_voting = membership.is_some_and(|membership| membership.quorum().is_none());
+        let is_solo_or_kafka = membership.is_some_and(|membership| membership.quorum().is_none());
         let own_consenters: Vec<_> = scope
             .desired
             .orderers_of(channel)
-            .filter(|node| has_no_voting || is_consenter(node, channel, membership))
+            .filter(|node| is_solo_or_kafka || is_consenter(node, channel, membership))
             .collect();
-        let configured_count = membership.map_or(0, |membership| membership.consenter_keys.len());
-        let size = configured_count.max(own_consenters.len());
-        let needed_votes = match membership {
-            // Without voting, a single orderer is enough.
-            Some(membership) => membership.quorum().unwrap_or(size.min(1)),
-            None => size / 2 + 1,
+        let consenters_in_config =
+            membership.map_or(0, |membership| membership.consenter_keys.len());
+        let size = consenters_in_config.max(own_consenters.len());
+        let majority = size / 2 + 1;
+        let needed_votes = if is_solo_or_kafka {
+            // A single orderer is enough, and none is needed if the project has none.
+            size.min(1)
+        } else {
+            membership.and_then(Membership::quorum).unwrap_or(majority)
         };
 
         let channel_height = observed
@@ -110,15 +113,16 @@ impl<'a> Quorum<'a> {
         let available_votes = reported_votes
             .unwrap_or(max_votes)
             .clamp(reliable_ledgers.len(), max_votes);
-        let may_have_leader = reliable_ledgers
-            .iter()
-            .any(|ledger| ledger.is_leader == Some(true) || ledger.has_leader != Some(false));
+        let may_have_leader = reliable_ledgers.is_empty()
+            || reliable_ledgers
+                .iter()
+                .any(|ledger| ledger.is_leader == Some(true) || ledger.has_leader != Some(false));
 
         Self {
             size,
             needed_votes,
             available_votes,
-            has_leader: reliable_ledgers.is_empty() || may_have_leader,
+            has_leader: may_have_leader,
             own_consenters,
             votes,
         }

@@ -56,9 +56,11 @@ pub struct Record {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub removed_chaincodes: BTreeSet<String>,
     /// The names of the peers whose CouchDB has the state of the channel.
+    #[serde(rename = "peers")]
     pub peers: BTreeSet<String>,
     /// The digests of the TLS key and the signing key with which each node was last seen to run,
     /// by its name.
+    #[serde(rename = "keys")]
     pub keys: BTreeMap<String, String>,
     /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able
     /// to read the channel.
@@ -73,6 +75,7 @@ pub struct Record {
     /// The ledger height that each follower must reach before it becomes a consenter, by orderer
     /// name. It is the channel's height when the follower joined, because in a busy channel,
     /// followers never have the newest block.
+    #[serde(rename = "goals")]
     pub goals: BTreeMap<String, u64>,
     /// The orderer addresses in the running configuration, each prefixed with the key of the
     /// setting that lists it.
@@ -92,6 +95,7 @@ pub struct OwnApprovals {
     /// them.
     pub packages: BTreeSet<String>,
     /// Whether the org's approval has ever matched the files.
+    #[serde(rename = "isAdopted")]
     pub is_adopted: bool,
     /// Whether the approval is from before records listed packages, so that any package counts.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -241,18 +245,22 @@ impl Record {
     /// namespace, knows. The orderers' operator cannot see chaincodes.
     pub fn complete_from(&mut self, other: &Record) {
         for (key, digests) in &mut self.values {
-            if digests.is_empty() {
-                digests.extend(other.values.get(key).into_iter().flatten().cloned());
+            if digests.is_empty()
+                && let Some(other_digests) = other.values.get(key)
+            {
+                digests.clone_from(other_digests);
             }
         }
-        for (name, versions) in &other.versions {
-            let own_versions = self.versions.entry(name.clone()).or_default();
-            own_versions.extend(versions.iter().cloned());
+
+        for (chaincode, versions) in &other.versions {
+            let merged_versions = self.versions.entry(chaincode.clone()).or_default();
+            merged_versions.extend(versions.iter().cloned());
         }
-        for (name, approvals_by_org) in &other.approvals {
-            let known = self.approvals.entry(name.clone()).or_default();
+
+        for (chaincode, approvals_by_org) in &other.approvals {
+            let merged_approvals = self.approvals.entry(chaincode.clone()).or_default();
             for (org, approvals) in approvals_by_org {
-                known
+                merged_approvals
                     .entry(org.clone())
                     .or_insert_with(|| approvals.clone());
             }
@@ -316,6 +324,7 @@ impl Record {
 
         let running_digest = running_digest.unwrap_or(ABSENT_DIGEST);
         let wanted_digest = wanted_digest.unwrap_or(ABSENT_DIGEST);
+        // Without a record, the old value is unknown. If the record lacks the key, it was absent.
         let recorded_digests = match old_record {
             None => Vec::new(),
             Some(old_record) => old_record

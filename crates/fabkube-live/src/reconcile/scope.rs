@@ -127,6 +127,11 @@ impl<'a> RunScope<'a> {
             .filter(move |org| self.is_partner_namespace(&org.secret.namespace))
     }
 
+    /// Whether [`Self::partners`] has any org.
+    pub(crate) fn has_partners(self) -> bool {
+        self.partners().next().is_some()
+    }
+
     /// The namespaces in which objects and nodes may change.
     pub fn managed_namespaces(self) -> BTreeSet<&'a str> {
         self.managed_workloads()

@@ -65,6 +65,7 @@ impl Guard {
                 .iter()
                 .map(|value| value.to_str().unwrap_or_default())
         };
+
         let hosts: Vec<_> = header_values(HOST).collect();
         let [host] = hosts[..] else {
             return Access::ForeignHost;
@@ -73,6 +74,7 @@ impl Guard {
         let is_own_host = ["127.0.0.1", "localhost"]
             .into_iter()
             .any(|name| host == format!("{name}:{}", self.port) || (can_omit_port && host == name));
+
         let has_cookie_token = header_values(COOKIE)
             .flat_map(|line| line.split(';'))
             .filter_map(|cookie| cookie.trim().strip_prefix("fabkube="))

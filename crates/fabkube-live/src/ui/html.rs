@@ -103,7 +103,7 @@ fn format_number(number: u64) -> String {
 
 /// JSON with one member on each line. Parsing it would round numbers, and drop repeated names.
 fn indent_json(json: &str) -> String {
-    let mut text = String::new();
+    let mut indented = String::new();
     let mut depth = 0usize;
     let line_break = |depth: usize| format!("\n{}", "  ".repeat(depth.min(MAX_INDENT_DEPTH)));
 
@@ -111,30 +111,30 @@ fn indent_json(json: &str) -> String {
     while let Some(c) = chars.next() {
         match c {
             '"' => {
-                text.push(c);
-                copy_rest_of_string(&mut chars, &mut text);
+                indented.push(c);
+                copy_rest_of_string(&mut chars, &mut indented);
             }
             '{' | '[' if matches!(chars.peek(), Some('}' | ']')) => {
-                text.push(c);
+                indented.push(c);
                 if let Some(closing_bracket) = chars.next() {
-                    text.push(closing_bracket);
+                    indented.push(closing_bracket);
                 }
             }
             '{' | '[' => {
                 depth += 1;
-                text += &format!("{c}{}", line_break(depth));
+                indented += &format!("{c}{}", line_break(depth));
             }
             '}' | ']' => {
                 depth = depth.saturating_sub(1);
-                text += &format!("{}{c}", line_break(depth));
+                indented += &format!("{}{c}", line_break(depth));
             }
-            ',' => text += &format!(",{}", line_break(depth)),
-            ':' => text += ": ",
+            ',' => indented += &format!(",{}", line_break(depth)),
+            ':' => indented += ": ",
             ' ' | '\n' | '\r' | '\t' => {}
-            _ => text.push(c),
+            _ => indented.push(c),
         }
     }
-    text
+    indented
 }
 
 /// Copies the characters of a JSON string, up to and including its closing quote.

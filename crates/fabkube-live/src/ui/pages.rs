@@ -115,6 +115,11 @@ fn truncated_transaction(mut transaction: TransactionDetails) -> Value {
     json!({"transaction": transaction, "more": omitted_counts})
 }
 
+fn path_segments(uri: &Uri) -> Vec<&str> {
+    // Nothing precedes the leading slash.
+    uri.path().split('/').skip(1).collect()
+}
+
 impl<S: BlockSource> Pages<'_, S> {
     /// The values for the parts that all pages share.
     pub(super) fn layout_values(&self, uri: &Uri) -> Value {
@@ -129,7 +134,7 @@ impl<S: BlockSource> Pages<'_, S> {
             "network": self.site.name,
             "context": self.site.context,
             "channels": channels,
-            "path": uri.path().split('/').skip(1).collect::<Vec<_>>(),
+            "path": path_segments(uri),
             "query": parameters,
             "version": self.watcher.version(),
         })
@@ -138,8 +143,7 @@ impl<S: BlockSource> Pages<'_, S> {
     /// The page for a URI below the root. An error becomes a failure page with the status 404 or
     /// 503.
     pub(super) async fn page(&self, uri: &Uri) -> Page {
-        let path: Vec<_> = uri.path().split('/').skip(1).collect();
-        self.route(&path, &Query::new(uri))
+        self.route(&path_segments(uri), &Query::new(uri))
             .await
             .unwrap_or_else(|error| {
                 let is_not_found = matches!(error, Error::NotFound(_));
@@ -200,16 +204,16 @@ impl<S: BlockSource> Pages<'_, S> {
                 let number = number.parse().map_err(|_| page_not_found())?;
                 let block = ledger.block(number).await?;
                 let summary = run_blocking(move || BlockSummary::new(&block)).await;
-                let height = ledger.source.height().await?;
-                html_page("block", json!({"block": summary, "height": height}))
+                let ledger_height = ledger.source.height().await?;
+                html_page("block", json!({"block": summary, "height": ledger_height}))
             }
             ["blocks", block_number, tx_number] => {
-                let height = parse_height(&format!("{block_number}.{tx_number}"))
+                let tx_height = parse_height(&format!("{block_number}.{tx_number}"))
                     .ok_or_else(page_not_found)?;
                 // Any read updates the index, which lets the page show the values before writes.
                 let read_nothing = |_: &LedgerIndex| Ok(json!({}));
                 self.index_values(ledger, read_nothing).await?;
-                let transaction = ledger.transaction(height, &NoProgress).await?;
+                let transaction = ledger.transaction(tx_height, &NoProgress).await?;
                 html_page(
                     "transaction",
                     run_blocking(move || truncated_transaction(transaction)).await,
@@ -250,11 +254,9 @@ impl<S: BlockSource> Pages<'_, S> {
         for (ledger, result) in ledgers.zip(results) {
             match result {
                 Ok(summaries) => {
-                    transactions.extend(
-                        summaries
-                            .into_iter()
-                            .map(|summary| (&ledger.channel, summary)),
-                    );
+                    for summary in summaries {
+                        transactions.push((&ledger.channel, summary));
+                    }
                 }
                 Err(error) => last_error = Some(error.to_string()),
             }
@@ -264,38 +266,47 @@ impl<S: BlockSource> Pages<'_, S> {
         if self.site.ledgers.len() > 1 {
             transactions.sort_by(|(_, left), (_, right)| right.time.cmp(&left.time));
         }
-        let transaction_rows =
-            transactions
-                .iter()
-                .take(OVERVIEW_LIMIT)
-                .map(|(channel, summary)| {
-                    let mut row = json!(summary);
-                    row["channel"] = json!(channel);
-                    row
-                });
-
-        let graph = &self.site.graph;
-        let org_rows = graph.orgs.iter().enumerate().map(|(org_index, org)| {
-            let channels = graph.channels.iter().filter(|channel| {
-                channel.application_orgs.contains(&org_index)
-                    || channel.orderer_orgs.contains(&org_index)
-            });
-            json!({
-                "name": org.name,
-                "mspId": org.msp_id,
-                "isElsewhere": org.nodes.is_empty(),
-                "channels": channels.map(|channel| &channel.name).collect::<Vec<_>>(),
+        let transaction_rows: Vec<_> = transactions
+            .iter()
+            .take(OVERVIEW_LIMIT)
+            .map(|(channel, summary)| {
+                let mut row = json!(summary);
+                row["channel"] = json!(channel);
+                row
             })
-        });
+            .collect();
 
         let values = json!({
             "status": self.watcher.latest_poll_result("status"),
             "plan": self.watcher.latest_poll_result("plan"),
-            "orgs": org_rows.collect::<Vec<_>>(),
-            "newest": transaction_rows.collect::<Vec<_>>(),
+            "orgs": self.org_rows(),
+            "newest": transaction_rows,
             "failure": last_error,
         });
         html_page("overview", values)
+    }
+
+    fn org_rows(&self) -> Vec<Value> {
+        let graph = &self.site.graph;
+        let mut rows = Vec::new();
+        for (org_index, org) in graph.orgs.iter().enumerate() {
+            let channel_names: Vec<_> = graph
+                .channels
+                .iter()
+                .filter(|channel| {
+                    channel.application_orgs.contains(&org_index)
+                        || channel.orderer_orgs.contains(&org_index)
+                })
+                .map(|channel| &channel.name)
+                .collect();
+            rows.push(json!({
+                "name": org.name,
+                "mspId": org.msp_id,
+                "isElsewhere": org.nodes.is_empty(),
+                "channels": channel_names,
+            }));
+        }
+        rows
     }
 
     fn certificates_page(&self) -> Page {
@@ -367,7 +378,7 @@ impl<S: BlockSource> Pages<'_, S> {
                     "blockToLive": collection.block_to_live,
                 })
             });
-            let collections = index.collections(&selection.chaincode)?;
+            let indexed_collections = index.collections(&selection.chaincode)?;
             let keys = index.state(
                 &selection,
                 start_after.as_ref(),
@@ -377,7 +388,7 @@ impl<S: BlockSource> Pages<'_, S> {
             Ok(json!({
                 "policy": policy.map(|rule| rule.to_string()),
                 "defined": defined_collections.collect::<Vec<_>>(),
-                "collections": collections,
+                "collections": indexed_collections,
                 "keys": paginate(keys),
             }))
         };
@@ -412,11 +423,14 @@ async fn newest_transactions<S: BlockSource>(
     ledger: &LedgerBrowser<S>,
 ) -> Result<Vec<Summary>, Error> {
     let mut summaries = Vec::new();
-    let mut block_numbers = (0..ledger.source.height().await?).rev();
-    while summaries.len() < OVERVIEW_LIMIT
-        && let Some(number) = block_numbers.next()
-        && let Some(block) = ledger.source.block(number).await?
-    {
+    let height = ledger.source.height().await?;
+    for number in (0..height).rev() {
+        if summaries.len() >= OVERVIEW_LIMIT {
+            break;
+        }
+        let Some(block) = ledger.source.block(number).await? else {
+            break;
+        };
         let transactions = run_blocking(move || block.transactions()).await;
         summaries.extend(
             transactions

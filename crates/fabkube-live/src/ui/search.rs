@@ -80,7 +80,7 @@ impl<S: BlockSource> Pages<'_, S> {
             url: format!("/channels/{}", ledger.channel),
         });
         let status = self.watcher.latest_poll_result("status");
-        let status_rows = |name: &str| status["value"][name].as_array().into_iter().flatten();
+        let status_rows = |section: &str| status["value"][section].as_array().into_iter().flatten();
         let nodes = status_rows("nodes").map(|node| Match {
             kind: "node",
             name: string_field(node, "name"),
@@ -203,6 +203,7 @@ fn search_keys(
         });
     }
 
+    // The keys of private data are stored as hashes, so a prefix cannot find them.
     let private_selections =
         index
             .collections(chaincode)?

@@ -9,7 +9,7 @@ use crate::ledger::{BlockSource, run_blocking};
 use futures_util::StreamExt;
 use futures_util::stream::{self, FuturesUnordered};
 use http::header::{CONTENT_TYPE, LOCATION, SET_COOKIE};
-use http::{HeaderValue, Request, Response, StatusCode};
+use http::{HeaderValue, Request, Response, StatusCode, Uri};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{Full, StreamBody};
 use hyper::body::{Bytes, Frame, Incoming};
@@ -158,7 +158,11 @@ impl Server {
                 return error_response(StatusCode::METHOD_NOT_ALLOWED, "Only GET is allowed.");
             }
         };
+        self.serve_path(&uri, pages).await
+    }
 
+    /// Responds to a request that has been granted access.
+    async fn serve_path<S: BlockSource>(&self, uri: &Uri, pages: &Pages<'_, S>) -> Response<Body> {
         let path = uri.path();
         if let Some((_, content_type, text)) =
             ASSETS.iter().find(|(asset_path, ..)| *asset_path == path)
@@ -169,12 +173,16 @@ impl Server {
             return event_stream_response(pages.watcher.subscribe());
         }
 
-        let layout_values = pages.layout_values(&uri);
-        match pages.page(&uri).await {
+        let layout_values = pages.layout_values(uri);
+        match pages.page(uri).await {
             Page::Redirect(location) => {
                 let redirect =
                     text_response(StatusCode::SEE_OTHER, HTML_CONTENT_TYPE, String::new());
-                with_header(redirect, LOCATION, &format!("{root_path}{location}"))
+                with_header(
+                    redirect,
+                    LOCATION,
+                    &format!("{}{location}", self.guard.root),
+                )
             }
             Page::Html(view) => {
                 let templates = self.html.clone();

@@ -114,12 +114,14 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     /// Polls `monitor` and the heights of the ledgers, and builds indexes on request. Never
     /// returns.
     pub(super) async fn run(&self, monitor: &impl NetworkMonitor) {
+        const FIRST_PLAN_DELAY: Duration = Duration::from_secs(1);
+
         let poll_status = self.poll("status", STATUS_POLL_INTERVAL, async || {
             monitor.status().await
         });
         let poll_plan = async {
             // Reading the files blocks the thread, so wait until the first page is served.
-            sleep(HEIGHT_POLL_INTERVAL).await;
+            sleep(FIRST_PLAN_DELAY).await;
             self.poll("plan", PLAN_POLL_INTERVAL, async || monitor.plan().await)
                 .await;
         };
@@ -154,17 +156,19 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
     ) {
         loop {
             let start = Instant::now();
-            let answer = match fetch().await {
+            let poll_result = match fetch().await {
                 Ok(value) => json!({"value": value}),
                 Err(error) => json!({"error": error}),
             };
-            if answer != self.latest_poll_result(name) {
-                self.poll_results.borrow_mut().insert(name, answer);
+            if poll_result != self.latest_poll_result(name) {
+                self.poll_results.borrow_mut().insert(name, poll_result);
                 self.notify_pages();
             }
 
-            // A large network must not be kept busy.
-            let pause = (2 * start.elapsed()).clamp(interval, 4 * interval);
+            // Pause longer after a slow fetch, so that a large network is not kept busy.
+            let fetch_time = start.elapsed();
+            let max_pause = 4 * interval;
+            let pause = (2 * fetch_time).clamp(interval, max_pause);
             sleep(pause).await;
         }
     }

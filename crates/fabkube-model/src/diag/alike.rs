@@ -8,12 +8,15 @@ pub fn lookalike_msp_id_warnings<'a>(
     new_ids: impl IntoIterator<Item = &'a str>,
     known_ids: impl IntoIterator<Item = &'a str>,
 ) -> Vec<Problem> {
-    let mut known_ids: BTreeSet<&str> = known_ids.into_iter().collect();
+    let mut seen_ids: BTreeSet<&str> = known_ids.into_iter().collect();
     let mut warnings = Vec::new();
     for id in new_ids {
-        let is_new = known_ids.insert(id);
-        if is_new && let Some(other_id) = known_ids.iter().find(|other_id| look_alike(id, other_id))
-        {
+        let is_first_occurrence = seen_ids.insert(id);
+        if !is_first_occurrence {
+            continue;
+        }
+
+        if let Some(other_id) = seen_ids.iter().find(|other_id| look_alike(id, other_id)) {
             let id = id.escape_default();
             let other_id = other_id.escape_default();
             let message = format!("the MSP ID `{id}` looks like `{other_id}`, but is another one");

@@ -175,30 +175,31 @@ impl Dir {
     }
 
     /// Reads a regular file into `bytes`, with LF as line ends; false if it does not exist. Fails
-    /// if `is_refused` returns true for its path or for the target of its link.
+    /// if `is_forbidden_key_file` returns true for its path or for the target of its link.
     pub(super) fn read_into(
         &self,
         relative_path: &Path,
         bytes: &mut Vec<u8>,
-        is_refused: impl Fn(&Path) -> bool,
+        is_forbidden_key_file: impl Fn(&Path) -> bool,
     ) -> Result<bool> {
         let mut options = OpenOptions::new();
         // Opening a pipe would wait for its writer.
         options.read(true).nonblock(true).follow(FollowSymlinks::No);
-        let open_outcome = self.run_confined("read", relative_path, |root, path| {
-            if is_refused(path) {
+        let Some(file_or_refusal) = self.run_confined("read", relative_path, |root, path| {
+            if is_forbidden_key_file(path) {
                 return Ok(Err(RefusalReason::KeyFile));
             }
             let file = root.open_with(path, &options)?;
             Ok(Ok((file.metadata()?, file)))
-        })?;
-        let Some(file_or_refusal) = open_outcome else {
+        })?
+        else {
             return Ok(false);
         };
 
         let display_path = self.display_path(relative_path);
         let (metadata, file) = file_or_refusal.map_err(|reason| reason.at(&display_path))?;
-        if !metadata.is_file() && !metadata.is_dir() {
+        let is_special_file = !metadata.is_file() && !metadata.is_dir();
+        if is_special_file {
             return Err(RefusalReason::SpecialFile.at(&display_path));
         }
 
@@ -398,15 +399,16 @@ impl Dir {
 /// Replaces CRLF with LF, unless control characters show that the file is binary. Works in place,
 /// because a copy of a secret would not be wiped.
 fn normalize_line_endings(bytes: &mut Vec<u8>) {
-    let is_binary = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    let is_binary_byte = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
     let has_carriage_return = memchr::memchr(b'\r', bytes).is_some();
-    if !has_carriage_return || bytes.iter().any(is_binary) {
+    if !has_carriage_return || bytes.iter().any(is_binary_byte) {
         return;
     }
 
     let mut new_length = 0;
     for index in 0..bytes.len() {
-        if !bytes[index..].starts_with(b"\r\n") {
+        let is_cr_before_lf = bytes[index..].starts_with(b"\r\n");
+        if !is_cr_before_lf {
             bytes[new_length] = bytes[index];
             new_length += 1;
         }

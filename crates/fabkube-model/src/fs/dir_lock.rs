@@ -30,8 +30,8 @@ impl Dir {
     pub fn lock_exclusive(&self) -> Result<Option<DirLock>> {
         let dir = self.real_path();
         loop {
-            let is_new = !self.is_dir(Dir::itself())?;
-            if is_new {
+            let is_missing = !self.is_dir(Dir::itself())?;
+            if is_missing {
                 self.create()?;
             }
 
@@ -48,7 +48,7 @@ impl Dir {
             };
             return Ok(Some(DirLock {
                 dir: dir.to_path_buf(),
-                is_new,
+                is_new: is_missing,
                 _lock: locked_file,
             }));
         }

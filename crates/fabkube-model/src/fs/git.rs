@@ -43,10 +43,10 @@ impl Dir {
         }
 
         let list_unignored_files = || -> Result<Vec<PathBuf>> {
-            let mut rules = GitRules::from_gitignore_files(self, project)?;
+            let mut ignore_rules = GitRules::from_gitignore_files(self, project)?;
             let mut files = Vec::new();
             for file in self.files_and_links(Dir::itself())? {
-                if !rules.ignores(&self.real_path().join(&file), project.real_path())? {
+                if !ignore_rules.ignores(&self.real_path().join(&file), project.real_path())? {
                     files.push(file);
                 }
             }
@@ -136,11 +136,11 @@ impl Dir {
             FileFilter::Ignored => "--ignored --others",
         };
         let arguments = format!("ls-files -z {options} --exclude-standard");
-        let files: BTreeSet<PathBuf> = match run_git(work_tree, &arguments, paths) {
+        let sorted_files: BTreeSet<PathBuf> = match run_git(work_tree, &arguments, paths) {
             Ok(names) => names.split_terminator('\0').map(PathBuf::from).collect(),
-            Err(error) => self.list_without_git(filter, paths).ok_or(error)?,
+            Err(git_error) => self.list_without_git(filter, paths).ok_or(git_error)?,
         };
-        Ok(files.into_iter().collect())
+        Ok(sorted_files.into_iter().collect())
     }
 
     /// Lists files as `git ls-files` does, from the index and the ignore rules, but without the
@@ -148,7 +148,7 @@ impl Dir {
     fn list_without_git(&self, filter: FileFilter, paths: &[PathBuf]) -> Option<BTreeSet<PathBuf>> {
         let work_tree = Dir::at_any_path(self.work_tree()?).ok()?;
         let git_dir = Dir::at_any_path(&self.git_dir()?).ok()?;
-        let tracked_files = match git_dir.read(Path::new("index")).ok()? {
+        let tracked_files: BTreeSet<PathBuf> = match git_dir.read(Path::new("index")).ok()? {
             Some(index) => git_index::tracked_paths(&index)?
                 .into_iter()
                 .filter(|file| paths.iter().any(|path| starts_with_ignore_case(file, path)))
@@ -160,7 +160,7 @@ impl Dir {
             return Some(tracked_files);
         }
 
-        let mut rules = self.local_ignore_rules()?;
+        let mut ignore_rules = self.local_ignore_rules()?;
         let mut existing_files = Vec::new();
         for path in paths {
             if work_tree.is_dir(path).ok()? {
@@ -170,18 +170,21 @@ impl Dir {
             }
         }
 
-        let mut committable_files = tracked_files;
+        let mut committable_files = tracked_files.clone();
         let mut ignored_files = BTreeSet::new();
         for file in existing_files {
             let real_path = work_tree.real_path().join(&file);
-            if !committable_files.contains(&file)
-                && rules.ignores(&real_path, work_tree.real_path()).ok()?
-            {
+            let is_ignored = !tracked_files.contains(&file)
+                && ignore_rules
+                    .ignores(&real_path, work_tree.real_path())
+                    .ok()?;
+            if is_ignored {
                 ignored_files.insert(file);
             } else {
                 committable_files.insert(file);
             }
         }
+
         Some(if filter == FileFilter::Ignored {
             ignored_files
         } else {
@@ -217,20 +220,20 @@ impl Dir {
 
         // With a trailing slash, unless this is the root of the work tree.
         let folder_glob = to_slash_path(&relative_path.join("**"));
-        let escaped_folder = escape_glob(folder_glob.trim_end_matches('*'));
+        let folder_prefix = escape_glob(folder_glob.trim_end_matches('*'));
 
         let mut rules = "\n# Written by fabkube: private keys\n".to_owned();
         for pattern in patterns {
-            rules.extend(["/", &escaped_folder, "**/", pattern, "\n"]);
+            rules.extend(["/", &folder_prefix, "**/", pattern, "\n"]);
         }
 
         let exclude_file = Path::new("info/exclude");
-        let mut text = git_dir.read(exclude_file)?.unwrap_or_default();
-        if String::from_utf8_lossy(&text).contains(&rules) {
+        let mut contents = git_dir.read(exclude_file)?.unwrap_or_default();
+        if String::from_utf8_lossy(&contents).contains(&rules) {
             return Ok(());
         }
-        text.extend(rules.bytes());
-        git_dir.write(exclude_file, &text, FileMode::Public)
+        contents.extend(rules.bytes());
+        git_dir.write(exclude_file, &contents, FileMode::Public)
     }
 
     /// The folder `.git`. Submodules and further work trees have files that lead to it
@@ -276,16 +279,17 @@ fn run_git(
 ) -> std::result::Result<String, GitError> {
     let mut command = Command::new("git");
     command.arg("-C").arg(work_tree);
+    // The repository may be untrusted, so git must not start a monitor or fetch anything.
     command.args(["-c", "core.fsmonitor="]);
     command.env("GIT_ALLOW_PROTOCOL", "");
     // A hook inherits these. With them, git could answer for another repository, or find nothing.
-    for name in [
+    for variable in [
         "GIT_DIR",
         "GIT_WORK_TREE",
         "GIT_INDEX_FILE",
         "GIT_LITERAL_PATHSPECS",
     ] {
-        command.env_remove(name);
+        command.env_remove(variable);
     }
 
     command.args(arguments.split(' ')).arg("--");
@@ -293,7 +297,7 @@ fn run_git(
         command.arg(format!(":(icase,literal){}", to_slash_path(path)));
     }
 
-    let reason = match command.stdin(Stdio::null()).output() {
+    let failure_reason = match command.stdin(Stdio::null()).output() {
         Ok(output) if output.status.success() => {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }
@@ -305,7 +309,7 @@ fn run_git(
     };
     Err(GitError {
         work_tree: work_tree.to_owned(),
-        reason,
+        reason: failure_reason,
     })
 }
 

@@ -16,13 +16,21 @@ const FLAGS_OFFSET: usize = 40 + HASH_LENGTH;
 const NAME_LENGTH_MASK: usize = 0xfff;
 const HAS_MORE_FLAGS: usize = 0x4000;
 
+const SIGNATURE: &[u8] = b"DIRC";
+
+/// Each entry is padded with NUL bytes to a multiple of this length.
+const ENTRY_ALIGNMENT: usize = 8;
+
+/// An extension starts with its signature and its length, which have four bytes each.
+const EXTENSION_HEADER_LENGTH: usize = 8;
+
 /// The paths of the tracked files in the bytes of `.git/index`. `None` unless the index has git's
 /// default format: version 2 or 3, with SHA-1.
 pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
     let (header, mut rest) = index.split_at_checked(HEADER_LENGTH)?;
     let version = read_big_endian(&header[4..8]);
     let entry_count = read_big_endian(&header[8..]);
-    if !header.starts_with(b"DIRC") || !matches!(version, 2 | 3) {
+    if !header.starts_with(SIGNATURE) || !matches!(version, 2 | 3) {
         return None;
     }
 
@@ -38,13 +46,13 @@ pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
         }
         paths.push(PathBuf::from(&*String::from_utf8_lossy(name)));
 
-        let padded_entry_length = (name_start + name.len() + 1).next_multiple_of(8);
-        rest = rest.get(padded_entry_length..)?;
+        let length_with_nul = name_start + name.len() + 1;
+        rest = rest.get(length_with_nul.next_multiple_of(ENTRY_ALIGNMENT)..)?;
     }
 
     // Only extensions in upper case may be skipped. A split or a sparse index has others.
     while rest.len() > HASH_LENGTH && rest[0].is_ascii_uppercase() {
-        let (extension_header, after_header) = rest.split_at(8);
+        let (extension_header, after_header) = rest.split_at(EXTENSION_HEADER_LENGTH);
         let extension_length = read_big_endian(&extension_header[4..]);
         rest = after_header.get(extension_length..)?;
     }

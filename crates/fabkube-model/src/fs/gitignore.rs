@@ -30,8 +30,8 @@ impl GitRules {
     pub(crate) fn from_gitignore_files(dir: &Dir, project: &Dir) -> Result<Self> {
         if let Some(work_tree) = dir.work_tree() {
             let mut rules = Self::new(work_tree)?;
-            // A repository that ignores the whole project, as in a home folder, is not its own,
-            // unless it tracks some of its files.
+            // A repository that ignores the whole project and tracks none of its files merely
+            // surrounds it, like a repository in the home folder.
             let is_unrelated_repository = rules.ignores(project.real_path(), work_tree)?
                 && project.tracked_files().is_ok_and(|files| files.is_empty());
             if !is_unrelated_repository {
@@ -65,25 +65,26 @@ impl GitRules {
     /// Whether the rules ignore a file or folder itself. The nearest file with a matching pattern
     /// decides.
     fn ignores_entry(&mut self, real_path: &Path) -> Result<bool> {
-        let Ok(path) = real_path.strip_prefix(self.root.real_path()) else {
+        let Ok(relative_path) = real_path.strip_prefix(self.root.real_path()) else {
             return Ok(false);
         };
         let is_dir = real_path
             .symlink_metadata()
             .is_ok_and(|metadata| metadata.is_dir());
 
-        for folder in path.ancestors().skip(1) {
+        // The nearest `.gitignore` with a matching rule decides.
+        for folder in relative_path.ancestors().skip(1) {
             if !self.rules_by_folder.contains_key(folder) {
                 let rules = read_ignore_file(&self.root, &folder.join(".gitignore"))?;
                 self.rules_by_folder.insert(folder.to_owned(), rules);
             }
-            let path_in_folder = path.strip_prefix(folder).unwrap_or(path);
+            let path_in_folder = relative_path.strip_prefix(folder).unwrap_or(relative_path);
             let rule_match = self.rules_by_folder[folder].matched(path_in_folder, is_dir);
             if rule_match.is_ignore() || rule_match.is_whitelist() {
                 return Ok(rule_match.is_ignore());
             }
         }
-        Ok(self.excludes.matched(path, is_dir).is_ignore())
+        Ok(self.excludes.matched(relative_path, is_dir).is_ignore())
     }
 }
 

@@ -28,5 +28,6 @@ pub fn is_key_file(path: &Path) -> bool {
         part.as_encoded_bytes()
             .starts_with(TEMPORARY_PREFIX.as_bytes())
     });
-    is_fabric_key || is_backup_key || is_temporary || name.ends_with(".secret.yaml")
+    let is_secret_manifest = name.ends_with(".secret.yaml");
+    is_fabric_key || is_backup_key || is_temporary || is_secret_manifest
 }

@@ -45,15 +45,17 @@ impl Dir {
             return Ok(());
         }
 
-        let link_paths = self.links_in(Dir::itself());
-        let first_link = link_paths
-            .iter()
+        let first_link = self
+            .links_in(Dir::itself())
+            .into_iter()
             .filter(|link| !self.is_secret_mount_link(link))
             .min();
-        let Some(link) = first_link.map(|link| self.display_path(link)) else {
+        let Some(link) = first_link else {
             return Ok(());
         };
-        Err(broken_link_error(&link).unwrap_or_else(|| RefusalReason::LinkAmongKeys.at(&link)))
+
+        let path = self.display_path(&link);
+        Err(broken_link_error(&path).unwrap_or_else(|| RefusalReason::LinkAmongKeys.at(&path)))
     }
 
     /// All links below a folder. Unreadable folders are skipped: the code that needs them reports

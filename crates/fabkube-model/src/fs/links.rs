@@ -21,21 +21,22 @@ pub fn project_above() -> Option<PathBuf> {
     let current_dir = fs::canonicalize(".").ok()?;
     let mut root_markers = PROJECT_FILES.to_vec();
     root_markers.extend(["values.yaml", ".git"]);
-    let project = current_dir
+    let project_dir = current_dir
         .ancestors()
         .find(|dir| root_markers.iter().any(|name| has_entry(dir, name)))?;
 
     let project_file_metadata = ["fabkube.lock", "crypto-config.yaml"]
         .into_iter()
-        .find_map(|name| project.join(name).symlink_metadata().ok())?;
-    if project == current_dir
+        .find_map(|name| project_dir.join(name).symlink_metadata().ok())?;
+    if project_dir == current_dir
         || !has_same_owner(&project_file_metadata, &current_dir.metadata().ok()?)
     {
         return None;
     }
 
-    let path_in_project = current_dir.strip_prefix(project).ok()?;
-    Some(path_in_project.components().map(|_| "..").collect())
+    let path_in_project = current_dir.strip_prefix(project_dir).ok()?;
+    let path_up_to_project = path_in_project.components().map(|_| "..").collect();
+    Some(path_up_to_project)
 }
 
 #[cfg(unix)]
@@ -99,20 +100,20 @@ pub(super) fn resolve_path(
             Component::Normal(name) if !real_path.join(name).is_symlink() => real_path.push(name),
             Component::Normal(name) => {
                 let link_path = real_path.join(name);
-                let shared_root = work_tree_or_project(&real_path, project);
+                let shared_tree = work_tree_or_project(&real_path, project);
                 let target = match fs::canonicalize(&link_path) {
                     Ok(target) => target,
                     // A pipe, such as `/dev/stdin`.
-                    Err(_) if shared_root.is_none() && link_path.exists() => link_path.clone(),
+                    Err(_) if shared_tree.is_none() && link_path.exists() => link_path.clone(),
                     Err(error) => {
                         return Err(broken_link_error(&display_path)
                             .unwrap_or_else(|| Error::io("access", &display_path, error)));
                     }
                 };
-                if let Some(shared_root) = shared_root {
+                if let Some(shared_tree) = shared_tree {
                     untrusted_link.get_or_insert_with(|| display_path.clone());
                     if follow == FollowLinks::Inside {
-                        check_link(shared_root, &link_path, &target)
+                        check_link(shared_tree, &link_path, &target)
                             .map_err(|reason| reason.at(&display_path))?;
                     }
                 }
@@ -121,11 +122,11 @@ pub(super) fn resolve_path(
         }
     }
 
-    let shared_root = real_path
+    let shared_tree = real_path
         .parent()
         .and_then(|dir| work_tree_or_project(dir, project));
     Ok(ResolvedPath {
-        is_in_shared_tree: shared_root.is_some(),
+        is_in_shared_tree: shared_tree.is_some(),
         real_path,
         untrusted_link,
     })
@@ -152,14 +153,15 @@ pub(super) fn check_link_type(
     let link_name = normalized_name(link);
     let target_name = normalized_name(target);
     let has_same_type = match link_name.rsplit_once('.') {
-        Some((_, link_extension)) => target_name
-            .split('.')
-            .skip(1)
-            .any(|target_extension| target_extension == link_extension),
+        Some((_, link_extension)) => {
+            let mut target_extensions = target_name.split('.').skip(1);
+            target_extensions.any(|extension| extension == link_extension)
+        }
         None => link_name == target_name,
     };
+    let has_same_visibility = is_hidden(link) == is_hidden(target);
 
-    if target.is_dir() || (has_same_type && is_hidden(link) == is_hidden(target)) {
+    if target.is_dir() || (has_same_type && has_same_visibility) {
         Ok(())
     } else {
         Err(RefusalReason::LinkToOtherFileType)
@@ -177,9 +179,10 @@ pub(super) fn check_inside(
         return Err(RefusalReason::LeadsOutside(tree.to_owned()));
     }
 
+    let contains_origin = |dir: &Path| origin.starts_with(dir);
     let entered_hidden_dir = target
         .ancestors()
-        .take_while(|dir| !origin.starts_with(dir))
+        .take_while(|dir| !contains_origin(dir))
         .find(|dir| is_hidden(dir) && dir.is_dir());
     match entered_hidden_dir {
         Some(dir) => Err(RefusalReason::EntersHiddenDir(dir.to_owned())),

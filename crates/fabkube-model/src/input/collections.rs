@@ -9,19 +9,19 @@ use crate::fs::{Dir, UserPath};
 use crate::yaml::{Dialect, YamlContent, YamlNode};
 use std::path::Path;
 
-/// If the `collections` of a chaincode is a path, relative to `dir`, replaces it with the list in
-/// that file. If the file is missing or invalid, reports that and uses an empty list.
+/// If the `collections` of a chaincode is a path, relative to `project_path`, replaces it with the
+/// list in that file. If the file is missing or invalid, reports that and uses an empty list.
 pub(super) fn inline_file(
     chaincode: &mut YamlNode,
-    dir: &UserPath,
+    project_path: &UserPath,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     if let Some(collections) = chaincode.get_mut("collections")
         && !collections.is_null()
         && let Some(path) = collections.text()
     {
-        let project = Dir::from_user_path(dir)?;
-        match read_collections_file(&project, Path::new(path), &collections.place, problems)? {
+        let project_dir = Dir::from_user_path(project_path)?;
+        match read_collections_file(&project_dir, Path::new(path), &collections.place, problems)? {
             // The list keeps the place of its path, which decides who may replace it.
             Some(list) => collections.content = list.content,
             None => collections.content = YamlContent::Sequence(Vec::new()),
@@ -32,18 +32,18 @@ pub(super) fn inline_file(
 
 /// Reads the list of collections in a file; `None` if a problem was reported.
 fn read_collections_file(
-    project: &Dir,
+    project_dir: &Dir,
     file: &Path,
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<YamlNode>, Stop> {
-    let dir = project
+    let parent_dir = project_dir
         .dir_in_work_tree(file.parent().unwrap_or(file))
         .map_err(|error| outside_repository_error(error, place))?;
     let file_name = Path::new(file.file_name().unwrap_or_default());
-    let display_path = project.display_path(file);
+    let display_path = project_dir.display_path(file);
 
-    let (code, reason) = if let Some(bytes) = dir.read(file_name)? {
+    let (code, reason) = if let Some(bytes) = parent_dir.read(file_name)? {
         let Some(tree) = yaml_file::parse(&display_path, bytes, problems) else {
             return Ok(None);
         };

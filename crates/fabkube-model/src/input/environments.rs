@@ -33,30 +33,34 @@ pub fn names(project_dir: &Path) -> Result<Vec<String>, Stop> {
     let mut names = environments_dir.list(Dir::itself())?;
     names.retain(|name| {
         let is_hidden = name.starts_with('.');
-        !is_hidden
-            && (has_any_entry(&environments_path.join(name), &MARKER_FILES)
-                || has_certificates(&environments_dir, name))
+        if is_hidden {
+            return false;
+        }
+        has_any_entry(&environments_path.join(name), &MARKER_FILES)
+            || has_certificates(&environments_dir, name)
     });
 
     for name in &names {
-        // A link could lend the keys of another network to this one.
+        // This rejects a link, which could lend the keys of another network to this one.
         environments_dir.writable_path(name.as_ref())?;
-        let has_valid_characters = name
-            .chars()
-            .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
-        if name.starts_with('-') || !has_valid_characters {
-            let problem = Problem::new(
-                Code::UnknownEnvironment,
-                format!("invalid name of an environment: `{name}`"),
-            );
-            let help = "rename the folder: use letters, digits and `-`, and begin with a letter";
-            return Err(problem
-                .at(&Place::file(&environments_path.join(name)))
-                .help(help)
-                .into());
-        }
+        check_name(name, &environments_path)?;
     }
     Ok(names)
+}
+
+fn check_name(name: &str, environments_path: &Path) -> Result<(), Stop> {
+    let has_valid_characters = name
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
+    if has_valid_characters && !name.starts_with('-') {
+        return Ok(());
+    }
+
+    let message = format!("invalid name of an environment: `{name}`");
+    Err(Problem::new(Code::UnknownEnvironment, message)
+        .at(&Place::file(&environments_path.join(name)))
+        .help("rename the folder: use letters, digits and `-`, and begin with a letter")
+        .into())
 }
 
 /// Whether the environment `name` in `environments_dir` has TLS certificates. Private keys do not
@@ -117,22 +121,25 @@ pub fn project_of_environment_dir(dir: &Path) -> Option<Project> {
 /// if that name is unknown, or if the project has keys or a lock file outside its environments.
 pub fn select(dir: &Path, requested_name: Option<&str>) -> Result<Vec<String>, Stop> {
     let project = Project::in_dir(dir);
-    let names = names(dir)?;
-    if !names.is_empty() {
+    let environment_names = names(dir)?;
+    if !environment_names.is_empty() {
         check_no_keys_outside_environments(&project)?;
     }
 
     let Some(requested_name) = requested_name else {
-        return Ok(names);
+        return Ok(environment_names);
     };
-    if !names.iter().any(|name| name == requested_name) {
-        let file = project.shared_path(ENVIRONMENTS).join("NAME/values.yaml");
+    if !environment_names.iter().any(|name| name == requested_name) {
+        let values_file = project.shared_path(ENVIRONMENTS).join("NAME/values.yaml");
         let mut help = format!(
             "to add one, write `{}` (`fabkube explain environments`)",
-            file.display()
+            values_file.display()
         );
-        if !names.is_empty() {
-            help = format!("use {}; {help}", format_environment_options(&names));
+        if !environment_names.is_empty() {
+            help = format!(
+                "use {}; {help}",
+                format_environment_options(&environment_names)
+            );
         }
         let problem = Problem::new(
             Code::UnknownEnvironment,
@@ -172,8 +179,8 @@ fn check_no_keys_outside_environments(project: &Project) -> Result<(), Stop> {
     let stray_paths: Vec<_> = PER_ENVIRONMENT_PATHS
         .iter()
         .map(|name| project.shared_path(name))
-        .filter(|reported_path| reported_path.exists())
-        .map(|reported_path| shell_quoted_path(reported_path.display()))
+        .filter(|path| path.exists())
+        .map(|path| shell_quoted_path(path.display()))
         .collect();
 
     let (reported_path, help) = if project.lock_file().exists() {

@@ -87,19 +87,19 @@ pub fn check_crypto_dir(project: &Project, problems: &mut Problems) {
         problems.push(Problem::new(Code::FilesInSubfolder, message).help(help));
     }
 
-    if let Some(key_dir) = crypto_dir_from_msp_dirs(project)
-        && !is_inside_project(project, &key_dir)
+    if let Some(crypto_dir) = crypto_dir_from_msp_dirs(project)
+        && !is_inside_project(project, &crypto_dir)
     {
         let message = format!(
             "`MSPDir` in configtx.yaml names keys in `{}`, outside of the project",
-            key_dir.display()
+            crypto_dir.display()
         );
         let help = format!(
             "to use them, add `--crypto-dir {}`; to generate new keys, create the folder `{}`",
-            shell_quoted_path(key_dir.display()),
+            shell_quoted_path(crypto_dir.display()),
             project.crypto_store().display()
         );
-        problems.report_at(Code::UnsafePath, &Place::file(&key_dir), message, help);
+        problems.report_at(Code::UnsafePath, &Place::file(&crypto_dir), message, help);
     }
 }
 
@@ -111,10 +111,10 @@ fn is_inside_project(project: &Project, key_dir: &Path) -> bool {
 }
 
 fn crypto_dir_from_msp_dirs(project: &Project) -> Option<PathBuf> {
-    if project.environment.is_some()
+    let is_crypto_dir_settled = project.environment.is_some()
         || project.crypto_dir_override.is_some()
-        || project.crypto_store().exists()
-    {
+        || project.crypto_store().exists();
+    if is_crypto_dir_settled {
         return None;
     }
 
@@ -123,10 +123,10 @@ fn crypto_dir_from_msp_dirs(project: &Project) -> Option<PathBuf> {
     if configtx_files.is_empty() {
         configtx_files = search_configtx_files(project);
     }
-    let configtx = &project.user_path(configtx_files.first()?);
+    let configtx_file = &project.user_path(configtx_files.first()?);
     let own_domains = crypto_config_domains(project);
 
-    scan_yaml_for_key(configtx, "MSPDir")
+    scan_yaml_for_key(configtx_file, "MSPDir")
         .into_iter()
         .find_map(|msp_dir| {
             let orgs_folder = ["ordererOrganizations", "peerOrganizations"]
@@ -140,7 +140,7 @@ fn crypto_dir_from_msp_dirs(project: &Project) -> Option<PathBuf> {
                 return None;
             }
 
-            let crypto_dir = normalize_path(&configtx.parent()?.join(relative_crypto_dir));
+            let crypto_dir = normalize_path(&configtx_file.parent()?.join(relative_crypto_dir));
             let has_org_folder = crypto_dir.join(orgs_folder).join(domain).is_dir();
             (is_subfolder_with_crypto_config(project, &crypto_dir) || has_org_folder)
                 .then_some(crypto_dir)
@@ -207,20 +207,20 @@ fn values_in_text(text: &str, key: &str) -> Vec<String> {
     }
 }
 
-fn values_below(node: &YamlNode, key: &str) -> Vec<String> {
+fn values_below(node: &YamlNode, wanted_key: &str) -> Vec<String> {
     let mut values = Vec::new();
-    for (name, value) in node.entries() {
+    for (key, value) in node.entries() {
         // configtxgen ignores the case of keys.
-        if name
+        let is_wanted = key
             .text()
-            .is_some_and(|name| name.eq_ignore_ascii_case(key))
-        {
-            values.extend(value.text().map(str::to_owned));
+            .is_some_and(|key| key.eq_ignore_ascii_case(wanted_key));
+        if is_wanted && let Some(text) = value.text() {
+            values.push(text.to_owned());
         }
-        values.extend(values_below(value, key));
+        values.extend(values_below(value, wanted_key));
     }
     for item in node.items() {
-        values.extend(values_below(item, key));
+        values.extend(values_below(item, wanted_key));
     }
     values
 }
@@ -262,7 +262,9 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     let candidate_dir = fs::parent(first_candidate);
     let has_network_files =
         |project: &Project| project.network_file().exists() || project.lock_file().exists();
-    if !has_network_files(project) && has_network_files(&Project::in_dir(candidate_dir)) {
+    let belongs_to_other_project =
+        !has_network_files(project) && has_network_files(&Project::in_dir(candidate_dir));
+    if belongs_to_other_project {
         let mut folders: Vec<String> = candidates
             .iter()
             .map(|file| format!("`{}`", fs::parent(file).display()))
@@ -332,12 +334,7 @@ fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) 
             for name in dir.list(Dir::itself()).unwrap_or_default() {
                 let path = dir_path.join(&name);
                 if dir.is_dir(name.as_ref()).unwrap_or(false) {
-                    let holds_other_environments =
-                        project.environment.is_some() && name == ENVIRONMENTS;
-                    if !holds_other_environments
-                        && !name.starts_with('.')
-                        && !GENERATED_FOLDERS.contains(&name.as_str())
-                    {
+                    if is_searchable_folder(project, &name) {
                         subdir_paths.push(path);
                     }
                 } else if name_matches(&name) {
@@ -352,6 +349,12 @@ fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) 
         dir_paths = subdir_paths;
     }
     Vec::new()
+}
+
+fn is_searchable_folder(project: &Project, name: &str) -> bool {
+    let holds_other_environments = project.environment.is_some() && name == ENVIRONMENTS;
+    let is_hidden = name.starts_with('.');
+    !holds_other_environments && !is_hidden && !GENERATED_FOLDERS.contains(&name)
 }
 
 #[cfg(test)]

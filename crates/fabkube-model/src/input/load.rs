@@ -66,13 +66,13 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
     let version_in_values = values
         .as_ref()
         .map(|values| values.settings.fabric.version.as_str());
-    let version = project.fabric_version.as_deref().or(version_in_values);
+    let fabric_version = project.fabric_version.as_deref().or(version_in_values);
 
     // This comes first, because it stops if the project is in another folder.
     let crypto_config_files = find::crypto_config(project, problems)?;
     let configtx_tree = load_configtx_tree(project, problems)?;
     let dialect = fabric_yaml_dialect(
-        version.unwrap_or_default(),
+        fabric_version.unwrap_or_default(),
         configtx_tree.as_ref().map(|configtx| &configtx.tree),
     );
 
@@ -82,19 +82,7 @@ pub fn load(project: &Project, problems: &mut Problems) -> Result<Inputs, Stop> 
         .first()
         .map_or_else(Place::default, |file| Place::file(file));
     let crypto_config = load_crypto_config(project, &crypto_config_files, dialect, problems)?;
-    let configtx = configtx_tree.and_then(|ConfigtxTree { tree, file }| {
-        let rules = Rules {
-            dialect,
-            ..CONFIGTXGEN_RULES
-        };
-        let content: ConfigTx = yaml::read(&tree.apply_merges(dialect, problems), rules, problems)?;
-        Some(ConfigTxFile {
-            content,
-            dir: project.base_dir_of(&file),
-            file,
-            project: project.clone(),
-        })
-    });
+    let configtx = configtx_tree.and_then(|tree| read_configtx(project, tree, dialect, problems));
     let network = load_network(project, network_overrides, problems)?;
 
     problems.stop_on_errors()?;
@@ -158,12 +146,12 @@ fn load_crypto_config(
         };
 
         // cryptogen reads this file into structs, for which yaml.v2 merges differently.
-        let struct_dialect = if dialect == Dialect::GoYamlV2 {
+        let merge_dialect = if dialect == Dialect::GoYamlV2 {
             Dialect::GoYamlV2Structs
         } else {
             dialect
         };
-        let tree = tree.apply_merges(struct_dialect, problems);
+        let tree = tree.apply_merges(merge_dialect, problems);
         let rules = Rules {
             dialect,
             ..LENIENT_RULES
@@ -217,6 +205,26 @@ fn load_configtx_tree(
     Ok(tree.map(|tree| ConfigtxTree { tree, file }))
 }
 
+fn read_configtx(
+    project: &Project,
+    ConfigtxTree { tree, file }: ConfigtxTree,
+    dialect: Dialect,
+    problems: &mut Problems,
+) -> Option<ConfigTxFile> {
+    let rules = Rules {
+        dialect,
+        ..CONFIGTXGEN_RULES
+    };
+    let merged_tree = tree.apply_merges(dialect, problems);
+    let content: ConfigTx = yaml::read(&merged_tree, rules, problems)?;
+    Some(ConfigTxFile {
+        content,
+        dir: project.base_dir_of(&file),
+        file,
+        project: project.clone(),
+    })
+}
+
 fn load_network(
     project: &Project,
     overrides: NetworkOverrides,
@@ -242,6 +250,7 @@ fn load_network(
 
     let base_dir = project.user_path(project.base_dir_of(&file));
     overrides.apply(&mut tree, &base_dir, problems)?;
+    // The overrides can contain such keys too.
     pivt::remove_unsupported_keys(&mut tree, problems);
 
     let mut content: NetworkFile =
@@ -270,17 +279,18 @@ fn apply_network_merges(mut tree: YamlNode, problems: &mut Problems) -> YamlNode
 fn channel_from_options(project: &Project) -> Option<Spanned<ChannelEntry>> {
     let channel_options = project.channel.as_ref()?;
     let profile = channel_options.profile.as_ref()?;
-    let option_value = |option_name: &str, value: &str| {
+    let spanned_option = |option_name: &str, value: &str| {
         Spanned::new(
             value.to_owned(),
             Place::option(&format!("{option_name} {value}")),
         )
     };
-    let name = option_value("--channel", &channel_options.channel);
+
+    let name = spanned_option("--channel", &channel_options.channel);
     let place = name.place.clone();
     let entry = ChannelEntry {
         name,
-        profile: Some(option_value("--profile", profile)),
+        profile: Some(spanned_option("--profile", profile)),
         ..ChannelEntry::default()
     };
     Some(Spanned::new(entry, place))
@@ -307,7 +317,7 @@ struct LoadedValues {
 }
 
 fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValues, Stop> {
-    let mut tree = values::defaults(problems).ok_or(Stop::Reported)?;
+    let mut effective_values = values::defaults(problems).ok_or(Stop::Reported)?;
     let mut network_overrides = NetworkOverrides::default();
     // The user's values without the defaults, so that a null resets a setting to its default.
     let mut user_values = merge_values_files(project, &mut network_overrides, problems)?;
@@ -325,9 +335,9 @@ fn merge_values(project: &Project, problems: &mut Problems) -> Result<LoadedValu
     pivt::remove_unsupported_keys(&mut user_values, problems);
     values::reset_null_settings(&mut user_values).map_err(Stop::Internal)?;
     values::check(&user_values, problems);
-    tree.overlay(user_values);
+    effective_values.overlay(user_values);
     Ok(LoadedValues {
-        values: Values::read(tree),
+        values: Values::read(effective_values),
         network_overrides,
     })
 }
@@ -419,15 +429,18 @@ fn assignments_of_option(
     problems: &mut Problems,
 ) -> Result<Vec<yaml::Assignment>, Stop> {
     let mut assignments = yaml::parse_assignments(text, *kind, problems).unwrap_or_default();
-    if *kind == SetKind::File {
-        for yaml::Assignment { value, .. } in &mut assignments {
-            let file = PathBuf::from(value.text().unwrap_or_default());
-            match fs::named::read(&project.user_path(&file))? {
-                Some(bytes) => {
-                    *value = YamlNode::string(String::from_utf8_lossy(&bytes), value.place.clone());
-                }
-                None => report_missing_file(&file, problems),
+    if *kind != SetKind::File {
+        return Ok(assignments);
+    }
+
+    // Each value of `--set-file` is a path, which stands for the file's content.
+    for yaml::Assignment { value, .. } in &mut assignments {
+        let file = PathBuf::from(value.text().unwrap_or_default());
+        match fs::named::read(&project.user_path(&file))? {
+            Some(bytes) => {
+                *value = YamlNode::string(String::from_utf8_lossy(&bytes), value.place.clone());
             }
+            None => report_missing_file(&file, problems),
         }
     }
     Ok(assignments)

@@ -116,14 +116,11 @@ impl NetworkInput {
 
     /// The folder of a chaincode, at a path relative to network.yaml.
     pub fn source_folder(&self, entry: &ChaincodeEntry, path: &Path) -> SourceFolder {
-        let place = non_empty_text(&entry.path)
-            .unwrap_or(&entry.name)
-            .place
-            .clone();
+        let path_or_name = non_empty_text(&entry.path).unwrap_or(&entry.name);
         SourceFolder {
             base_dir: self.dir.clone(),
             path: path.to_owned(),
-            place,
+            place: path_or_name.place.clone(),
             test_key_patterns: entry
                 .test_keys
                 .iter()

@@ -58,7 +58,8 @@ impl NetworkOverrides {
                 values_file_names: &values_file_names,
                 problems,
             };
-            merger.merge(tree, &file.tree, "");
+            let root_path = "";
+            merger.merge(tree, &file.tree, root_path);
             expand_shorthands(tree, base_dir, problems)?;
         }
 
@@ -98,24 +99,27 @@ impl Merger<'_> {
             return;
         };
 
-        for (key, value) in new_entries.iter().filter(|(_, value)| !value.is_blank()) {
-            let old_index = entries
+        for (key, new_value) in new_entries
+            .iter()
+            .filter(|(_, new_value)| !new_value.is_blank())
+        {
+            let index = entries
                 .iter()
-                .position(|(old_key, _)| old_key.text() == key.text());
-            let index = old_index.unwrap_or(entries.len());
-            if old_index.is_none() {
-                entries.push((key.clone(), YamlNode::null(key.place.clone())));
-            }
+                .position(|(old_key, _)| old_key.text() == key.text())
+                .unwrap_or_else(|| {
+                    entries.push((key.clone(), YamlNode::null(key.place.clone())));
+                    entries.len() - 1
+                });
             let (_, old_value) = &mut entries[index];
 
             let name = key.text().unwrap_or_default();
-            let path = child_path(path, name);
+            let entry_path = child_path(path, name);
             if !is_named_list(name) {
-                self.merge(old_value, value, &path);
-            } else if matches!(value.content, YamlContent::Mapping(_)) {
-                self.merge_by_name(old_value, value, &path);
+                self.merge(old_value, new_value, &entry_path);
+            } else if matches!(new_value.content, YamlContent::Mapping(_)) {
+                self.merge_by_name(old_value, new_value, &entry_path);
             } else {
-                self.replace_list(old_value, value, &path);
+                self.replace_list(old_value, new_value, &entry_path);
             }
         }
     }
@@ -146,11 +150,11 @@ impl Merger<'_> {
 
     /// Replaces a list, unless entries of network.yaml, and their policies, would be lost.
     fn replace_list(&mut self, list: &mut YamlNode, replacement: &YamlNode, path: &str) {
-        let is_from_values = self
+        let is_from_values_file = self
             .values_file_names
             .iter()
             .any(|name| name == list.place.name());
-        if is_from_values || list.items().is_empty() {
+        if is_from_values_file || list.items().is_empty() {
             list.clone_from(replacement);
         } else if !list.has_same_content(replacement) {
             let message = format!("a values file cannot replace the list `{path}` of network.yaml");
@@ -195,7 +199,8 @@ fn replace_names_with_indexes(tree: &YamlNode, path: &mut [PathStep]) -> Result<
     }
 
     let replaced_items = node.map(YamlNode::items).unwrap_or_default();
-    let drops_policy = path.last() == Some(&PathStep::Key("channels".to_owned()))
+    let replaces_channel_list = path.last() == Some(&PathStep::Key("channels".to_owned()));
+    let drops_policy = replaces_channel_list
         && replaced_items
             .iter()
             .any(|item| item.get("policy").is_some());

@@ -25,25 +25,31 @@ pub(super) fn replace_with_domains(
         .map(|org| {
             let domain = org.domain.as_str();
             let first_domain_label = domain.split('.').next().unwrap_or_default();
-            let msp_dir_suffix = format!("Organizations/{domain}/msp");
-            let configtx_names = configtx
-                .into_iter()
-                .flat_map(ConfigTx::organizations)
-                .filter(|entry| {
-                    entry
-                        .msp_dir
-                        .trim_end_matches('/')
-                        .ends_with(&msp_dir_suffix)
-                })
-                .flat_map(|entry| [entry.name.as_str(), entry.id.as_str()]);
             let name = super::non_empty_or(&org.name, first_domain_label);
-            OrgNames {
-                domain,
-                names: [domain, name].into_iter().chain(configtx_names).collect(),
+            let mut names = vec![domain, name];
+            if let Some(configtx) = configtx {
+                names.extend(names_in_configtx(configtx, domain));
             }
+            OrgNames { domain, names }
         })
         .collect();
     values.rename_orgs(&|org_name| domain_of(org_name, &orgs));
+}
+
+/// The names and MSP IDs of the entries whose `MSPDir` is that of the org with this domain.
+fn names_in_configtx<'a>(configtx: &'a ConfigTx, domain: &str) -> Vec<&'a str> {
+    // This matches both `peerOrganizations` and `ordererOrganizations`.
+    let msp_dir_suffix = format!("Organizations/{domain}/msp");
+    configtx
+        .organizations()
+        .filter(|entry| {
+            entry
+                .msp_dir
+                .trim_end_matches('/')
+                .ends_with(&msp_dir_suffix)
+        })
+        .flat_map(|entry| [entry.name.as_str(), entry.id.as_str()])
+        .collect()
 }
 
 /// The Domain of the org with this name; `None` if the name is already a Domain, unknown or
@@ -54,7 +60,7 @@ fn domain_of(org_name: &str, orgs: &[OrgNames<'_>]) -> Option<String> {
         return None;
     }
 
-    let mut domains: Vec<&str> = orgs
+    let mut matching_domains: Vec<&str> = orgs
         .iter()
         .filter(|org| {
             org.names
@@ -63,8 +69,8 @@ fn domain_of(org_name: &str, orgs: &[OrgNames<'_>]) -> Option<String> {
         })
         .map(|org| org.domain)
         .collect();
-    domains.dedup();
-    match domains.as_slice() {
+    matching_domains.dedup();
+    match matching_domains.as_slice() {
         [domain] => Some((*domain).to_owned()),
         _ => None,
     }

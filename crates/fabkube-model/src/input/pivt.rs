@@ -233,10 +233,11 @@ pub(super) fn remove_overridden_values(
     problems: &mut Problems,
 ) {
     for path in NETWORK_FILE_KEYS {
-        let Some(effective_value) = path.split('.').try_fold(network_tree, YamlNode::get) else {
+        let Some(effective_value) = network_tree.get_by_dotted_path(path) else {
             continue;
         };
-        if effective_value.is_null() || effective_value.text().is_none() {
+        let is_scalar = effective_value.text().is_some();
+        if effective_value.is_null() || !is_scalar {
             continue;
         }
 
@@ -259,7 +260,7 @@ pub(super) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Proble
     for &(path, help_template) in UNSUPPORTED_KEYS {
         remove_at_path(tree, path, &mut |key, value| {
             let message = format!("`{path}` is a setting of PIVT's Helm charts and has no effect");
-            // Most values also fit the new setting, so the help repeats the user's value.
+            // Most values also fit the new setting, so the user's value fills the `…` in the help.
             let help = match value.text() {
                 Some(text) if !text.is_empty() => help_template.replace('…', text),
                 _ => help_template.to_owned(),
@@ -268,9 +269,9 @@ pub(super) fn remove_unsupported_keys(tree: &mut YamlNode, problems: &mut Proble
         });
     }
 
-    // fabkube once had the settings of its Jobs beside those of PIVT's flows.
+    // fabkube's own Job settings used to be in `flow` too.
     remove_at_path(tree, "flow", &mut |key, flow_section| {
-        if matches!(&flow_section.content, YamlContent::Mapping(pairs) if !pairs.is_empty()) {
+        if !flow_section.entries().is_empty() {
             let message = "unknown key `flow`";
             let help = "move these settings to `jobs`, whose `image` is `hyperledger/fabric-tools`";
             problems.report_at(Code::UnknownKey, &key.place, message, help);

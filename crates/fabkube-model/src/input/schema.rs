@@ -24,11 +24,11 @@ pub fn values_file_schema() -> Result<Value, String> {
 
 /// Adds the keys of network.yaml to the schema of the same section in values.yaml.
 fn add_network_properties(section: &mut Value, network_section: &Value) {
-    for (key, network_property) in network_section["properties"]
-        .as_object()
-        .into_iter()
-        .flatten()
-    {
+    let Some(network_properties) = network_section["properties"].as_object() else {
+        return;
+    };
+
+    for (key, network_property) in network_properties {
         let property = &mut section["properties"][key];
         if property.is_null() {
             property.clone_from(network_property);
@@ -76,6 +76,7 @@ fn schema_of(shape: &Shape) -> Result<Value, String> {
     let mut schema = writer.schema(shape, root_path, &levels);
     schema["$schema"] = json!("http://json-schema.org/draft-07/schema#");
     schema["title"] = json!("fabkube's values.yaml");
+
     match writer.problems.into_inner().iter().next() {
         Some(problem) => Err(problem.to_string()),
         None => Ok(schema),
@@ -126,13 +127,13 @@ impl SchemaWriter {
             }
             Shape::Bool => json!({"type": ["boolean", "null"]}),
             Shape::Number => json!({"type": ["integer", "null"]}),
-            Shape::List(item) => json!({
+            Shape::List(item_shape) => json!({
                 "type": ["array", "null"],
-                "items": self.schema(item, path, &self.item_levels(path)),
+                "items": self.schema(item_shape, path, &self.item_levels(path)),
             }),
-            Shape::Map(value) => json!({
+            Shape::Map(value_shape) => json!({
                 "type": ["object", "null"],
-                "additionalProperties": self.schema(value, path, &self.item_levels(path)),
+                "additionalProperties": self.schema(value_shape, path, &self.item_levels(path)),
             }),
             Shape::Struct(fields) => {
                 let properties = fields.iter().map(|(key, shape)| {
@@ -158,13 +159,7 @@ impl SchemaWriter {
         levels: &Levels<'_>,
     ) -> Value {
         let mut child_levels = levels.child(key);
-        let is_top_level = parent_path.is_empty();
-        let is_section = is_top_level || parent_path == "orgs";
-        let is_nested_component = matches!(
-            (parent_path, key),
-            ("orgs.nodes", "couchdb") | ("chaincode" | "orgs.chaincode", "dind" | "k8s")
-        );
-        if is_section || is_nested_component {
+        if falls_back_to_general_sections(parent_path, key) {
             // If a component has no comment for a setting, use the one in `defaults` or `peer`.
             let fallback_sections = ["defaults", "peer"]
                 .into_iter()
@@ -172,7 +167,7 @@ impl SchemaWriter {
             child_levels.fallback_levels.extend(fallback_sections);
         }
 
-        let path = if is_top_level {
+        let path = if parent_path.is_empty() {
             key.to_owned()
         } else {
             format!("{parent_path}.{key}")
@@ -197,13 +192,8 @@ impl SchemaWriter {
             .nodes()
             .filter_map(|level| self.default_value(shape, level))
             .collect();
-        if let Some(enum_values) = schema.get_mut("enum").and_then(Value::as_array_mut) {
-            for default in inherited_defaults {
-                if !enum_values.contains(&default) {
-                    enum_values.push(default);
-                }
-            }
-        }
+        add_enum_values(&mut schema, inherited_defaults);
+
         if let Some(default) = child_levels
             .this_level
             .and_then(|node| self.default_value(shape, node))
@@ -265,6 +255,30 @@ fn org_setting_description(path: &str) -> Option<&'static str> {
             Some("Texts in the user's certificate, for access control in chaincodes.")
         }
         _ => None,
+    }
+}
+
+/// Whether the key is a section or a nested component, whose settings `defaults` and `peer` may
+/// describe.
+fn falls_back_to_general_sections(parent_path: &str, key: &str) -> bool {
+    let is_top_level_section = parent_path.is_empty();
+    let is_org_section = parent_path == "orgs";
+    let is_nested_component = matches!(
+        (parent_path, key),
+        ("orgs.nodes", "couchdb") | ("chaincode" | "orgs.chaincode", "dind" | "k8s")
+    );
+    is_top_level_section || is_org_section || is_nested_component
+}
+
+/// Adds the missing values to the schema's `enum`, if it has one.
+fn add_enum_values(schema: &mut Value, values: Vec<Value>) {
+    let Some(enum_values) = schema.get_mut("enum").and_then(Value::as_array_mut) else {
+        return;
+    };
+    for value in values {
+        if !enum_values.contains(&value) {
+            enum_values.push(value);
+        }
     }
 }
 

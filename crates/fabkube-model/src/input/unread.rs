@@ -49,7 +49,8 @@ impl Search<'_> {
             }
 
             let is_accepted_spelling = name == "configtx.yml";
-            if names.contains(&correct_name) {
+            let correct_file_exists = names.contains(&correct_name);
+            if correct_file_exists {
                 self.report_if_unread(
                     &path,
                     &format!("move its content to `{correct_name}`, and delete it"),
@@ -104,22 +105,22 @@ impl Search<'_> {
     }
 
     fn report_incomplete_environment(&mut self, path: &Path) {
-        let last_input_file = self
-            .list_dir(path)
-            .into_iter()
-            .rfind(|name| intended_name(name).is_some())
-            .map(|name| path.join(name));
         let extension = path.extension().unwrap_or_default();
-        let misplaced_file = if extension == "yaml" || extension == "yml" {
-            Some(path)
+        let is_yaml_file = extension == "yaml" || extension == "yml";
+        let looks_like_input_file = |name: &String| intended_name(name).is_some();
+        let misplaced_file = if is_yaml_file {
+            Some(path.to_owned())
         } else {
-            last_input_file.as_deref()
+            self.list_dir(path)
+                .into_iter()
+                .rfind(looks_like_input_file)
+                .map(|name| path.join(name))
         };
 
         if let Some(file) = misplaced_file {
             let help = "an environment needs its settings in `environments/NAME/values.yaml`, \
                         which can be empty (`fabkube explain environments`)";
-            self.report_if_unread(file, help);
+            self.report_if_unread(&file, help);
         }
     }
 
@@ -153,7 +154,8 @@ fn to_absolute_path(path: &Path) -> PathBuf {
 fn intended_name(name: &str) -> Option<String> {
     // Editors on Windows add this ending, and hide it.
     let name = name.strip_suffix(".txt").unwrap_or(name);
-    // Other tools have a `network.json`, or a script called `network`.
+    // Only `values` is matched like this, because other tools have a `network.json`, or a script
+    // called `network`.
     if name == "values" || name == "values.json" {
         return Some("values.yaml".to_owned());
     }

@@ -35,17 +35,18 @@ impl Watch {
     /// While the project has errors, the files of its last good state stay watched.
     pub fn restart(&mut self, project: &Project) {
         let ignored_problems = &mut Problems::new();
-        let files = &mut self.files;
-        files.extend(find::crypto_config(project, ignored_problems).unwrap_or_default());
-        files.extend(project.configtx_files());
+        let watched_files = &mut self.files;
+        watched_files.extend(find::crypto_config(project, ignored_problems).unwrap_or_default());
+        watched_files.extend(project.configtx_files());
         if let Some(configtx) = find::configtx(project, ignored_problems) {
-            files.insert(configtx);
+            watched_files.insert(configtx);
         }
-        files.insert(project.network_file());
-        files.extend(project.default_values_files());
+        watched_files.insert(project.network_file());
+        watched_files.extend(project.default_values_files());
         // An environment may get these later.
-        files.extend(["crypto-config.yaml", "network.yaml"].map(|name| project.env_path(name)));
-        files.extend(project.extra_values_files.iter().cloned());
+        watched_files
+            .extend(["crypto-config.yaml", "network.yaml"].map(|name| project.env_path(name)));
+        watched_files.extend(project.extra_values_files.iter().cloned());
 
         if let Ok(inputs) = load(project, ignored_problems)
             && let Some(network_input) = inputs.network
@@ -58,12 +59,14 @@ impl Watch {
                 .flat_map(|chaincode| &chaincode.collections);
             let collection_files =
                 collections.map(|collection| PathBuf::from(collection.place.name()));
-            files.extend(collection_files);
+            watched_files.extend(collection_files);
+
             self.source_folders = network_input
                 .folders_to_build()
                 .map(|(_, folder)| folder)
                 .collect();
         }
+
         self.stamps = self.read_stamps();
     }
 

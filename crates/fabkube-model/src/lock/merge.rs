@@ -80,12 +80,12 @@ impl Merge {
     pub(super) fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
         let Some(conflict) = Conflict::find(text.as_bytes()) else {
             // Even without markers, a merge can have combined lines that contradict each other.
-            let version = LockVersion::parse(text)?;
-            if !version.has_duplicate_keys && !has_duplicate_ports(lock) {
+            let merged_revision = LockVersion::parse(text)?;
+            if !merged_revision.has_duplicate_keys && !has_duplicate_ports(lock) {
                 return None;
             }
             return Some(Self {
-                sides: vec![version],
+                sides: vec![merged_revision],
                 base: None,
                 place: place.clone(),
             });
@@ -110,11 +110,11 @@ impl Merge {
             .flat_map(|side| side.values.keys())
             .collect();
 
-        let mut root = json!({});
+        let mut merged_json = json!({});
         for path in paths {
             let path: Vec<_> = path.iter().map(String::as_str).collect();
             if let Some(value) = self.merge_value_at(&path, problems) {
-                let mut slot = &mut root;
+                let mut slot = &mut merged_json;
                 for key in path {
                     slot = slot
                         .as_object_mut()?
@@ -125,7 +125,7 @@ impl Merge {
             }
         }
 
-        let mut lock = Lock::deserialize(root).ok()?;
+        let mut lock = Lock::deserialize(merged_json).ok()?;
         self.release_duplicate_ports(&mut lock, problems);
         lock.is_merged = true;
         Some(lock)
@@ -146,14 +146,14 @@ impl Merge {
 
     fn merge_value_at(&self, path: &[&str], problems: &mut Problems) -> Option<Value> {
         let mut values = self.distinct_values_at(path);
-        // No other file says that these were removed, and an old CA must not be trusted again.
+        // Only the lock file records that a replaced CA or an external node was removed, so a
+        // removal on one side wins. An old CA must not be trusted again.
         let is_missing_on_one_side = self
             .sides
             .iter()
             .any(|side| side.values_at(path).is_empty());
-        if is_missing_on_one_side && let [section @ ("replacing" | "externalNodes"), org, ..] = path
-        {
-            let lists_former_cas = *section == "replacing" && path.ends_with(&["former"]);
+        if is_missing_on_one_side && let ["replacing" | "externalNodes", org, ..] = path {
+            let lists_former_cas = matches!(path, ["replacing", .., "former"]);
             match &self.base {
                 Some(base) => values.retain(|value| !base.values_at(path).contains(value)),
                 None if lists_former_cas => {
@@ -163,14 +163,12 @@ impl Merge {
             }
         }
 
-        if values.first()?.is_array() {
-            return Some(
-                self.distinct_list_items_at(path)
-                    .into_iter()
-                    .cloned()
-                    .collect(),
-            );
+        let is_list = values.first()?.is_array();
+        if is_list {
+            let items = self.distinct_list_items_at(path);
+            return Some(items.into_iter().cloned().collect());
         }
+
         let has_current_value = values.iter().any(|value| !self.is_outdated(path, value));
         if has_current_value {
             values.retain(|value| !self.is_outdated(path, value));
@@ -219,7 +217,7 @@ impl Merge {
     }
 
     fn disagreement_problem(&self, path: &[&str], values: &[&Value]) -> Problem {
-        let conflict = match path {
+        let disagreement = match path {
             ["orgs", org, "ca"] => format!("two CAs for `{org}`"),
             ["orgs", org, "tlsca"] => format!("two TLS CAs for `{org}`"),
             ["orgs", _, _, node] => format!("two keys for `{node}`"),
@@ -227,21 +225,7 @@ impl Merge {
             _ => format!("two values for `{}`", path.join(".")),
         };
 
-        let is_system_channel = |name: &str| {
-            self.distinct_values_at(&["systemChannel"])
-                .iter()
-                .any(|value| value.as_str() == Some(name))
-        };
-        let path_to_restore = match path {
-            ["orgs", org, "ca" | "tlsca"] => Some(format!("crypto-config/{org}")),
-            ["orgs", org, _, node] => Some(format!("crypto-config/{org}/orderers/{node}")),
-            ["channels", name, _] if is_system_channel(name) => {
-                Some("channel-artifacts/genesis.block".to_owned())
-            }
-            ["channels", name, _] => Some(format!("channel-artifacts/{name}.block")),
-            _ => None,
-        };
-        let restore_step = match path_to_restore {
+        let restore_step = match self.path_to_restore(path) {
             Some(path_to_restore) => format!(
                 "in the folder of fabkube.lock, run `git restore -SW --source BRANCH {}` with its \
                  branch, ",
@@ -255,7 +239,7 @@ impl Merge {
             .map(|value| self.describe_value(path, value))
             .collect();
         let message = format!(
-            "merge conflict: {conflict}: {}",
+            "merge conflict: {disagreement}: {}",
             value_descriptions.join(" and ")
         );
         Problem::new(Code::MergeSidesDisagree, message)
@@ -265,6 +249,24 @@ impl Merge {
                  value from fabkube.lock, and run {}",
                 command::fabkube("render")
             ))
+    }
+
+    /// The file or folder from which the value at `lock_path` was recorded.
+    fn path_to_restore(&self, lock_path: &[&str]) -> Option<String> {
+        let is_system_channel = |name: &str| {
+            self.distinct_values_at(&["systemChannel"])
+                .iter()
+                .any(|value| value.as_str() == Some(name))
+        };
+        match lock_path {
+            ["orgs", org, "ca" | "tlsca"] => Some(format!("crypto-config/{org}")),
+            ["orgs", org, _, node] => Some(format!("crypto-config/{org}/orderers/{node}")),
+            ["channels", name, _] if is_system_channel(name) => {
+                Some("channel-artifacts/genesis.block".to_owned())
+            }
+            ["channels", name, _] => Some(format!("channel-artifacts/{name}.block")),
+            _ => None,
+        }
     }
 
     fn describe_value(&self, path: &[&str], value: &Value) -> String {
@@ -286,10 +288,19 @@ impl Merge {
     /// ports like new nodes.
     fn release_duplicate_ports(&self, lock: &mut Lock, problems: &mut Problems) {
         let mut first_owner_by_port = BTreeMap::new();
-        for path in self.sides.iter().flat_map(|side| side.values.keys()) {
-            if let [section, node_folder, listener] = path.as_slice()
-                && section == "nodePorts"
-                && let Some(ports) = lock.node_ports.get_mut(node_folder)
+        let listeners = self
+            .sides
+            .iter()
+            .flat_map(|side| side.values.keys())
+            .filter_map(|path| match path.as_slice() {
+                [section, node_folder, listener] if section == "nodePorts" => {
+                    Some((node_folder, listener))
+                }
+                _ => None,
+            });
+
+        for (node_folder, listener) in listeners {
+            if let Some(ports) = lock.node_ports.get_mut(node_folder)
                 && let Some(&port) = ports.get(listener)
             {
                 let first_owner = *first_owner_by_port

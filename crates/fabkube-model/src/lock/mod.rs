@@ -330,19 +330,19 @@ impl Lock {
     }
 
     /// The first recorded server of an org for one version of a chaincode, with its key in
-    /// `chaincodes`. `org` is the org's folder in `crypto-config`. All servers of that org and
+    /// `chaincodes`. `org_dir` is the org's folder in `crypto-config`. All servers of that org and
     /// version have the same package.
     pub fn chaincode_server(
         &self,
         namespace: &str,
-        org: &str,
+        org_dir: &str,
         chaincode: &str,
         version: &str,
     ) -> Option<(&String, &ServerLock)> {
         let namespace_prefix = Self::deployed_key(namespace, "");
         self.chaincodes.iter().find(|(key, server)| {
             key.starts_with(&namespace_prefix)
-                && server.org_dir == org
+                && server.org_dir == org_dir
                 && server.chaincode == chaincode
                 && server.version == version
         })
@@ -385,10 +385,11 @@ impl Lock {
             let Ok(Some(old_lock)) = read_result else {
                 return Ok(Self::default());
             };
+            let is_still_imported = |name: &str| old_lock.imported_channel(name).is_some();
             let imported_channels = old_lock
                 .imported_channels
                 .iter()
-                .filter(|(name, _)| old_lock.imported_channel(name).is_some())
+                .filter(|(name, _)| is_still_imported(name))
                 .map(|(name, channel)| (name.clone(), channel.clone()))
                 .collect();
             return Ok(Self {
@@ -435,11 +436,11 @@ impl Lock {
             // Without an error, a second network would start.
             problems.push(incomplete_file_problem("it contains no org"));
         }
-        let damaged_server = lock.chaincodes.iter().find(|(key, server)| {
+        let incomplete_server = lock.chaincodes.iter().find(|(key, server)| {
             let has_namespace = key.contains('/');
             !has_namespace || !server.is_complete()
         });
-        if let Some((key, _)) = damaged_server {
+        if let Some((key, _)) = incomplete_server {
             let reason = format!("data of the chaincode server `{key}` is missing");
             problems.push(incomplete_file_problem(&reason));
         }

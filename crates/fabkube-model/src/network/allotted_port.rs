@@ -79,13 +79,13 @@ impl Network {
         problems: &mut Problems,
     ) {
         for allocation in self.unrecorded_ports(recorded_ports) {
-            let is_taken = recorded_ports
+            let is_port_taken = recorded_ports
                 .values()
                 .flat_map(|ports| ports.values())
                 .any(|port| *port == allocation.port);
-            let has_other_port = allocation.recorded_port(recorded_ports).is_some();
+            let listener_has_other_port = allocation.recorded_port(recorded_ports).is_some();
 
-            if is_taken || has_other_port {
+            if is_port_taken || listener_has_other_port {
                 let message = format!(
                     "another run of fabkube has changed `fabkube.lock` in the meantime, so the \
                      {allocation} is no longer valid"

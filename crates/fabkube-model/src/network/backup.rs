@@ -57,10 +57,10 @@ impl Network {
     /// Warns about external state databases, which would be ahead of a restored peer.
     pub fn warn_of_external_databases(&self, problems: &mut Problems) {
         for peer in self.nodes() {
+            let has_external_database =
+                matches!(peer.state_database, Some(StateDatabase::External(_)));
             // Since Fabric 2.2, the peer empties its database itself after a restore.
-            if let Some(StateDatabase::External(_)) = peer.state_database
-                && !self.fabric_version.features().rebuild_empties_couchdb
-            {
+            if has_external_database && !self.fabric_version.features().rebuild_empties_couchdb {
                 let message = format!(
                     "backups do not contain the external state database of `{}`",
                     peer.name

@@ -44,15 +44,17 @@ impl Channel {
 
     /// The MSP IDs of the members that other companies run.
     pub fn external_msp_ids(&self) -> BTreeSet<String> {
-        let mut msp_ids = self
-            .followed
-            .as_ref()
-            .map_or_else(BTreeSet::new, |followed| followed.members.clone());
+        let is_followed = self.followed.is_some();
+        let mut msp_ids = match &self.followed {
+            Some(imported_channel) => imported_channel.members.clone(),
+            None => BTreeSet::new(),
+        };
+
         for (_, org) in self.config.orgs() {
             let is_external = org.local_org_id().is_none();
             if is_external {
                 msp_ids.insert(org.msp_id.clone());
-            } else if self.followed.is_some() {
+            } else if is_followed {
                 // The recorded members include this project's orgs.
                 msp_ids.remove(&org.msp_id);
             }
@@ -293,6 +295,11 @@ pub struct MemberOrg {
 }
 
 impl MemberOrg {
+    /// Whether `SkipAsForeign` is set: others define the org, and the files only name it.
+    pub fn is_foreign(&self) -> bool {
+        self.skip_as_foreign.is_some()
+    }
+
     /// The member's ID among the orgs of this network; `None` if its MSP comes from elsewhere.
     pub fn local_org_id(&self) -> Option<OrgId> {
         match &self.msp {

@@ -64,35 +64,22 @@ impl ExternalNode {
             Some(_) => {}
             None => check_host_name(&real_address.host)?,
         }
-        let port_mismatch_reason = || {
-            format!(
-                "channels contain port {}, but it is exposed at port {}",
-                address.port, real_address.port
-            )
-        };
 
         let channel_host = addresses::normalize_host(&address.host);
         if let Some((name, namespace)) = parse_service_host(&channel_host, cluster_domain) {
-            if namespace.starts_with("kube-") || (namespace, name) == ("default", "kubernetes") {
+            let is_kubernetes_service =
+                namespace.starts_with("kube-") || (namespace, name) == ("default", "kubernetes");
+            if is_kubernetes_service {
                 return Err("its host is a Service of Kubernetes itself".to_owned());
             }
-            let target = match real_ip {
-                Some(real_ip) => ServiceTarget::Address {
-                    ip: real_ip,
-                    family: if real_ip.is_ipv4() { "IPv4" } else { "IPv6" },
-                    port: real_address.port,
-                },
-                None if real_address.port == address.port => ServiceTarget::Host {
-                    name: real_address.host.clone(),
-                },
-                None => return Err(port_mismatch_reason()),
-            };
+            let target = self.service_target(real_ip)?;
 
+            let no_org = None;
             let labels = names::labels(
                 network_name,
                 "fabric-external-node",
                 names::EXTERNAL_NODE,
-                None,
+                no_org,
             );
             let service = ExternalService {
                 name: name.to_owned(),
@@ -109,15 +96,16 @@ impl ExternalNode {
         if address.host.parse::<IpAddr>().is_ok() {
             return Err("channels contain its IP address, which cannot be redirected".to_owned());
         }
-        // A line in the hosts file would redirect a Service without `namespaces.partners`.
+        // A line in the hosts file could redirect a Service, which would bypass
+        // `namespaces.partners`.
         if addresses::is_in_domain(&channel_host, "svc")
             || addresses::is_in_domain(&channel_host, cluster_domain)
         {
             return Err("its host is a name in this cluster, but not that of a Service".to_owned());
         }
         match real_ip {
-            Some(_) if real_address.port != address.port => Err(port_mismatch_reason()),
-            // Kubernetes only accepts lower-case hosts there.
+            Some(_) if real_address.port != address.port => Err(self.port_mismatch_reason()),
+            // Kubernetes only accepts lower-case hosts in `hostAliases`.
             Some(real_ip) => Ok(Redirect::HostsFile {
                 ip: real_ip,
                 host: channel_host,
@@ -126,6 +114,28 @@ impl ExternalNode {
                 "its host is not a Service in `{cluster_domain}`, so only DNS can redirect it"
             )),
         }
+    }
+
+    /// Where the node's Service leads. Only an IP address can have a different port.
+    fn service_target(&self, real_ip: Option<IpAddr>) -> Result<ServiceTarget, String> {
+        match real_ip {
+            Some(ip) => Ok(ServiceTarget::Address {
+                ip,
+                family: if ip.is_ipv4() { "IPv4" } else { "IPv6" },
+                port: self.real_address.port,
+            }),
+            None if self.real_address.port == self.address.port => Ok(ServiceTarget::Host {
+                name: self.real_address.host.clone(),
+            }),
+            None => Err(self.port_mismatch_reason()),
+        }
+    }
+
+    fn port_mismatch_reason(&self) -> String {
+        format!(
+            "channels contain port {}, but it is exposed at port {}",
+            self.address.port, self.real_address.port
+        )
     }
 }
 

@@ -53,11 +53,12 @@ impl Network {
         let mut local_ports = Vec::new();
         let peer_orgs = orgs_peers_first.iter().filter(|org| org.has_peers());
         for (index, org) in peer_orgs.enumerate() {
-            let gateway_service = org.service.as_ref();
+            let gateway_name = match &org.service {
+                Some(service) => &service.name,
+                None => &org.name,
+            };
             local_ports.push(LocalPort {
-                name: gateway_service
-                    .map_or(&org.name, |service| &service.name)
-                    .clone(),
+                name: gateway_name.clone(),
                 org: org.id,
                 role: Some(Role::Peer),
                 port: GATEWAY_PORTS.nth(index),

@@ -60,6 +60,7 @@ pub struct PodSet {
     #[serde(flatten)]
     pub workload: Workload,
     /// The Service that gives each pod its name.
+    #[serde(rename = "headless")]
     pub headless: String,
     pub replicas: usize,
     /// The heap size of the JVM, as in `-Xmx`.

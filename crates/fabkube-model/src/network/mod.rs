@@ -203,11 +203,13 @@ impl Network {
                 OrgKind::Peer => channel.config.application_orgs(),
             };
             for member in members {
-                if let MspSource::Folder(msp_dir) = &member.msp
-                    && !external_members
-                        .iter()
-                        .any(|(earlier_member, _)| earlier_member.msp_id == member.msp_id)
-                {
+                let MspSource::Folder(msp_dir) = &member.msp else {
+                    continue;
+                };
+                let is_listed = external_members
+                    .iter()
+                    .any(|(listed_member, _)| listed_member.msp_id == member.msp_id);
+                if !is_listed {
                     external_members.push((member, msp_dir));
                 }
             }
@@ -466,9 +468,11 @@ impl Network {
                 continue;
             };
             for member in &mut application.orgs {
+                let joined_org = member
+                    .local_org_id()
+                    .filter(|org_id| channel.members.contains(org_id));
                 if member.anchor_peers.is_empty()
-                    && let Some(org_id) = member.local_org_id()
-                    && channel.members.contains(&org_id)
+                    && let Some(org_id) = joined_org
                     && let Some(first_peer) = self.org(org_id).nodes.first()
                     && let Some(anchor_peer) = AnchorPeer::for_peer(first_peer)
                 {

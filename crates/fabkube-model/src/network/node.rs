@@ -58,6 +58,7 @@ pub struct Node {
     pub client_names: Vec<String>,
     pub secrets: NodeSecrets,
     /// Whether the private key of its identity is in an HSM, and not in a file.
+    #[serde(rename = "hsm")]
     pub hsm: bool,
     /// How it is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
@@ -91,6 +92,7 @@ pub struct Node {
     /// The folders in a peer's data that must have content before the peer is ready for clients.
     /// They are filled once it has joined a channel and has a chaincode. Empty for orderers, and
     /// for peers that join no channel.
+    #[serde(rename = "awaited")]
     pub awaited: Vec<&'static str>,
     pub operations: OperationsPort,
     /// A peer's state database; `None` for an orderer.

@@ -47,7 +47,8 @@ impl Network {
             .find(|namespace| namespace.name == *name)?;
         let is_new = !lock.namespaces().any(|recorded_name| recorded_name == name);
         let is_dedicated_to_fabric = *name == self.name || name == "fabric";
-        (is_new && namespace.create && !is_dedicated_to_fabric).then(|| {
+        let may_affect_other_applications = is_new && namespace.create && !is_dedicated_to_fabric;
+        may_affect_other_applications.then(|| {
             format!(
                 "if other applications run in `{name}`, write `namespaces: {{create: false}}` in \
                  values.yaml, or their pods get the Pod Security level `{}`, too",
@@ -129,12 +130,12 @@ fn check_volume_owners(
     previous_by_name: &BTreeMap<NamespacedName<'_>, &PreviousNode<'_>>,
     problems: &mut Problems,
 ) {
-    let org_key = lock::folder_key(&org.dir());
+    let org_dir = lock::folder_key(&org.dir());
     let mut renames = Vec::new();
     let mut reused_names = Vec::new();
     for node in &org.nodes {
         let is_same_node = |previous_node: &&PreviousNode<'_>| {
-            previous_node.deployed_org.org_dir == org_key
+            previous_node.deployed_org.org_dir == org_dir
                 && previous_node.common_name == node.common_name
         };
         if let Some(volume_owner) = previous_by_name.get(&namespaced_name(node)) {

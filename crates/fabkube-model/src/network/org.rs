@@ -218,6 +218,7 @@ pub struct User {
     /// `User1@org1.example.com`: the common name and the folder.
     pub common_name: String,
     /// Whether this is the user `Admin`, as whom fabkube acts.
+    #[serde(rename = "admin")]
     pub admin: bool,
     /// Whether a node asks this user for a TLS client certificate: with mutual TLS, or, for
     /// `Admin`, at the admin port of an orderer or at an operations port with TLS.

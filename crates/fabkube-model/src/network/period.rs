@@ -13,6 +13,8 @@ impl FromStr for Period {
 
     fn from_str(text: &str) -> Result<Self, String> {
         const INVALID: &str = "expected a duration such as `12h`, `30d`, `2w` or `1y`";
+        // No certificate is valid for a thousand years.
+        const MAX_HOURS: u32 = 1000 * 365 * 24;
 
         let unit = text.chars().last().ok_or(INVALID)?;
         let hours_per_unit: u32 = match unit {
@@ -24,10 +26,9 @@ impl FromStr for Period {
         };
         let number: u32 = text[..text.len() - 1].parse().map_err(|_| INVALID)?;
 
-        // No certificate is valid for a thousand years.
         let hours = number
             .checked_mul(hours_per_unit)
-            .filter(|hours| *hours <= 1000 * 365 * 24)
+            .filter(|hours| *hours <= MAX_HOURS)
             .ok_or(INVALID)?;
         Ok(Self(Duration::hours(hours.into())))
     }

@@ -84,6 +84,7 @@ pub struct AntiAffinity {
     /// Selects all pods that should be separate, including this one.
     pub selector: Labels,
     /// The namespaces in which `selector` looks for pods.
+    #[serde(rename = "reach")]
     pub reach: AffinityNamespaces,
 }
 

@@ -14,15 +14,15 @@ const COMMON_POLICIES: &str = "    Readers: {Type: ImplicitMeta, Rule: \"ANY Rea
 pub(super) fn crypto_config_yaml(choices: &Choices) -> String {
     let Choices {
         orgs,
-        peers_per_org: peers,
-        orderer_count: orderers,
+        peers_per_org,
+        orderer_count,
         domain,
         ..
     } = choices;
 
     let mut text =
         "# The organizations and their nodes, in the format of Fabric's cryptogen.\n".to_owned();
-    if *orderers > 0 {
+    if *orderer_count > 0 {
         let _ = write!(
             text,
             "OrdererOrgs:
@@ -32,7 +32,7 @@ pub(super) fn crypto_config_yaml(choices: &Choices) -> String {
     Specs:
 "
         );
-        for i in 0..*orderers {
+        for i in 0..*orderer_count {
             let _ = writeln!(text, "      - Hostname: orderer{i}");
         }
         text.push('\n');
@@ -45,7 +45,7 @@ pub(super) fn crypto_config_yaml(choices: &Choices) -> String {
             "  - Name: {org}
     Domain: {}
     EnableNodeOUs: true
-    Template: {{Count: {peers}}} # peer0, peer1, …
+    Template: {{Count: {peers_per_org}}} # peer0, peer1, …
     Users: {{Count: 1}} # User1; the administrator is created too
 ",
             org_domain(org, domain)
@@ -82,10 +82,11 @@ impl From<&Org> for Member {
             name: org.short_name.clone(),
             yaml_anchor: org.name.clone(),
             // Without configtx.yaml, the ID comes from the name, which can have any character.
-            msp_id: org.msp_id.replace(
-                |c: char| !c.is_ascii_alphanumeric() && !".-".contains(c),
-                "",
-            ),
+            msp_id: org
+                .msp_id
+                .chars()
+                .filter(|&c| c.is_ascii_alphanumeric() || matches!(c, '.' | '-'))
+                .collect(),
             dir: fs::to_slash_path(&org.dir()),
             has_node_ou_roles: org.node_ous.has_roles(org.kind),
             hosts: org
@@ -122,11 +123,11 @@ pub(super) fn members(choices: &Choices) -> Vec<Member> {
             choices.orderer_count,
         ));
     }
-    for org in &choices.orgs {
+    for org_name in &choices.orgs {
         members.push(new_member(
             OrgKind::Peer,
-            org,
-            &org_domain(org, &choices.domain),
+            org_name,
+            &org_domain(org_name, &choices.domain),
             "peer",
             choices.peers_per_org,
         ));
@@ -156,7 +157,8 @@ pub(super) fn configtx_yaml(choices: &Choices, members: &[Member]) -> String {
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
     let mut org_entries = Vec::new();
     for org in members {
-        // A newcomer sends its definition before its peers have ports, and `apply` adds them later.
+        // An org without channels will join those of others. It sends its definition before its
+        // peers have ports, and `apply` adds them later.
         let has_addresses = org.kind == OrgKind::Orderer || !choices.channels.is_empty();
         let hosts: &[String] = if has_addresses { &org.hosts } else { &[] };
         org_entries.push(organization_entry(org, hosts));
@@ -304,16 +306,13 @@ fn organization_entry(org: &Member, hosts: &[String]) -> String {
         return text;
     }
 
-    let endorser_role = if org.has_node_ou_roles {
-        "peer"
+    if org.has_node_ou_roles {
+        text += &policy_line("Endorsement", &["peer"]);
     } else {
-        "member"
-    };
-    if !org.has_node_ou_roles {
         text +=
             "      # With `member`, clients can endorse too. `peer` needs `EnableNodeOUs: true`.\n";
+        text += &policy_line("Endorsement", &["member"]);
     }
-    text += &policy_line("Endorsement", &[endorser_role]);
     if let Some(anchor_peer) = hosts.first() {
         let _ = write!(
             text,
@@ -327,17 +326,17 @@ fn organization_entry(org: &Member, hosts: &[String]) -> String {
 }
 
 /// The lines of configtx.yaml with the `OrdererType` and the consenters.
-fn consensus_yaml(consensus: ConsensusChoice, orgs: &[&Member]) -> String {
+fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&Member]) -> String {
     let mut text = match consensus {
         ConsensusChoice::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",
         ConsensusChoice::Bft => "  OrdererType: BFT\n  ConsenterMapping:\n",
     }
     .to_owned();
 
-    let orderers = orgs
+    let orderers = orderer_orgs
         .iter()
         .flat_map(|org| org.hosts.iter().map(move |host| (org, host)));
-    for (id, (org, host)) in (1..).zip(orderers) {
+    for (consenter_id, (org, host)) in (1..).zip(orderers) {
         let dir = format!("crypto-config/{}/orderers/{host}", org.dir);
         let tls_cert = format!("{dir}/tls/server.crt");
         let _ = match consensus {
@@ -351,7 +350,7 @@ fn consensus_yaml(consensus: ConsensusChoice, orgs: &[&Member]) -> String {
             ),
             ConsensusChoice::Bft => write!(
                 text,
-                "    - ID: {id}
+                "    - ID: {consenter_id}
       Host: {host}
       Port: 7050
       MSPID: {}

@@ -105,7 +105,8 @@ pub fn missing_files(
     problems: &mut Problems,
 ) -> Result<Vec<ProjectFile>, Stop> {
     let mut members: Vec<_> = existing_network.orgs.iter().map(Member::from).collect();
-    members.retain(|org| org.kind == OrgKind::Peer || !org.hosts.is_empty());
+    let is_empty_orderer_org = |org: &Member| org.kind == OrgKind::Orderer && org.hosts.is_empty();
+    members.retain(|org| !is_empty_orderer_org(org));
     fabric::disambiguate_msp_ids(&mut members);
 
     let has_org_of_kind = |kind| members.iter().any(|org| org.kind == kind);
@@ -268,7 +269,8 @@ fn check_choices(choices: &Choices, members: &[Member], problems: &mut Problems)
     }
 
     for NewChannel { name, orgs } in &choices.channels {
-        if is_duplicate_or_reserved(name, choices.channels.iter().map(|channel| &channel.name)) {
+        let channel_names = choices.channels.iter().map(|channel| &channel.name);
+        if is_duplicate_or_reserved(name, channel_names) {
             let message = format!("the channel name `{name}` is already used or reserved");
             report(message, "choose another name");
         }
@@ -281,26 +283,33 @@ fn check_choices(choices: &Choices, members: &[Member], problems: &mut Problems)
         }
     }
 
-    if let Some(ChaincodeChoice { name, origin }) = &choices.chaincode {
-        if !is_valid_name(name) {
-            let help = "use letters, digits and `-`";
-            report(format!("invalid chaincode name `{name}`"), help);
-        }
-        if matches!(origin, CodeOrigin::Folder(path) if path == ".") {
-            report(
-                "the network's files cannot be in the chaincode's own folder".to_owned(),
-                &format!("name a folder for them: `fabkube init network --chaincode {name}=.`"),
-            );
-        }
-        if let CodeOrigin::Image(image) = origin
-            && (!image.contains(':') || image.contains(char::is_whitespace))
-        {
-            report(
-                format!("`{image}` is neither a folder nor an image with a tag"),
-                "name the folder with the chaincode's sources, or an image: \
-                 `basic=registry.example.com/basic:1.0`",
-            );
-        }
+    if let Some(chaincode) = &choices.chaincode {
+        check_chaincode_choice(chaincode, problems);
+    }
+}
+
+fn check_chaincode_choice(chaincode: &ChaincodeChoice, problems: &mut Problems) {
+    let ChaincodeChoice { name, origin } = chaincode;
+    let mut report = |message: String, help: &str| {
+        problems.push(Problem::new(Code::UnknownName, message).help(help));
+    };
+    let is_tagged_image = |image: &str| image.contains(':') && !image.contains(char::is_whitespace);
+
+    if !is_valid_name(name) {
+        let help = "use letters, digits and `-`";
+        report(format!("invalid chaincode name `{name}`"), help);
+    }
+    match origin {
+        CodeOrigin::Folder(path) if path == "." => report(
+            "the network's files cannot be in the chaincode's own folder".to_owned(),
+            &format!("name a folder for them: `fabkube init network --chaincode {name}=.`"),
+        ),
+        CodeOrigin::Image(image) if !is_tagged_image(image) => report(
+            format!("`{image}` is neither a folder nor an image with a tag"),
+            "name the folder with the chaincode's sources, or an image: \
+             `basic=registry.example.com/basic:1.0`",
+        ),
+        CodeOrigin::Folder(_) | CodeOrigin::Image(_) => {}
     }
 }
 
@@ -310,12 +319,12 @@ fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
         ConsensusChoice::Raft => DEFAULT_VERSION,
         ConsensusChoice::Bft => BFT_VERSION,
     };
-    let Some(text) = &choices.fabric_version else {
+    let Some(version_text) = &choices.fabric_version else {
         return default_version;
     };
 
-    let place = Place::option(&format!("--fabric-version {text}"));
-    let requested_version = Spanned::new(text.clone(), place);
+    let place = Place::option(&format!("--fabric-version {version_text}"));
+    let requested_version = Spanned::new(version_text.clone(), place);
     let (protocol, min_major, min_minor) = match choices.consensus {
         ConsensusChoice::Raft => ("Raft", 2, 5),
         ConsensusChoice::Bft => ("BFT", 3, 0),
@@ -338,6 +347,7 @@ fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
 }
 
 fn values_yaml(choices: &Choices, version: FabricVersion) -> String {
+    // `json!` quotes the values: a JSON string is also a YAML string.
     let mut text = format!(
         "# Settings for Kubernetes and the nodes. `fabkube values` lists all.
 network: {{name: {}}}

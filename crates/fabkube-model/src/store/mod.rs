@@ -137,8 +137,8 @@ impl Store {
         &self,
         relative_path: &Path,
     ) -> Result<Option<SecretBytes>, fs::Error> {
-        if let Some(keys) = &self.key_dir {
-            return keys.read(relative_path);
+        if let Some(key_dir) = &self.key_dir {
+            return key_dir.read(relative_path);
         }
 
         let content = match self.dir.read(relative_path) {
@@ -234,7 +234,7 @@ impl Store {
     /// Keeps other runs from changing the store until the result is dropped, and removes the
     /// incomplete files of a killed run. Waits for another run that has it, and shows that.
     pub fn lock_exclusive(&self, progress: &dyn Progress) -> Result<DirLock, Stop> {
-        let store_root = self.path(Path::new(""));
+        let store_root = self.path(Dir::itself());
         let displayed_root = store_root.display();
         let started_at = Instant::now();
         let mut has_reported_wait = false;

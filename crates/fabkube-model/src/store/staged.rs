@@ -177,13 +177,14 @@ impl Store {
         };
 
         if let Some(mut staged) = self.staged_mut() {
-            let file = File::copy_of(file);
+            let staged_file = File::copy_of(file);
+            let path = &staged_file.path;
             staged
                 .original_contents
-                .entry(file.path.clone())
+                .entry(path.clone())
                 .or_insert(original_content);
-            staged.files.insert(file.path.clone(), Some(file.clone()));
-            staged.changes.push(Change::Write(file, if_exists));
+            staged.files.insert(path.clone(), Some(staged_file.clone()));
+            staged.changes.push(Change::Write(staged_file, if_exists));
         }
         Ok(())
     }
@@ -211,6 +212,7 @@ impl Store {
 
         self.dir.check_can_create_files()?;
         for (path, original_content) in &staged.original_contents {
+            // Fail now, before anything is written, if this path cannot be written.
             self.dir.writable_path(path)?;
             let is_unchanged = match original_content {
                 None => staged.is_hidden(path) || !self.dir.exists(path)?,

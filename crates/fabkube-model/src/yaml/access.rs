@@ -64,8 +64,9 @@ impl<'de> MapAccess<'de> for FieldsAccess<'_> {
             return Ok(None);
         };
 
-        if let Some(name) = field.name {
-            seed.deserialize(StrDeserializer::new(name)).map(Some)
+        if let Some(struct_field_name) = field.name {
+            seed.deserialize(StrDeserializer::new(struct_field_name))
+                .map(Some)
         } else {
             // A key of a map is always read as text.
             let text = field.key.text().unwrap_or_default();

@@ -54,8 +54,8 @@ pub fn parse_assignments(
         Ok(assignments) => Some(assignments),
         Err(message) => {
             // The value may be a secret, and messages end up in logs.
-            let path_text = text.split('=').next().unwrap_or_default();
-            let place = Place::option(&format!("{option} {path_text}"));
+            let text_before_value = text.split('=').next().unwrap_or_default();
+            let place = Place::option(&format!("{option} {text_before_value}"));
             let help = format!(
                 "write `{option} path.to.key=value`; put a backslash before a `.` or `=` in the \
                  name of a key, and before a `,` in a value"

@@ -70,7 +70,7 @@ impl<'de, T: Variants> Deserialize<'de> for VariantName<T> {
             }
         }
 
-        // Asking for an enum tells `shape` the names, which the schema lists.
+        // Deserialized as an enum, so that the JSON schema can list the names.
         let text = deserializer.deserialize_enum(CHOICE_ENUM_NAME, T::NAMES, NameVisitor)?;
         let variant = std::iter::zip(T::NAMES, T::ALL)
             .find(|(name, _)| **name == text)

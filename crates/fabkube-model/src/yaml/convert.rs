@@ -52,7 +52,7 @@ pub(super) fn to_bool(scalar: &Scalar, rules: Rules) -> Option<bool> {
         }
         (Typing::Weak, Resolved::Int(number)) => Some(number != 0),
         (Typing::Weak, Resolved::Float(number)) => Some(number != 0.0),
-        // strconv.ParseBool
+        // The spellings that Go's `strconv.ParseBool` accepts.
         (Typing::Weak, Resolved::Text) => match scalar.text.as_str() {
             "1" | "t" | "T" | "TRUE" | "true" | "True" => Some(true),
             "" | "0" | "f" | "F" | "FALSE" | "false" | "False" => Some(false),
@@ -95,7 +95,8 @@ pub(super) fn to_text(scalar: &Scalar, rules: Rules) -> Option<String> {
     }
     Some(match resolved {
         Resolved::Null => String::new(),
-        Resolved::Bool(value) => u8::from(value).to_string(),
+        Resolved::Bool(true) => "1".into(),
+        Resolved::Bool(false) => "0".into(),
         Resolved::Int(int) => int.to_string(),
         Resolved::Float(float) if float.is_nan() => "NaN".into(),
         Resolved::Float(f64::INFINITY) => "+Inf".into(),

@@ -69,8 +69,8 @@ impl NodeDeserializer<'_> {
         items: &[YamlNode],
         visitor: V,
     ) -> Result<V::Value> {
-        // v4 leaves nulls out of lists of strings, numbers and structs (`sequence` and `null` in
-        // its constructor.go).
+        // Go's yaml v4 leaves nulls out of lists of strings, numbers and structs (`sequence` and
+        // `null` in its constructor.go).
         let skips_nulls = self.context.rules.typing == Typing::Go
             && self.context.rules.dialect == Dialect::GoYamlV4;
         visitor.visit_seq(ItemsAccess {
@@ -154,8 +154,9 @@ impl NodeDeserializer<'_> {
         let mut fields: Vec<Field<'m>> = Vec::new();
         for (key, value) in entries {
             let key_text = key.text().unwrap_or_default();
+            let is_matched = |name: &str| fields.iter().any(|field| field.name == Some(name));
             if let Some(name) = self.field_name(key_text, entries, field_names)
-                && !fields.iter().any(|field| field.name == Some(name))
+                && !is_matched(name)
             {
                 fields.push(Field {
                     key,
@@ -194,8 +195,8 @@ impl NodeDeserializer<'_> {
             scalar.resolve(self.context.rules.dialect),
             Ok(Resolved::Text)
         );
-        let must_be_string =
-            self.is_weakly_typed() && !matches!(self.path, Path::Root) && !self.path.is_in_list();
+        let is_root = matches!(self.path, Path::Root);
+        let must_be_string = self.is_weakly_typed() && !is_root && !self.path.is_in_list();
         if must_be_string && !is_string {
             self.context
                 .report_non_string_key(key, Path::Key(&self.path, &scalar.text));
@@ -355,6 +356,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         variants: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value> {
+        // A `VariantName` accepts any text: unknown names are reported when they are used.
         if name == CHOICE_ENUM_NAME {
             return visitor.visit_enum(self.read_string().into_deserializer());
         }

@@ -9,7 +9,8 @@ pub(super) fn single_line_scalar(text: &str) -> Cow<'_, str> {
     if can_be_unquoted(text) {
         return text.into();
     }
-    if text.contains(['"', '\\']) && text.chars().all(is_printable) {
+    let reads_better_in_single_quotes = text.contains(['"', '\\']);
+    if reads_better_in_single_quotes && text.chars().all(is_printable) {
         return format!("'{}'", text.replace('\'', "''")).into();
     }
 
@@ -96,7 +97,8 @@ fn can_be_unquoted(text: &str) -> bool {
     let second = chars.next();
     let has_safe_start = match first {
         Some('-') => {
-            second.is_some_and(|c| c == '-' || c.is_ascii_alphabetic()) && !text.starts_with("---")
+            let is_cli_flag = second.is_some_and(|c| c == '-' || c.is_ascii_alphabetic());
+            is_cli_flag && !text.starts_with("---")
         }
         Some('/' | '_' | '$' | '(') => true,
         Some(c) => c.is_alphanumeric(),

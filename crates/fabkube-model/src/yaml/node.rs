@@ -110,6 +110,11 @@ impl YamlNode {
         }
     }
 
+    /// The value at a path of keys such as `couchdb.config`.
+    pub fn get_by_dotted_path(&self, path: &str) -> Option<&YamlNode> {
+        path.split('.').try_fold(self, YamlNode::get)
+    }
+
     /// The items of a list; empty for any other node.
     pub fn items(&self) -> &[YamlNode] {
         match &self.content {

@@ -54,7 +54,7 @@ impl Context {
             YamlContent::Mapping(_) => "a map".to_string(),
         };
 
-        // The examples are YAML, and only values of `--set` have no line.
+        // The examples are YAML, so someone who used `--set` is told where to write them.
         let is_from_set_option = node.place.line().is_none();
         let location_hint = match path {
             Path::Key(parent, _) if is_from_set_option => {
@@ -128,7 +128,9 @@ impl Context {
     ) {
         let code = match action {
             OnUnknownKey::Ignore => return,
-            OnUnknownKey::ErrorWithin(keys) if path.has_any_key(keys) => Code::UnknownKey,
+            OnUnknownKey::ErrorWithin(strict_sections) if path.has_any_key(strict_sections) => {
+                Code::UnknownKey
+            }
             OnUnknownKey::Warn | OnUnknownKey::ErrorWithin(_) => Code::IgnoredKey,
             OnUnknownKey::Error => Code::UnknownKey,
         };
@@ -136,12 +138,12 @@ impl Context {
         let key_text = key.text().unwrap_or_default();
         let quoted_path = path.to_string();
         let full_path = quoted_path.trim_matches('`');
-        let matches_key = |pattern: &str| pattern == key_text || pattern == full_path;
+        let matches_key = |key_or_path: &str| key_or_path == key_text || key_or_path == full_path;
         let help_entry = self
             .rules
             .help_by_unknown_key
             .iter()
-            .find(|(patterns, _)| patterns.split(' ').any(matches_key));
+            .find(|(space_separated_keys, _)| space_separated_keys.split(' ').any(matches_key));
         let help = match help_entry {
             Some((_, help_template)) => help_template.replace("KEY", key_text),
             None => self.unknown_key_help(key, known_keys),
@@ -203,12 +205,12 @@ pub(super) const EXPECTED_BOOLEAN: &str = "true or false";
 /// The help that shows how to write a value as the `expected` type, if the mistake is a common one.
 fn common_mistake_help(
     node: &YamlNode,
-    key: &str,
+    last_key: &str,
     expected: &str,
     location_hint: &str,
 ) -> Option<String> {
-    let is_root = key.is_empty();
-    let is_list_item = key.ends_with(']');
+    let is_root = last_key.is_empty();
+    let is_list_item = last_key.ends_with(']');
     let is_map_value = !is_root && !is_list_item;
     let expects_integer = expected.contains("whole number");
     let has_unit = |text: &str| {
@@ -219,7 +221,7 @@ fn common_mistake_help(
     match (&node.content, expected) {
         (YamlContent::Scalar(scalar), "a list") if !node.is_null() && is_map_value => {
             let value = excerpt(&scalar.text);
-            Some(format!("write `{key}: [{value}]`{location_hint}"))
+            Some(format!("write `{last_key}: [{value}]`{location_hint}"))
         }
         (YamlContent::Scalar(scalar), _) if expects_integer && has_unit(&scalar.text) => {
             Some("write only the number, without a unit".to_owned())

@@ -133,7 +133,9 @@ pub(super) fn parse_go_int(text: &str) -> Option<i128> {
     } else {
         i128::from(u64::MAX)
     };
-    (value >= i128::from(i64::MIN) && value <= max).then_some(value)
+    (i128::from(i64::MIN)..=max)
+        .contains(&value)
+        .then_some(value)
 }
 
 #[cfg(test)]

@@ -35,12 +35,12 @@ fn write_value(position: Position, out: &mut String, value: &Value) {
             }
         }
         Value::Mapping(map) => {
-            for (index, (key, item)) in map.iter().enumerate() {
+            for (index, (key, value)) in map.iter().enumerate() {
                 let value_position = match key {
                     Value::String(key) => position.write_key(out, index, &single_line_scalar(key)),
                     _ => position.write_key(out, index, to_text(key).trim_end()),
                 };
-                write_value(value_position, out, item);
+                write_value(value_position, out, value);
             }
         }
         Value::Tagged(tagged) => write_value(position, out, &tagged.value),
@@ -75,8 +75,12 @@ fn to_flow_style(value: &Value) -> Option<String> {
         }
         Value::Mapping(map) => {
             let mut entry_texts = Vec::new();
-            for (key, item) in map {
-                entry_texts.push(format!("{}: {}", to_flow_style(key)?, to_flow_style(item)?));
+            for (key, value) in map {
+                entry_texts.push(format!(
+                    "{}: {}",
+                    to_flow_style(key)?,
+                    to_flow_style(value)?
+                ));
             }
             Some(format!("{{{}}}", entry_texts.join(", ")))
         }

@@ -73,13 +73,17 @@ impl PeerClient {
             cc_query: None,
         };
         let mut members = required(self.discover(query).await?.members, "members")?;
+        let Some(org) = members.peers_by_org.remove(msp_id) else {
+            return Ok(None);
+        };
 
-        Ok(members
-            .peers_by_org
-            .remove(msp_id)
+        Ok(org
+            .peers
             .into_iter()
-            .flat_map(|org| org.peers)
-            .filter_map(|peer| peer.state_info?.payload?.state_info?.properties)
+            .filter_map(|peer| {
+                let gossip_message = peer.state_info?.payload?;
+                gossip_message.state_info?.properties
+            })
             .map(|properties| properties.ledger_height)
             .max())
     }
@@ -92,9 +96,9 @@ impl PeerClient {
             }),
             queries: vec![query],
         };
-        let request = signed_envelope(&*self.signer, &request)?;
+        let signed_request = signed_envelope(&*self.signer, &request)?;
         let method = "/discovery.Discovery/Discover";
-        let mut response: Response = self.grpc.call(method, request).await?;
+        let mut response: Response = self.grpc.call(method, signed_request).await?;
 
         let result = required(response.results.pop(), "result")?;
         if let Some(error) = result.error {

@@ -55,10 +55,10 @@ impl PeerClient {
             channel_id: transaction.channel.clone(),
             identity: self.signer.identity().encode_to_vec(),
         };
-        let request = signed_envelope(&*self.signer, &request)?;
+        let signed_request = signed_envelope(&*self.signer, &request)?;
 
         let method = "/gateway.Gateway/CommitStatus";
-        let response: CommitStatusResponse = self.grpc.call(method, request).await?;
+        let response: CommitStatusResponse = self.grpc.call(method, signed_request).await?;
         Ok(Commit {
             block: response.block_number,
             code: ValidationCode(response.result),

@@ -72,22 +72,22 @@ impl Invocation {
 
 /// The call of `lscc` that deploys or upgrades a chaincode (fabric 1.4 `protos/utils/proputils.go`,
 /// createProposalFromCDS).
-fn lscc_invocation(function: &str, channel: &str, chaincode: &Instantiation) -> Invocation {
+fn lscc_invocation(function: &str, channel: &str, instantiation: &Instantiation) -> Invocation {
     let deployment = ChaincodeDeploymentSpec {
-        chaincode_spec: Some(chaincode.spec.clone()),
+        chaincode_spec: Some(instantiation.spec.clone()),
         code_package: Vec::new(),
     };
     let arguments = [
         function.as_bytes(),
         channel.as_bytes(),
         &deployment.encode_to_vec(),
-        &chaincode.policy.encode_to_vec(),
-        chaincode.endorsement_plugin.as_bytes(),
-        chaincode.validation_plugin.as_bytes(),
+        &instantiation.policy.encode_to_vec(),
+        instantiation.endorsement_plugin.as_bytes(),
+        instantiation.validation_plugin.as_bytes(),
     ];
 
     let mut invocation = Invocation::new(channel, "lscc", &arguments);
-    if let Some(collections) = &chaincode.collections {
+    if let Some(collections) = &instantiation.collections {
         invocation.arguments.push(collections.encode_to_vec());
     }
     invocation

@@ -67,13 +67,8 @@ impl PeerClient {
             name: name.to_owned(),
             ..DefinitionQuery::default()
         };
-        let payload = self
-            .call_system_chaincode(lifecycle_invocation(
-                channel,
-                "QueryChaincodeDefinition",
-                &query,
-            ))
-            .await?;
+        let invocation = lifecycle_invocation(channel, "QueryChaincodeDefinition", &query);
+        let payload = self.call_system_chaincode(invocation).await?;
         Ok(CommittedDefinition {
             definition: decode_definition(query.name, &payload)?,
             approvals: CommittedResult::decode(&*payload)?.approvals,
@@ -103,13 +98,8 @@ impl PeerClient {
             name: name.to_owned(),
             sequence,
         };
-        let payload = self
-            .call_system_chaincode(lifecycle_invocation(
-                channel,
-                "QueryApprovedChaincodeDefinition",
-                &query,
-            ))
-            .await?;
+        let invocation = lifecycle_invocation(channel, "QueryApprovedChaincodeDefinition", &query);
+        let payload = self.call_system_chaincode(invocation).await?;
         Ok(Definition {
             source: ApprovedResult::decode(&*payload)?.source,
             ..decode_definition(query.name, &payload)?

@@ -210,13 +210,13 @@ impl Args {
             ));
         }
         for copy in &teardown.copied_objects {
-            let delete_command = format!("delete {} {}", copy.kind.to_lowercase(), copy.key.name);
+            let delete_arguments = format!("delete {} {}", copy.kind.to_lowercase(), copy.key.name);
             reporter.print_error(advice!(
                 "warning: the {} `{}` stays, because it was copied or created by hand\n  \
                  help: if you do not need it, delete it with {}",
                 copy.kind,
                 copy.key.qualified(),
-                command::kubectl_in(&copy.key.namespace, &delete_command)
+                command::kubectl_in(&copy.key.namespace, &delete_arguments)
             ));
         }
         if !teardown.unlistable_kinds.is_empty() {

@@ -45,43 +45,51 @@ impl Args {
             .plan_args
             .cluster
             .access(&prepared_project.generated.network);
-        live_args::block_on(
-            access.run_unless_clock_skewed(project_args, async |cluster| {
-                let mut target = DeployTarget::new(prepared_project, cluster);
-                let plan =
-                    deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;
-                let plan_text = match self.output {
-                    Format::Text => text::plan_text(&plan, &target.live.heading()),
-                    Format::Markdown => {
-                        text::markdown(&plan, &target.live.heading(), &project_args.reporter).into()
-                    }
-                    Format::Json => {
-                        format!("{:#}\n", plan_json(&plan, &target, project_args)).into()
-                    }
-                };
-                // A failure to print must not hide the plan's problems, so it is returned last.
-                let print_result = print(plan_text);
+        let plan_on_cluster = async |cluster| {
+            let mut target = DeployTarget::new(prepared_project, cluster);
+            let plan = deploy::plan(&mut target, &proposals, &Terminal::new(project_args)).await?;
+            self.report_plan(&plan, &target, project_args)
+        };
+        live_args::block_on(access.run_unless_clock_skewed(project_args, plan_on_cluster))
+    }
 
-                let problems: Vec<_> = plan.problems().cloned().collect();
-                if !problems.is_empty() {
-                    return Err(fail_with_problems(project_args, &problems));
-                }
-                let has_changes = plan.changes().next().is_some();
-                if self.check && (has_changes || target.is_replacing_ca()) {
-                    return Err(Stop::Reported.into());
-                }
-                let is_waiting = plan.steps.iter().any(|step| step.effect == Effect::Wait);
-                if self.check && is_waiting {
-                    return Err(ErrorWithAdvice(advice!(
-                        "not everything could be checked\n  \
-                     help: try again when the nodes work; {} shows their problems",
-                        command::status()
-                    ))
-                    .into());
-                }
-                print_result
-            }),
-        )
+    /// Prints a plan. Fails if it has problems or, with `--check`, if anything is left to do.
+    fn report_plan(
+        &self,
+        plan: &Plan,
+        target: &DeployTarget,
+        project_args: &ProjectArgs,
+    ) -> anyhow::Result<()> {
+        let plan_text = match self.output {
+            Format::Text => text::plan_text(plan, &target.live.heading()),
+            Format::Markdown => {
+                text::markdown(plan, &target.live.heading(), &project_args.reporter).into()
+            }
+            Format::Json => format!("{:#}\n", plan_json(plan, target, project_args)).into(),
+        };
+        // A failure to print must not hide the plan's problems, so it is returned last.
+        let print_result = print(plan_text);
+
+        let problems: Vec<_> = plan.problems().cloned().collect();
+        if !problems.is_empty() {
+            return Err(fail_with_problems(project_args, &problems));
+        }
+
+        let has_changes = plan.changes().next().is_some();
+        if self.check && (has_changes || target.is_replacing_ca()) {
+            return Err(Stop::Reported.into());
+        }
+
+        let is_waiting = plan.steps.iter().any(|step| step.effect == Effect::Wait);
+        if self.check && is_waiting {
+            return Err(ErrorWithAdvice(advice!(
+                "not everything could be checked\n  \
+                 help: try again when the nodes work; {} shows their problems",
+                command::status()
+            ))
+            .into());
+        }
+        print_result
     }
 }
 

@@ -115,7 +115,7 @@ impl Printer {
                 .or_default()
                 .insert(subject);
         }
-        let Some((reason, subjects)) = subjects_by_reason
+        let Some((commonest_reason, subjects)) = subjects_by_reason
             .iter()
             .max_by_key(|(_, subjects)| subjects.len())
         else {
@@ -126,7 +126,7 @@ impl Printer {
         let listed_count = 1;
         let more_subjects = and_more(subjects.len(), listed_count);
         let line = one_line(&format!(
-            "waiting: {first_subject}{more_subjects}: {reason}"
+            "waiting: {first_subject}{more_subjects}: {commonest_reason}"
         ));
 
         let mut wait = self.current_wait.borrow_mut();

@@ -68,12 +68,9 @@ pub(crate) fn review_text(proposal: &SignableUpdate, review: &Review) -> String 
             first_few(10, missing_signers.iter())
         ));
     }
-    lines.extend(
-        review
-            .hazards
-            .iter()
-            .map(|hazard| format!("  destructive: {hazard}")),
-    );
+    for hazard in &review.hazards {
+        lines.push(format!("  destructive: {hazard}"));
+    }
 
     let text: String = lines.iter().map(|line| one_line(line) + "\n").collect();
     text + "\n"

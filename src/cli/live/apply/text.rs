@@ -24,13 +24,12 @@ pub(crate) fn visible_steps(plan: &Plan) -> Vec<&Step> {
         .iter()
         .filter(|step| step.effect != Effect::None)
         .collect();
-    // Changes come before waits; among them, changes to Kubernetes objects come last.
+    // Changes come before waits, and changes to Kubernetes objects after other changes.
     steps.sort_by_key(|step| {
-        (
-            !step.is_change(),
-            step.action.kind().changes_object(),
-            step.action == Action::OutsideLoop,
-        )
+        let is_wait = !step.is_change();
+        let changes_object = step.action.kind().changes_object();
+        let runs_outside_loop = step.action == Action::OutsideLoop;
+        (is_wait, changes_object, runs_outside_loop)
     });
     steps
 }
@@ -142,14 +141,22 @@ fn step_notes(step: &Step) -> Vec<String> {
         notes.push(step.reason.clone());
     }
     notes.extend(step.details.iter().cloned());
+    notes.extend(signature_notes(step));
+    if step.interrupts {
+        notes.push("interrupts clients".to_owned());
+    }
+    if let Some(effects) = destructive_effects(step) {
+        notes.push(format!("destructive: {effects}"));
+    }
+    notes
+}
 
+fn signature_notes(step: &Step) -> Vec<String> {
+    // An MSP ID is repeated for each of its administrators who signs.
     let signers: Vec<_> = step
         .signers
         .chunk_by(PartialEq::eq)
-        .map(|signatures| {
-            let msp_id = &signatures[0];
-            signer_label(msp_id, signatures.len())
-        })
+        .map(|equal_msp_ids| signer_label(&equal_msp_ids[0], equal_msp_ids.len()))
         .collect();
     let missing_signers: Vec<_> = step
         .awaited_orgs
@@ -163,18 +170,12 @@ fn step_notes(step: &Step) -> Vec<String> {
         })
         .collect();
 
+    let mut notes = Vec::new();
     for (label, names) in [("signed by", &signers), ("needs", &missing_signers)] {
         let only_repeats_subject = *names == [step.subject.as_str()];
         if !names.is_empty() && !only_repeats_subject {
             notes.push(format!("{label} {}", first_few(10, names.iter())));
         }
-    }
-
-    if step.interrupts {
-        notes.push("interrupts clients".to_owned());
-    }
-    if let Some(effects) = destructive_effects(step) {
-        notes.push(format!("destructive: {effects}"));
     }
     notes
 }

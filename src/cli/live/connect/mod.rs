@@ -67,7 +67,7 @@ impl Args {
                     let name = &network.name;
                     project_args.reporter.print_error(advice!(
                         "error: `{name}` does not run in the cluster `{}`\n  \
-                     help: run {}",
+                         help: run {}",
                         cluster.context,
                         command::apply()
                     ));
@@ -82,6 +82,7 @@ impl Args {
                     reporter: project_args.reporter.clone(),
                     printed_at: RefCell::default(),
                 };
+                // A child program handles Ctrl-C itself.
                 tokio::select! {
                     biased;
                     () = interrupted(), if self.command.is_empty() => Ok(()),

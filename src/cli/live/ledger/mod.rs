@@ -100,14 +100,7 @@ impl Command {
                 invalid: true,
                 common,
                 ..
-            } => common.caller.run_on_channel(project_args, async |caller| {
-                let transactions =
-                    read_index(caller, project_args, all_invalid_transactions).await?;
-                print(common.output.blocks_heading())?;
-                common
-                    .output
-                    .print_transactions(transactions.into_iter().rev())
-            }),
+            } => common.print_invalid_transactions(project_args),
             Self::Blocks {
                 tail,
                 follow,
@@ -117,6 +110,7 @@ impl Command {
                 let height = caller.height().await?;
                 let first_block = height.saturating_sub(*tail);
                 let end_block = if *follow { u64::MAX } else { height };
+
                 print(common.output.blocks_heading())?;
                 let print_block = async |block: Block| {
                     common
@@ -125,24 +119,39 @@ impl Command {
                 };
                 caller.follow(first_block..end_block, print_block).await
             }),
-            Self::Tx { id, common } => common.caller.run_on_channel(project_args, async |caller| {
-                let transaction = open_ledger(caller)?
-                    .find(id, &Bar::new())
-                    .await
-                    .map_err(with_remedy)?;
-                match common.output {
-                    TextOrJson::Text => print(text::format_transaction(
-                        &transaction,
-                        &project_args.reporter,
-                    )),
-                    TextOrJson::Json => print(serde_json::to_string_pretty(&transaction)? + "\n"),
-                }
-            }),
+            Self::Tx { id, common } => common.print_transaction(id, project_args),
             Self::State { keys, prefix } => {
                 keys.print_state(prefix.as_deref().unwrap_or(""), project_args)
             }
             Self::History { keys, key } => keys.print_history(key, project_args),
         }
+    }
+}
+
+impl CommonArgs {
+    fn print_invalid_transactions(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
+        self.caller.run_on_channel(project_args, async |caller| {
+            let newest_first = read_index(caller, project_args, all_invalid_transactions).await?;
+            print(self.output.blocks_heading())?;
+            self.output
+                .print_transactions(newest_first.into_iter().rev())
+        })
+    }
+
+    fn print_transaction(&self, id: &str, project_args: &ProjectArgs) -> anyhow::Result<()> {
+        self.caller.run_on_channel(project_args, async |caller| {
+            let transaction = open_ledger(caller)?
+                .find(id, &Bar::new())
+                .await
+                .map_err(with_remedy)?;
+            match self.output {
+                TextOrJson::Text => print(text::format_transaction(
+                    &transaction,
+                    &project_args.reporter,
+                )),
+                TextOrJson::Json => print(serde_json::to_string_pretty(&transaction)? + "\n"),
+            }
+        })
     }
 }
 
@@ -245,6 +254,7 @@ impl KeyArgs {
         index: &LedgerIndex,
         project_chaincodes: &[String],
     ) -> Result<Option<Problem>, ledger::Error> {
+        // A name may occur only in the blocks before a snapshot.
         let begins_with_snapshot = index.oldest_block()? > 0;
         if begins_with_snapshot {
             return Ok(None);

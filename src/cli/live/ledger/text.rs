@@ -59,6 +59,8 @@ fn is_terminal_narrow() -> bool {
 /// Formats a line of `ledger blocks`. Its columns have fixed widths, because later rows are not
 /// known yet.
 fn align_block_columns(cells: [&str; 7]) -> String {
+    const MAX_CALL_CHARS: usize = 16;
+
     let [block, time, id, sender, chaincode, function, validity] =
         cells.map(|cell| one_line(if cell.is_empty() { EMPTY_CELL } else { cell }));
     if is_terminal_narrow() {
@@ -67,7 +69,7 @@ fn align_block_columns(cells: [&str; 7]) -> String {
         } else {
             format!("{chaincode} {function}")
         };
-        let call = truncate_redacted(&call, 16);
+        let call = truncate_redacted(&call, MAX_CALL_CHARS);
         return format!("{block:5}  {time:20}  {id:12.12}  {call:17}  {validity}\n");
     }
 
@@ -134,9 +136,12 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
     if let Some(policy) = &explanation.policy {
         lines.push(format!("the policy: {policy}"));
     }
-    if !explanation.missing.is_empty() {
-        let missing_endorsers = first_few(10, explanation.missing.iter());
-        lines.push(format!("not endorsed by: {missing_endorsers}"));
+    let missing_endorsers = &explanation.missing;
+    if !missing_endorsers.is_empty() {
+        lines.push(format!(
+            "not endorsed by: {}",
+            first_few(10, missing_endorsers.iter())
+        ));
     }
 
     lines.push(format!(
@@ -149,6 +154,7 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
 /// The text of `ledger tx`: a transaction's validity, who called what, and its reads and writes.
 pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Reporter) -> String {
     let summary = &transaction.summary;
+    // Config transactions have no ID.
     let name = match summary.id.as_str() {
         "" => summary.label(),
         id => one_line(id),

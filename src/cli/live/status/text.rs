@@ -58,6 +58,8 @@ pub(crate) fn headline(finding: &Finding) -> String {
 
 /// A finding as colored text: its severity, its headline, its details and its remedy.
 pub(crate) fn format_finding(finding: &Finding, reporter: &Reporter) -> Text {
+    const MAX_DETAIL_CHARS: usize = 800;
+
     let mut text = match finding.severity {
         FindingSeverity::Error => bold_text(AnsiColor::Red, "error"),
         FindingSeverity::Unknown => bold_text(AnsiColor::Yellow, "unknown"),
@@ -66,7 +68,7 @@ pub(crate) fn format_finding(finding: &Finding, reporter: &Reporter) -> Text {
     };
     let mut details = String::new();
     for line in &finding.details {
-        details += &format!("  | {:.800}\n", one_line(line));
+        details += &format!("  | {:.MAX_DETAIL_CHARS$}\n", one_line(line));
     }
 
     let headline = headline(finding);
@@ -81,16 +83,7 @@ fn node_table(status: &Status) -> Table {
         cells: [String; 5],
     }
 
-    let mut ledgers_by_node: BTreeMap<&str, Vec<(&str, &LedgerStatus)>> = BTreeMap::new();
-    for channel in &status.channels {
-        for ledger in &channel.nodes {
-            ledgers_by_node
-                .entry(&ledger.name)
-                .or_default()
-                .push((&channel.name, ledger));
-        }
-    }
-
+    let mut ledgers_by_node = ledgers_by_node(status);
     let is_large_network = status.nodes.len() > MAX_UNGROUPED_NODES;
     let mut rows: Vec<Row<'_>> = Vec::new();
     for node in &status.nodes {
@@ -108,9 +101,12 @@ fn node_table(status: &Status) -> Table {
         ];
 
         // In a large network, nodes with the same role and state share a row.
-        let shared_row = rows
-            .iter_mut()
-            .find(|row| is_large_network && row.nodes[0].role == node.role && row.cells == cells);
+        let shared_row = if is_large_network {
+            rows.iter_mut()
+                .find(|row| row.nodes[0].role == node.role && row.cells == cells)
+        } else {
+            None
+        };
         match shared_row {
             Some(row) => row.nodes.push(node),
             None => rows.push(Row {
@@ -128,6 +124,21 @@ fn node_table(status: &Status) -> Table {
         table.add_row(&row);
     }
     table
+}
+
+/// The ledgers of each node, with the names of their channels, by node name.
+fn ledgers_by_node(status: &Status) -> BTreeMap<&str, Vec<(&str, &LedgerStatus)>> {
+    let mut ledgers: BTreeMap<&str, Vec<(&str, &LedgerStatus)>> = BTreeMap::new();
+    for channel in &status.channels {
+        for ledger in &channel.nodes {
+            let node_name = &ledger.name;
+            ledgers
+                .entry(node_name)
+                .or_default()
+                .push((&channel.name, ledger));
+        }
+    }
+    ledgers
 }
 
 fn format_heights(ledgers: &[(&str, &LedgerStatus)]) -> String {

@@ -56,9 +56,8 @@ pub(crate) fn check_folders(
         let (reason, help) = match segments[..] {
             ["couchdb", "indexes", _] => continue,
             ["couchdb", "collections", collection, "indexes", _] => {
-                if collection_names.contains(&collection)
-                    || collection.starts_with("_implicit_org_")
-                {
+                let is_implicit = collection.starts_with("_implicit_org_");
+                if is_implicit || collection_names.contains(&collection) {
                     continue;
                 }
                 let reason = format!(

@@ -79,8 +79,7 @@ pub(super) fn read(
     problems: &mut Problems,
 ) -> Result<Option<Source>, Stop> {
     let chaincode_dir = &folder.open()?;
-    let top_level = Path::new("");
-    if !chaincode_dir.is_dir(top_level)? {
+    if !chaincode_dir.is_dir(Dir::itself())? {
         let message = format!(
             "the chaincode's folder `{}` does not exist",
             folder.display_path().display()
@@ -90,7 +89,7 @@ pub(super) fn read(
         return Ok(None);
     }
 
-    let module = match (language, lifecycle) {
+    let go_module = match (language, lifecycle) {
         (Language::Golang, Lifecycle::Definition) => find_module(chaincode_dir, folder)?,
         // Fabric 1.4 builds Go chaincodes in folders below `src`, with or without a module.
         (Language::Golang, Lifecycle::Instantiation) => {
@@ -104,7 +103,7 @@ pub(super) fn read(
         Language::Java => java_build_files(lifecycle),
     };
     let is_buildable = match language {
-        Language::Golang => module.is_some(),
+        Language::Golang => go_module.is_some(),
         Language::Node | Language::Java => has_any_file(chaincode_dir, build_files)?,
     };
     if !is_buildable {
@@ -113,19 +112,22 @@ pub(super) fn read(
     }
 
     // Fabric 1.4 looks for a package in the folder of its import path.
-    let archive_prefix = match (&module, lifecycle) {
-        (Some(module), Lifecycle::Instantiation) => format!("src/{}", module.name),
+    let archive_prefix = match (&go_module, lifecycle) {
+        (Some(go_module), Lifecycle::Instantiation) => format!("src/{}", go_module.name),
         _ => "src".to_owned(),
     };
 
-    let packed_dir = module.as_ref().map_or(chaincode_dir, |module| &module.root);
+    let packed_dir = go_module
+        .as_ref()
+        .map_or(chaincode_dir, |go_module| &go_module.root);
     let metadata_dir = chaincode_dir.real_path().join(METADATA_DIR);
     let is_excluded = |path: &Path| {
-        is_ignored_folder(path, language) || packed_dir.real_path().join(path) == metadata_dir
+        let is_metadata_dir = || packed_dir.real_path().join(path) == metadata_dir;
+        is_ignored_folder(path, language) || is_metadata_dir()
     };
     let mut files = read_indexes(folder, problems)?;
     let filter = Filter::new(packed_dir, folder)?;
-    let packed_paths = list_files(packed_dir, top_level, filter, is_excluded, problems)?;
+    let packed_paths = list_files(packed_dir, Dir::itself(), filter, is_excluded, problems)?;
 
     if let Some(key_path) = packed_paths.iter().find(|path| is_in_key_tree(path)) {
         let unwanted_content = format!(
@@ -161,12 +163,14 @@ pub(super) fn read(
         }
     }
     files.sort();
-    let import_path = module.map_or_else(String::new, |module| module.import_path(chaincode_dir));
+    let import_path = go_module.map_or_else(String::new, |go_module| {
+        go_module.import_path(chaincode_dir)
+    });
     Ok(Some(Source { import_path, files }))
 }
 
 fn missing_build_file_problem(language: Language, folder: &SourceFolder) -> Problem {
-    let (build_file, advice) = match language {
+    let (build_file, remedy) = match language {
         Language::Golang => (
             "go.mod",
             "create it with `go mod init NAME`, then run `go mod tidy`",
@@ -185,7 +189,7 @@ fn missing_build_file_problem(language: Language, folder: &SourceFolder) -> Prob
         folder.display_path().display()
     );
     Problem::new(Code::UnbuildableSources, message).help(format!(
-        "{advice}; if the file exists elsewhere or the chaincode is in another language, correct \
+        "{remedy}; if the file exists elsewhere or the chaincode is in another language, correct \
          `path` or `language` in network.yaml"
     ))
 }
@@ -259,13 +263,13 @@ fn has_any_file(dir: &Dir, names: &[&str]) -> Result<bool, Stop> {
 /// are not followed, because they could form a loop.
 fn list_files(
     root: &Dir,
-    start: &Path,
+    start_dir: &Path,
     mut filter: Filter,
     is_excluded: impl Fn(&Path) -> bool,
     problems: &mut Problems,
 ) -> Result<Vec<PathBuf>, Stop> {
     let mut files = Vec::new();
-    let mut pending_dirs = vec![start.to_owned()];
+    let mut pending_dirs = vec![start_dir.to_owned()];
     while let Some(dir) = pending_dirs.pop() {
         for name in root.list(&dir)? {
             let path = dir.join(name);

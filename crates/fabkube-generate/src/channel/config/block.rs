@@ -73,11 +73,11 @@ pub(crate) fn update_payload(
     channel_id: &str,
     signature_header: &SignatureHeader,
     update: &ConfigUpdateEnvelope,
-    time: Option<Timestamp>,
+    timestamp: Option<Timestamp>,
 ) -> Vec<u8> {
     let channel_header = ChannelHeader {
         r#type: HEADER_TYPE_CONFIG_UPDATE,
-        timestamp: time,
+        timestamp,
         channel_id: channel_id.to_owned(),
         ..ChannelHeader::default()
     };
@@ -97,7 +97,7 @@ pub(crate) fn update_payload(
 pub(crate) fn encode_genesis(
     channel_id: &str,
     channel_group: ConfigGroup,
-    version: FabricVersion,
+    fabric_version: FabricVersion,
     stamp: &Stamp,
 ) -> Vec<u8> {
     let channel_header = ChannelHeader {
@@ -139,7 +139,7 @@ pub(crate) fn encode_genesis(
     .encode_to_vec();
 
     let mut metadata_entries = vec![Vec::new(); METADATA_ENTRIES];
-    if version.is_at_least(2, 0) {
+    if fabric_version.is_at_least(2, 0) {
         metadata_entries[ORDERER_METADATA_INDEX] = Metadata {
             value: initial_orderer_state(),
             signatures: Vec::new(),

@@ -138,12 +138,10 @@ pub(crate) fn replace_consenters(root: &mut ConfigGroup, consenters: Vec<smartbf
         consensus_type.metadata = raft_config.encode_to_vec();
         orderer_group.replace_value("ConsensusType", &consensus_type);
     } else {
-        orderer_group.replace_value(
-            "Orderers",
-            &Orderers {
-                consenter_mapping: consenters,
-            },
-        );
+        let bft_orderers = Orderers {
+            consenter_mapping: consenters,
+        };
+        orderer_group.replace_value("Orderers", &bft_orderers);
         set_bft_block_validation(orderer_group);
     }
 }

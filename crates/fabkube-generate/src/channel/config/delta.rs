@@ -140,6 +140,10 @@ fn read_write_sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Read
 
     let is_group_changed = original.version != updated.version;
     let has_changed_elements = write_set != empty_group(updated.version);
+    if !is_group_changed && !has_changed_elements {
+        return None;
+    }
+
     if is_group_changed {
         // A group that changes must list everything that it keeps.
         write_set.mod_policy.clone_from(&updated.mod_policy);
@@ -148,8 +152,6 @@ fn read_write_sets(original: &ConfigGroup, updated: &ConfigGroup) -> Option<Read
             set.values.extend(unchanged_elements.values.clone());
             set.policies.extend(unchanged_elements.policies.clone());
         }
-    } else if !has_changed_elements {
-        return None;
     }
     Some(ReadWriteSets {
         read: read_set,
@@ -173,10 +175,10 @@ fn split_unchanged_and_changed<T: Element>(
     let mut changed_elements = BTreeMap::new();
     for (key, element) in updated {
         let version = element.version();
-        if original
+        let is_unchanged = original
             .get(key)
-            .is_some_and(|old_element| old_element.version() == version)
-        {
+            .is_some_and(|old_element| old_element.version() == version);
+        if is_unchanged {
             let version_only = T::default().with_version(version);
             unchanged_elements.insert(key.clone(), version_only);
         } else {

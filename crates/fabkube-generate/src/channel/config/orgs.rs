@@ -51,25 +51,25 @@ impl KnownRoots {
     }
 
     /// The kinds of CAs (`CA`, `TLS CA`) for which the block and an MSP folder have no key in
-    /// common. Empty if they match. `retired_cas` has the fingerprints of the CAs that the org has
-    /// replaced.
+    /// common. Empty if they match. `retired_ca_key_ids` has the fingerprints of the CAs that the
+    /// org has replaced.
     pub fn mismatched_ca_kinds(
         &self,
         folder: &MspFolder,
-        retired_cas: &[String],
+        retired_ca_key_ids: &[String],
     ) -> Vec<&'static str> {
-        let kinds = [
+        let cas_by_kind = [
             ("CA", &self.roots, &folder.cacerts),
             ("TLS CA", &self.tls_roots, &folder.tlscacerts),
         ];
 
         let mut mismatched_kinds = Vec::new();
-        for (kind, channel_roots, ca_files) in kinds {
+        for (kind, channel_roots, ca_files) in cas_by_kind {
             let mut accepted_key_ids: BTreeSet<_> = ca_files
                 .iter()
                 .map(|file| public_key_id(&file.bytes))
                 .collect();
-            accepted_key_ids.extend(retired_cas.iter().cloned().map(String::into_bytes));
+            accepted_key_ids.extend(retired_ca_key_ids.iter().cloned().map(String::into_bytes));
             let shares_a_key = channel_roots
                 .iter()
                 .any(|root| accepted_key_ids.contains(&public_key_id(root)));

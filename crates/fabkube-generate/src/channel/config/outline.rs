@@ -3,7 +3,7 @@
 use super::consensus::{OrdererType, bft_options, consenters, orderer_type};
 use super::orgs::{msp_id_of, orgs_in};
 use super::policy::decode_policy;
-use fabric_proto::configtx::Config;
+use fabric_proto::configtx::{Config, ConfigGroup};
 use fabric_proto::orderer::{BatchSize, BatchTimeout};
 use fabric_proto::smartbft::Consenter;
 use serde::Serialize;
@@ -38,30 +38,13 @@ impl Outline {
             return Self::default();
         };
 
-        let groups_by_prefix = root
-            .groups
-            .iter()
-            .map(|(name, group)| (format!("{name}/"), group))
-            .chain([(String::new(), root)]);
-        let mut policies = BTreeMap::new();
-        for (path_prefix, group) in groups_by_prefix {
-            for (name, entry) in &group.policies {
-                let rule = match entry.policy.as_ref().and_then(decode_policy) {
-                    Some(policy) => policy.to_string(),
-                    // Only policies over roles can be decoded.
-                    None => "specific certificates".to_owned(),
-                };
-                policies.insert(format!("{path_prefix}{name}"), rule);
-            }
-        }
-
         let orderer = root.group_at(&["Orderer"]);
-        let timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
-        let size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
+        let orderer_timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
+        let batch_size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
         let consensus = orderer_type(root).unwrap_or_default();
         let batch_timeout = match consensus {
             OrdererType::Bft => bft_options(root).request_batch_max_interval,
-            _ => timeout.unwrap_or_default().timeout,
+            _ => orderer_timeout.unwrap_or_default().timeout,
         };
 
         Self {
@@ -70,8 +53,8 @@ impl Outline {
             consensus,
             consenters: consenters(root).iter().map(Consenter::address).collect(),
             batch_timeout,
-            batch_size: size.unwrap_or_default().max_message_count,
-            policies,
+            batch_size: batch_size.unwrap_or_default().max_message_count,
+            policies: describe_top_level_policies(root),
         }
     }
 
@@ -83,4 +66,26 @@ impl Outline {
             _ => "BatchTimeout",
         }
     }
+}
+
+/// The rules of the policies of `/Channel` and its sections as text, by their paths.
+fn describe_top_level_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
+    let groups_by_prefix = root
+        .groups
+        .iter()
+        .map(|(name, group)| (format!("{name}/"), group))
+        .chain([(String::new(), root)]);
+
+    let mut rules_by_path = BTreeMap::new();
+    for (path_prefix, group) in groups_by_prefix {
+        for (name, entry) in &group.policies {
+            let rule = match entry.policy.as_ref().and_then(decode_policy) {
+                Some(policy) => policy.to_string(),
+                // Only policies over roles can be decoded.
+                None => "specific certificates".to_owned(),
+            };
+            rules_by_path.insert(format!("{path_prefix}{name}"), rule);
+        }
+    }
+    rules_by_path
 }

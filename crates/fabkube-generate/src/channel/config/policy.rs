@@ -148,13 +148,13 @@ fn encode_rule(rule: &Rule, identities: &mut Vec<MspPrincipal>) -> SignaturePoli
             signed_by(identities.len() - 1)
         }
         Rule::OutOf { n, rules } | Rule::Policies { n, rules } => {
-            // Fabric numbers the identities of nested gates first, but keeps the rules in order.
-            let (gates, leaves): (Vec<_>, Vec<_>) = rules
+            // Fabric numbers the identities of nested `OutOf`s first, but keeps the rule order.
+            let (nested_out_ofs, other_rules): (Vec<_>, Vec<_>) = rules
                 .iter()
                 .enumerate()
                 .partition(|(_, subrule)| matches!(subrule, Rule::OutOf { .. }));
             let mut encoded_rules = vec![SignaturePolicy::default(); rules.len()];
-            for (index, subrule) in gates.into_iter().chain(leaves) {
+            for (index, subrule) in nested_out_ofs.into_iter().chain(other_rules) {
                 encoded_rules[index] = encode_rule(subrule, identities);
             }
             n_out_of(*n, encoded_rules)
@@ -201,9 +201,10 @@ pub(crate) fn find_policy<'a>(
             .collect(),
     };
     let policy_name = segments.pop()?;
-    let group = root.group_at(&segments)?;
+    let group_path = segments;
+    let group = root.group_at(&group_path)?;
     let policy = group.policies.get(policy_name)?.policy.as_ref()?;
-    Some((segments, policy))
+    Some((group_path, policy))
 }
 
 /// The rule that signatures must meet to satisfy the policy `name`, which is absolute, or relative
@@ -216,23 +217,23 @@ pub(crate) fn required_signatures(root: &ConfigGroup, path: &[&str], name: &str)
     })
 }
 
-/// Turns the policy `name` into a single rule: follows `ImplicitMeta` policies down to the others,
-/// which `to_rule` converts. `name` is absolute, or relative to the group at `path`. Nothing
-/// satisfies a missing policy.
+/// Turns the policy `reference` into a single rule: follows `ImplicitMeta` policies down to the
+/// others, which `leaf_policy_to_rule` converts. `reference` is absolute, or relative to the group
+/// at `base_path`. Nothing satisfies a missing policy.
 pub(crate) fn resolve_policy<P>(
     root: &ConfigGroup,
-    path: &[&str],
-    name: &str,
-    to_rule: &impl Fn(&Policy) -> Rule<P>,
+    base_path: &[&str],
+    reference: &str,
+    leaf_policy_to_rule: &impl Fn(&Policy) -> Rule<P>,
 ) -> Rule<P> {
-    let Some((group_path, policy)) = find_policy(root, path, name) else {
+    let Some((group_path, policy)) = find_policy(root, base_path, reference) else {
         return Rule::unsatisfiable();
     };
     if policy.r#type != POLICY_IMPLICIT_META {
-        return to_rule(policy);
+        return leaf_policy_to_rule(policy);
     }
     let Some(network::Policy::ImplicitMeta { rule, sub_policy }) = decode_policy(policy) else {
-        return to_rule(policy);
+        return leaf_policy_to_rule(policy);
     };
 
     // A path in place of a name could refer to this policy again.
@@ -245,7 +246,7 @@ pub(crate) fn resolve_policy<P>(
         .keys()
         .map(|subgroup| {
             let subgroup_path = [&group_path[..], &[subgroup]].concat();
-            resolve_policy(root, &subgroup_path, &sub_policy, to_rule)
+            resolve_policy(root, &subgroup_path, &sub_policy, leaf_policy_to_rule)
         })
         .collect();
     Rule::from_sub_policies(rule.threshold(subgroup_rules.len()), subgroup_rules)
@@ -281,11 +282,8 @@ pub fn implicit_collection_policies(root: &ConfigGroup) -> BTreeMap<String, Rule
             continue;
         };
         let rule = if org.policies.contains_key("Endorsement") {
-            simplify_rule(required_signatures(
-                root,
-                &["Application", name],
-                "Endorsement",
-            ))
+            let org_path = ["Application", name.as_str()];
+            simplify_rule(required_signatures(root, &org_path, "Endorsement"))
         } else {
             Rule::member_of(&msp_id)
         };

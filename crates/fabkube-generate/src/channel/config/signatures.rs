@@ -51,22 +51,22 @@ pub fn verify_signatures(transaction: &BlockTransaction, config: &Config) -> Vec
     {
         let msp = msps.get(&signature.signer.mspid);
         let message = transaction.signed_message(signature);
-        let certificate = match verify(&signature.signer, &message, &signature.bytes, root) {
-            Ok(certificate) => certificate,
-            Err(failure_verdict) => {
-                *verdict = failure_verdict;
-                continue;
-            }
-        };
-
-        let accepting_msp = msp.filter(|msp| !msp.roles(&certificate).is_empty());
-        *verdict = match accepting_msp {
-            Some(msp) if msp.has_signed_or_lists(&certificate) => Verdict::Valid,
-            Some(_) => Verdict::Unverified,
-            None => Verdict::Invalid,
+        *verdict = match verify(&signature.signer, &message, &signature.bytes, root) {
+            Ok(certificate) => membership_verdict(msp, &certificate),
+            Err(failure_verdict) => failure_verdict,
         };
     }
     verdicts
+}
+
+/// Whether a signer's certificate belongs to its MSP. `msp` is `None` if the channel lacks it.
+fn membership_verdict(msp: Option<&ChannelMsp<'_>>, certificate: &Certificate) -> Verdict {
+    let accepting_msp = msp.filter(|msp| !msp.roles(certificate).is_empty());
+    match accepting_msp {
+        Some(msp) if msp.has_signed_or_lists(certificate) => Verdict::Valid,
+        Some(_) => Verdict::Unverified,
+        None => Verdict::Invalid,
+    }
 }
 
 /// Verifies that `signer` has signed the message with a key that the channel supports, and returns

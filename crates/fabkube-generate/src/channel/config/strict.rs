@@ -57,7 +57,7 @@ impl Position<'_> {
                 _ => (field.name, raw_value),
             };
 
-            // The fields of a choice exclude each other.
+            // The fields of a `oneof` exclude each other.
             let slot = match field.label {
                 Label::Oneof => FieldSlot::Oneof,
                 _ => FieldSlot::Field { number, key },
@@ -107,16 +107,17 @@ impl Position<'_> {
                 subgroup_position.check_message(bytes, ConfigGroup::schema)
             }
             FieldKind::Message(schema) if field.name == "values" => {
-                let schema_of_value = value_schema(self.group_path, key, MajorVersion::V3);
-                self.value_schema =
-                    Some(schema_of_value.ok_or_else(|| unknown_key_error("value"))?);
+                let schema_of_value = value_schema(self.group_path, key, MajorVersion::V3)
+                    .ok_or_else(|| unknown_key_error("value"))?;
+                self.value_schema = Some(schema_of_value);
                 self.check_message(bytes, schema)
             }
-            FieldKind::ConfigValue => self.check_message(
-                bytes,
-                self.value_schema
-                    .ok_or_else(|| unknown_key_error("field"))?,
-            ),
+            FieldKind::ConfigValue => {
+                let schema = self
+                    .value_schema
+                    .ok_or_else(|| unknown_key_error("field"))?;
+                self.check_message(bytes, schema)
+            }
             FieldKind::Message(schema) | FieldKind::EncodedMessage(schema) => {
                 self.check_message(bytes, schema)
             }

@@ -31,17 +31,18 @@ pub(super) fn check_org(
     key_store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    if let Some(mut problem) =
-        unrecognized_admins_problem(channel, member, MspRoleSupport::read(org, key_store)?)
-    {
-        let is_fixed_by_new_keys =
-            unrecognized_admins_problem(channel, member, MspRoleSupport::for_new_msp(org))
-                .is_none();
-        if is_fixed_by_new_keys {
-            problem.help = problem.help.map(help_start_again_or);
-        }
-        problems.push(problem);
+    let stored_roles = MspRoleSupport::read(org, key_store)?;
+    let Some(mut problem) = unrecognized_admins_problem(channel, member, stored_roles) else {
+        return Ok(());
+    };
+
+    let roles_with_new_keys = MspRoleSupport::for_new_msp(org);
+    let is_fixed_by_new_keys =
+        unrecognized_admins_problem(channel, member, roles_with_new_keys).is_none();
+    if is_fixed_by_new_keys {
+        problem.help = problem.help.map(help_start_again_or);
     }
+    problems.push(problem);
     Ok(())
 }
 
@@ -163,7 +164,7 @@ pub(super) fn check_policies(
     key_store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let channel_reads_roles = msp_version(channel) != MspVersion::V1_0;
+    let channel_supports_roles = msp_version(channel) != MspVersion::V1_0;
     let mut locked_out_orgs: Vec<&MemberOrg> = Vec::new();
     let mut has_stored_msp = false;
     for (_, member) in channel.config.orgs() {
@@ -171,7 +172,7 @@ pub(super) fn check_policies(
             continue;
         };
         let has_usable_roles =
-            channel_reads_roles && MspRoleSupport::read(org, key_store)?.has_node_ous;
+            channel_supports_roles && MspRoleSupport::read(org, key_store)?.has_node_ous;
         let has_peers = org.kind == OrgKind::Peer && !org.nodes.is_empty();
         let is_locked_out = has_peers && !has_usable_roles && needs_roles(channel, member);
         let is_listed = locked_out_orgs
@@ -191,7 +192,7 @@ pub(super) fn check_policies(
         .iter()
         .map(|org| org.name.as_str())
         .collect();
-    let cause = if channel_reads_roles {
+    let cause = if channel_supports_roles {
         "the certificates contain no roles"
     } else {
         "a channel without `Capabilities` ignores roles"
@@ -209,26 +210,27 @@ pub(super) fn check_policies(
         1 => "this org",
         _ => "these orgs",
     };
-    let enable_help = advice!("set `EnableNodeOUs: true` for {orgs_phrase} in crypto-config.yaml");
-    let renew_help = help_start_again_or(advice!(
+    let enable_node_ous_help =
+        advice!("set `EnableNodeOUs: true` for {orgs_phrase} in crypto-config.yaml");
+    let renew_certificates_help = help_start_again_or(advice!(
         "add roles to the certificates: {} (`fabkube explain keys`)",
         command::fabkube("crypto renew --node-ous")
     ));
-    let help = if !channel_reads_roles {
+    let help = if !channel_supports_roles {
         advice!(
             "add `Capabilities: {{V2_0: true}}` to the profile and to its Orderer and Application \
              sections; for Fabric 1.4, write `V1_4_2`"
         )
     } else if !has_stored_msp {
-        enable_help
+        enable_node_ous_help
     } else if node_ous == NodeOus::On {
-        renew_help
+        renew_certificates_help
     } else {
         advice!(
             "{}, and then:\n{}\n\
              policies with `OR('{}.member')` need no roles, but any client could then endorse",
-            enable_help,
-            renew_help,
+            enable_node_ous_help,
+            renew_certificates_help,
             first_org.msp_id
         )
     };
@@ -269,16 +271,16 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
     })
 }
 
-/// Reports an external consenter whose TLS certificate, `bytes`, does not contain its host.
-/// Consenters of this network are checked together with their keys.
+/// Reports an external consenter whose TLS certificate, `certificate_pem`, does not contain its
+/// host. Consenters of this network are checked together with their keys.
 pub(super) fn check_consenter_host(
     consenter: &Consenter,
-    path: &Path,
-    bytes: &[u8],
+    certificate_path: &Path,
+    certificate_pem: &[u8],
     problems: &mut Problems,
 ) {
     let address = consenter.address.deployed();
-    let Ok(certificate) = Certificate::parse(bytes) else {
+    let Ok(certificate) = Certificate::parse(certificate_pem) else {
         return;
     };
     if certificate.is_valid_for_host(&address.host) {
@@ -287,7 +289,7 @@ pub(super) fn check_consenter_host(
 
     let message = format!(
         "the certificate `{}` of consenter `{address}` does not contain this host",
-        path.display()
+        certificate_path.display()
     );
     let reissue_help = "ask the operator of this orderer for a certificate that contains the host";
     let help = match certificate.sans().first() {

@@ -56,20 +56,19 @@ pub(super) fn bft_orderers(
 ) -> Result<Orderers, Stop> {
     let mut consenter_mapping = Vec::new();
     for bft_consenter in consenters {
+        let consenter = &bft_consenter.consenter;
+        let identity = certificate_pem(
+            &bft_consenter.identity,
+            encoding,
+            &consenter.place,
+            problems,
+        )?;
+        let address_and_tls = raft_consenter(consenter, encoding, problems)?;
         consenter_mapping.push(smartbft::Consenter {
             id: bft_consenter.id,
             msp_id: bft_consenter.msp_id.clone(),
-            identity: certificate_pem(
-                &bft_consenter.identity,
-                encoding,
-                &bft_consenter.consenter.place,
-                problems,
-            )?,
-            ..to_bft_consenter(raft_consenter(
-                &bft_consenter.consenter,
-                encoding,
-                problems,
-            )?)
+            identity,
+            ..to_bft_consenter(address_and_tls)
         });
     }
     Ok(Orderers { consenter_mapping })

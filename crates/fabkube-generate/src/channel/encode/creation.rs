@@ -147,12 +147,9 @@ pub(crate) fn anchor_peers_transaction(
             .ok_or_else(|| Stop::Internal(format!("`{}` has no anchor peers", member.name)))?;
         wrap_in_transaction(channel_name, &update, Some(current_timestamp()))
     } else {
-        let timestamp = None;
-        wrap_in_transaction(
-            channel_name,
-            &anchor_update_v1(channel_name, member, request.address_form),
-            timestamp,
-        )
+        let update = anchor_update_v1(channel_name, member, request.address_form);
+        let no_timestamp = None;
+        wrap_in_transaction(channel_name, &update, no_timestamp)
     };
     let file_name = format!("{}.{channel_name}.anchors.tx", member.msp_id);
     Ok(ArtifactFile { file_name, bytes })
@@ -220,14 +217,19 @@ fn find_member<'a>(
 }
 
 fn check_has_anchor_peers(member: &MemberOrg, network: &Network, problems: &mut Problems) {
-    if let Some(foreign_place) = &member.skip_as_foreign {
+    if let Some(skip_as_foreign_place) = &member.skip_as_foreign {
         let message = format!(
             "`{}` is marked `SkipAsForeign`, so its policies are unknown, but the transaction \
              must contain them",
             member.name
         );
         let help = "remove `SkipAsForeign`, or let the org set its own anchor peers";
-        problems.report_at(Code::InvalidSkipAsForeign, foreign_place, message, help);
+        problems.report_at(
+            Code::InvalidSkipAsForeign,
+            skip_as_foreign_place,
+            message,
+            help,
+        );
     } else if member.anchor_peers.is_empty() {
         let message = format!("`{}` has no anchor peers in configtx.yaml", member.name);
         let problem = Problem::new(Code::NoAnchorPeer, message).at(&member.place);
@@ -256,8 +258,12 @@ fn anchor_update_v2(
     let placeholder_msp = MspConfig::default();
     let org_with_anchors =
         groups::new_application_org_group_with_msp(org, &placeholder_msp, address_form);
+    if !org_with_anchors.values.contains_key(groups::ANCHOR_PEERS) {
+        return None;
+    }
+
     let mut org_without_anchors = org_with_anchors.clone();
-    org_without_anchors.values.remove(groups::ANCHOR_PEERS)?;
+    org_without_anchors.values.remove(groups::ANCHOR_PEERS);
     config_update(
         channel_id,
         &root_with_org(&org.name, org_without_anchors),

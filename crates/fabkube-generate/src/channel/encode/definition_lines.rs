@@ -23,7 +23,8 @@ pub fn definition_lines(definition: &Definition, channel: &str) -> String {
     }
 
     let mut lines = vec![format!("version: {}", json!(definition.version))];
-    if definition.sequence > 0 {
+    let has_sequence = definition.sequence > 0;
+    if has_sequence {
         lines.push(format!("sequence: {}", definition.sequence));
     }
     lines.push(format!("initRequired: {}", definition.init_required));

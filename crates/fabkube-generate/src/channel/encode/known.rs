@@ -39,13 +39,11 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
             identities.push(new_identity(kind, &node_material.certificate));
         }
 
+        let is_revoked =
+            |certificate: &Certificate| org_material.revocations.is_revoked(certificate);
         let (admins, mut clients): (Vec<_>, Vec<_>) = org_material
             .certified_users(org)
-            .filter(|(_, user_material)| {
-                !org_material
-                    .revocations
-                    .is_revoked(&user_material.certificate)
-            })
+            .filter(|(_, user_material)| !is_revoked(&user_material.certificate))
             .partition(|(user, _)| user.has_admin_rights());
         clients.truncate(MAX_CLIENTS);
         for (_, user_material) in admins {

@@ -23,12 +23,12 @@ pub(super) fn new_msp_config(
 ) -> Result<MspConfig, Stop> {
     match &org.msp {
         MspSource::Org(id) => {
-            let dir = encoding.network.org(*id).dir().join("msp");
-            let folder = &encoding.public_material.org(*id).msp;
+            let msp_path = encoding.network.org(*id).dir().join("msp");
+            let files = &encoding.public_material.org(*id).msp;
             MspEncoder {
                 org,
-                msp_path: dir,
-                files: folder,
+                msp_path,
+                files,
                 external_dir: None,
             }
             .encode(problems)
@@ -46,12 +46,12 @@ pub(super) fn idemix_msp_config(
     dir: &Path,
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
-    let dir = Dir::at_any_path(&dir.join("msp"))?;
+    let key_dir = Dir::at_any_path(&dir.join("msp"))?;
     let config = IdemixMspConfig {
         name: org.msp_id.clone(),
-        ipk: read_idemix_key(org, &dir, "IssuerPublicKey", problems)?,
+        ipk: read_idemix_key(org, &key_dir, "IssuerPublicKey", problems)?,
         signer: None,
-        revocation_pk: read_idemix_key(org, &dir, "RevocationPublicKey", problems)?,
+        revocation_pk: read_idemix_key(org, &key_dir, "RevocationPublicKey", problems)?,
         epoch: 0,
     };
     Ok(MspConfig {
@@ -64,17 +64,17 @@ pub(super) fn idemix_msp_config(
 fn read_idemix_key(
     org: &MemberOrg,
     dir: &Dir,
-    name: &str,
+    file_name: &str,
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
-    dir.check_link_type(name.as_ref())?;
-    if let Some(bytes) = none_if_folder(dir.read(name.as_ref()))? {
+    dir.check_link_type(file_name.as_ref())?;
+    if let Some(bytes) = none_if_folder(dir.read(file_name.as_ref()))? {
         return Ok(bytes);
     }
 
     let message = format!(
         "the Idemix key `{}` of `{}` was not found",
-        dir.display_path(name.as_ref()).display(),
+        dir.display_path(file_name.as_ref()).display(),
         org.name
     );
     let help = "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
@@ -101,7 +101,7 @@ pub(super) fn external_msp_config(
     problems: &mut Problems,
 ) -> Result<MspConfig, Stop> {
     let external_dir = Dir::at_any_path(msp_path)?;
-    let exists = external_dir.is_dir(Path::new(""))?;
+    let exists = external_dir.is_dir(Dir::itself())?;
     if !exists {
         problems.push(missing_msp_folder_problem(org, msp_path).help(advice!(
             "if the org is yours, list it in crypto-config.yaml, and end `MSPDir` with \
@@ -156,7 +156,7 @@ impl MspEncoder<'_> {
         }
 
         let tls_root_certs = file_contents(&self.files.tlscacerts);
-        // Fabric reads them only if there are TLS root certificates.
+        // Fabric reads TLS intermediate certificates only if there are TLS root certificates.
         let tls_intermediate_certs = if tls_root_certs.is_empty() {
             Vec::new()
         } else {
@@ -210,16 +210,21 @@ impl MspEncoder<'_> {
     ) -> Result<Vec<FabricOuIdentifier>, Stop> {
         let mut identifiers = Vec::new();
         for identifier in configured_identifiers {
-            let path = identifier.certificate.unwrap_or_default();
-            let name = identifier.organizational_unit_identifier;
-            if let Some(certificate) = self.certificate_at(&path)? {
+            let certificate_path = identifier.certificate.unwrap_or_default();
+            let ou_name = identifier.organizational_unit_identifier;
+            if let Some(certificate) = self.certificate_at(&certificate_path)? {
                 identifiers.push(FabricOuIdentifier {
                     certificate,
-                    organizational_unit_identifier: name.unwrap_or_default(),
+                    organizational_unit_identifier: ou_name.unwrap_or_default(),
                 });
             } else {
                 let owner = "an organizational unit identifier";
-                self.report_missing_certificate(Code::MissingCertificate, &path, owner, problems);
+                self.report_missing_certificate(
+                    Code::MissingCertificate,
+                    &certificate_path,
+                    owner,
+                    problems,
+                );
             }
         }
         Ok(identifiers)
@@ -247,22 +252,27 @@ impl MspEncoder<'_> {
         problems: &mut Problems,
     ) -> Result<Option<FabricOuIdentifier>, Stop> {
         let identifier = identifier.unwrap_or_default();
-        let Some(name) = identifier
+        let Some(ou_name) = identifier
             .organizational_unit_identifier
-            .filter(|name| !name.is_empty())
+            .filter(|ou_name| !ou_name.is_empty())
         else {
             return Ok(None);
         };
 
-        let path = identifier.certificate.unwrap_or_default();
-        let certificate = self.certificate_at(&path)?;
-        if certificate.is_none() && !path.is_empty() {
-            let owner = format!("the node OU `{name}`");
-            self.report_missing_certificate(Code::MissingOuCertificate, &path, &owner, problems);
+        let certificate_path = identifier.certificate.unwrap_or_default();
+        let certificate = self.certificate_at(&certificate_path)?;
+        if certificate.is_none() && !certificate_path.is_empty() {
+            let owner = format!("the node OU `{ou_name}`");
+            self.report_missing_certificate(
+                Code::MissingOuCertificate,
+                &certificate_path,
+                &owner,
+                problems,
+            );
         }
         Ok(Some(FabricOuIdentifier {
             certificate: certificate.unwrap_or_default(),
-            organizational_unit_identifier: name,
+            organizational_unit_identifier: ou_name,
         }))
     }
 

@@ -13,7 +13,6 @@ use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 use fabric_proto::schema::MajorVersion;
 use prost::Message;
-use std::path::Path;
 
 /// The configuration group of an org as JSON, in the form of the network's Fabric version. Reads
 /// only the MSP folder of the org; for an org of the network, this is below `crypto_dir`. Generates
@@ -49,8 +48,8 @@ pub(crate) fn org_group_json(
     };
     problems.stop_on_errors()?;
 
-    let major = MajorVersion::from_number(network.fabric_version.major);
-    json::decode_org(&group.encode_to_vec(), section, major)
+    let major_version = MajorVersion::from_number(network.fabric_version.major);
+    json::decode_org(&group.encode_to_vec(), section, major_version)
         .map(|decoded| json::to_text(&decoded.value))
         .map_err(Stop::Internal)
 }
@@ -64,7 +63,7 @@ fn with_msp_on_disk(
 ) -> Result<MemberOrg, Stop> {
     if let MspSource::Org(id) = org.msp {
         let dir = crypto_dir.join(network.org(id).dir()).join("msp");
-        let exists = Dir::from_user_path(&dir)?.is_dir(Path::new(""))?;
+        let exists = Dir::from_user_path(&dir)?.is_dir(Dir::itself())?;
         if !exists {
             let problem = missing_msp_folder_problem(&org, &dir);
             problems.push(problem.help(advice!(

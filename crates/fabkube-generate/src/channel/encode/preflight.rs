@@ -76,14 +76,19 @@ fn check_member_msp(
     store: &Store,
 ) -> Result<Problems, Stop> {
     let mut problems = Problems::new();
-    if let Some(foreign_place) = &member.skip_as_foreign {
+    if let Some(skip_as_foreign_place) = &member.skip_as_foreign {
         let message = format!(
             "`{}` is marked `SkipAsForeign`, so its definition is missing",
             member.name
         );
         let help = "remove `SkipAsForeign`: it works only for an org that is already in the \
                     channel";
-        problems.report_at(Code::InvalidSkipAsForeign, foreign_place, message, help);
+        problems.report_at(
+            Code::InvalidSkipAsForeign,
+            skip_as_foreign_place,
+            message,
+            help,
+        );
         return Ok(problems);
     }
 

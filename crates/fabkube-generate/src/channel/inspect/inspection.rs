@@ -70,11 +70,11 @@ impl Inspection {
         let major_version = version.map(|version| MajorVersion::from_number(version.major));
         let decoded = json::decode_for_version(bytes, schema, major_version)
             .map_err(|reason| decode_problem(schema, &reason))?;
-        let update = update_file::read(bytes).map(|file| file.update);
+        let config_update = update_file::read(bytes).map(|file| file.update);
         Ok(Self {
             schema,
             decoded,
-            fingerprint: update.as_ref().map(update_file::fingerprint),
+            fingerprint: config_update.as_ref().map(update_file::fingerprint),
         })
     }
 

@@ -77,8 +77,8 @@ impl MspContent {
     pub(super) fn from_json(value: &Value) -> Self {
         let config = &value["config"];
         let certificates = |field: &str| json_array(&config[field]).iter().map(canonical_pem);
-        let bytes = |field: &Value| field.is_string().then(|| json_bytes(field));
-        let units = json_array(&config["organizational_unit_identifiers"]);
+        let bytes_if_string = |field: &Value| field.is_string().then(|| json_bytes(field));
+        let ou_identifiers = json_array(&config["organizational_unit_identifiers"]);
 
         let mut parts = revocations(config);
         parts.extend(certificates("root_certs").map(MspPart::RootCa));
@@ -86,12 +86,18 @@ impl MspContent {
         parts.extend(certificates("tls_root_certs").map(MspPart::TlsRootCa));
         parts.extend(certificates("tls_intermediate_certs").map(MspPart::TlsIntermediateCa));
         parts.extend(certificates("admins").map(MspPart::Admin));
-        parts.extend(units.iter().map(Unit::from_json).map(MspPart::Unit));
+        parts.extend(
+            ou_identifiers
+                .iter()
+                .map(Unit::from_json)
+                .map(MspPart::Unit),
+        );
         parts.extend(node_ous(&config["fabric_node_ous"]));
         parts.extend(custom_hashes(&config["crypto_config"]));
-        parts.extend(bytes(&config["ipk"]).map(MspPart::IdemixIssuerKey));
-        parts.extend(bytes(&config["revocation_pk"]).map(MspPart::IdemixRevocationKey));
-        parts.extend(bytes(config).map(|config| MspPart::Unreadable {
+        parts.extend(bytes_if_string(&config["ipk"]).map(MspPart::IdemixIssuerKey));
+        parts.extend(bytes_if_string(&config["revocation_pk"]).map(MspPart::IdemixRevocationKey));
+        // A `config` that could not be decoded is a base64 string instead of an object.
+        parts.extend(bytes_if_string(config).map(|config| MspPart::Unreadable {
             msp_type: value["type"].as_i64().unwrap_or_default(),
             config,
         }));
@@ -203,8 +209,11 @@ fn revocations(config: &Value) -> BTreeSet<MspPart> {
 }
 
 fn node_ous(value: &Value) -> Option<MspPart> {
+    if !value.is_object() {
+        return None;
+    }
     if value["enable"] != true {
-        return value.is_object().then_some(MspPart::DisabledNodeOus);
+        return Some(MspPart::DisabledNodeOus);
     }
 
     let mut role_units = Vec::new();

@@ -14,7 +14,7 @@ use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network.
 #[derive(Clone, Debug)]
@@ -98,10 +98,11 @@ pub(crate) fn ensure_genesis_blocks(
     let mut created_files = Vec::new();
     let mut orderer_history = OrdererHistory::new(network);
 
-    for (channel, stored_genesis) in network
+    // `genesis_per_channel` was read in the order of `channels_with_block`.
+    let channels_with_genesis = network
         .channels_with_block()
-        .zip(stored.genesis_per_channel)
-    {
+        .zip(stored.genesis_per_channel);
+    for (channel, stored_genesis) in channels_with_genesis {
         let locked_orderer_states = stored
             .orderer_states
             .get(&channel.name)
@@ -163,16 +164,15 @@ pub(crate) fn ensure_genesis_blocks(
         } else if let Some(system_channel) = &stored.former_system_channel {
             problems.push(may_be_running_problem(channel, system_channel, store));
         } else {
-            let file = channel.artifact_file();
-            let stamp = block::Stamp::now()?;
             let block = block::encode_genesis(
                 &channel.name,
                 desired_config,
                 network.fabric_version,
-                &stamp,
+                &block::Stamp::now()?,
             );
-            store.add(Path::new(&file), &block, FileMode::Public)?;
-            created_files.push(store.path(Path::new(&file)).display().to_string());
+            let block_file = PathBuf::from(channel.artifact_file());
+            store.add(&block_file, &block, FileMode::Public)?;
+            created_files.push(store.path(&block_file).display().to_string());
             blocks.push(ChannelBlock::new(channel, block));
         }
     }
@@ -195,16 +195,17 @@ fn may_be_running_problem(channel: &Channel, system_channel: &str, store: &Store
         "the genesis block of channel `{name}` was not found, but the channel may already be \
          running, because this network had the system channel `{system_channel}`"
     );
+    let remedy = advice!(
+        "fetch the genesis block with {}; if the channel is new, run {}",
+        command::on_cluster(format!(
+            "channel fetch 0 --channel {name} -o {}",
+            command::shell_quoted_path(path.display())
+        )),
+        command::fabkube(format!("channel genesis --replace --channel {name}"))
+    );
     Problem::new(Code::ChannelMayRun, message)
         .at(&channel.place)
-        .help(help_start_again_or(advice!(
-            "fetch the genesis block with {}; if the channel is new, run {}",
-            command::on_cluster(format!(
-                "channel fetch 0 --channel {name} -o {}",
-                command::shell_quoted_path(path.display())
-            )),
-            command::fabkube(format!("channel genesis --replace --channel {name}"))
-        )))
+        .help(help_start_again_or(remedy))
 }
 
 /// The note for a channel that gets a new genesis block, although its keys come from elsewhere.

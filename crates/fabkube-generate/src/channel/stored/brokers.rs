@@ -24,8 +24,9 @@ pub(super) fn check(
     let deployed_addresses = broker_addresses(kafka, network);
     let mut missing_brokers = brokers_in_block(genesis);
     missing_brokers.retain(|broker| {
-        let without_trailing_dot = broker.to_ascii_lowercase().replacen(".:", ":", 1);
-        !deployed_addresses.contains(&without_trailing_dot)
+        // A fully qualified host can end with a dot, as in `kafka0.example.com.:9092`.
+        let normalized_address = broker.to_ascii_lowercase().replacen(".:", ":", 1);
+        !deployed_addresses.contains(&normalized_address)
     });
     if missing_brokers.is_empty() {
         return;
@@ -67,24 +68,28 @@ fn brokers_in_block(genesis: &StoredGenesis) -> Vec<String> {
 /// Every `host:port` at which orderers reach a broker or the Service over all brokers.
 fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
     let pods = &kafka.pods;
-    // The first name of a Service has no namespace, so it only resolves in its own namespace.
     let has_orderers_elsewhere = network
         .orgs
         .iter()
         .any(|org| org.kind == OrgKind::Orderer && org.namespace != pods.namespace);
     let service_addresses = |service: &str| {
-        let mut hosts =
-            addresses::service_names(service, &pods.namespace, &network.cluster_domain).into_iter();
-        if has_orderers_elsewhere {
-            let _name_without_namespace = hosts.next();
+        let [short_name, qualified_names @ ..] =
+            addresses::service_names(service, &pods.namespace, &network.cluster_domain);
+        let mut hosts = Vec::from(qualified_names);
+        // The short name only resolves in the namespace of the Service.
+        if !has_orderers_elsewhere {
+            hosts.push(short_name);
         }
-        hosts.map(|host| format!("{host}:{}", kafka.port))
+        hosts
+            .into_iter()
+            .map(|host| format!("{host}:{}", kafka.port))
     };
 
     let mut host_ports = BTreeSet::new();
-    for address in service_addresses(&pods.headless) {
-        host_ports
-            .extend((0..pods.replicas).map(|ordinal| format!("{}-{ordinal}.{address}", pods.name)));
+    for headless_address in service_addresses(&pods.headless) {
+        for ordinal in 0..pods.replicas {
+            host_ports.insert(format!("{}-{ordinal}.{headless_address}", pods.name));
+        }
     }
     let shared_service = kafka.service.iter();
     let per_broker_services = kafka.services.iter().map(|service| &service.name);

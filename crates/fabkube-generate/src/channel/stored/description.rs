@@ -54,7 +54,7 @@ impl BlockContent {
 
 /// What configtx.yaml cannot express, in and below the group at `path`.
 fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> {
-    let group_path = absolute_path(path);
+    let path_text = absolute_path(path);
     let mut lines = Vec::new();
     let mut note_if_unusual =
         |element: &str, version: u64, mod_policy: &str, default_policy: &str| {
@@ -71,18 +71,13 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
 
     let no_value_key = None;
     let default_policy = default_mod_policy(path, no_value_key);
-    note_if_unusual(
-        &group_path,
-        group.version,
-        &group.mod_policy,
-        default_policy,
-    );
+    note_if_unusual(&path_text, group.version, &group.mod_policy, default_policy);
     for (name, policy) in &group.policies {
-        let element = format!("{group_path} policy {name}");
+        let element = format!("{path_text} policy {name}");
         note_if_unusual(&element, policy.version, &policy.mod_policy, default_policy);
     }
     for (key, value) in &group.values {
-        let element = format!("{group_path} {key}");
+        let element = format!("{path_text} {key}");
         let default_value_policy = default_mod_policy(path, Some(key));
         note_if_unusual(
             &element,
@@ -92,14 +87,12 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
         );
     }
     if msp_of(group).is_some_and(|msp| msp.signing_identity.is_some()) {
-        lines.push(format!("{group_path} MSP has a signing identity"));
+        lines.push(format!("{path_text} MSP has a signing identity"));
     }
 
     for (name, subgroup) in &group.groups {
-        lines.extend(describe_unusual_elements(
-            subgroup,
-            &[path, &[name.as_str()]].concat(),
-        ));
+        let subgroup_path = [path, &[name.as_str()]].concat();
+        lines.extend(describe_unusual_elements(subgroup, &subgroup_path));
     }
     lines
 }
@@ -107,20 +100,20 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
 /// The facts about rights that `group` at `path` has, and `baseline` lacks. Equal bytes are not
 /// decoded.
 fn rights_beyond(group: &ConfigGroup, baseline: &ConfigGroup, path: &[&str]) -> Vec<String> {
-    let group_path = absolute_path(path);
+    let path_text = absolute_path(path);
     let mut lines = Vec::new();
-    for (key, value) in &group.values {
+    for (key, entry) in &group.values {
         let baseline_bytes = baseline.values.get(key).map(|entry| &entry.value);
-        if baseline_bytes == Some(&value.value) {
+        if baseline_bytes == Some(&entry.value) {
             continue;
         }
         let baseline_facts = baseline_bytes
             .map(|bytes| changes::decode_facts(path, key, bytes))
             .unwrap_or_default();
-        for (name, text) in changes::decode_facts(path, key, &value.value) {
-            if decides_rights(key, &name) && baseline_facts.get(&name) != Some(&text) {
-                let fact = format!("{name} {text}");
-                lines.push(format!("{group_path} {key} {}", fact.trim()));
+        for (fact_name, text) in changes::decode_facts(path, key, &entry.value) {
+            if decides_rights(key, &fact_name) && baseline_facts.get(&fact_name) != Some(&text) {
+                let fact = format!("{fact_name} {text}");
+                lines.push(format!("{path_text} {key} {}", fact.trim()));
             }
         }
     }
@@ -134,7 +127,7 @@ fn rights_beyond(group: &ConfigGroup, baseline: &ConfigGroup, path: &[&str]) -> 
             // Different bytes can encode the same policy.
             let text = changes::full_policy_text(entry.policy.as_ref());
             if text != changes::full_policy_text(baseline_policy) {
-                lines.push(format!("{group_path} policy {name} {text}"));
+                lines.push(format!("{path_text} policy {name} {text}"));
             }
         }
     }

@@ -47,16 +47,13 @@ fn check_hosts(
         return;
     }
 
-    let name = &channel.name;
+    let hosts: Vec<&str> = unresolvable_hosts.iter().copied().collect();
     let message = format!(
-        "the genesis block of channel `{name}` names hosts that do not resolve in the cluster: \
-         `{}`",
-        unresolvable_hosts
-            .iter()
-            .copied()
-            .collect::<Vec<_>>()
-            .join("`, `")
+        "the genesis block of channel `{}` names hosts that do not resolve in the cluster: `{}`",
+        channel.name,
+        hosts.join("`, `")
     );
+
     let are_domain_names = unresolvable_hosts
         .iter()
         .all(|host| host.contains('.') && !is_loopback(host));
@@ -83,15 +80,15 @@ fn check_roots(
     encoding: Encoding<'_>,
     problems: &mut Problems,
 ) {
-    for (section, org) in channel.config.orgs() {
-        let MspSource::Org(id) = org.msp else {
+    for (section_path, org) in channel.config.orgs() {
+        let MspSource::Org(org_id) = org.msp else {
             continue;
         };
-        let Some(block_msp) = stored_msp(&genesis.group, &section, org) else {
+        let Some(block_msp) = stored_msp(&genesis.group, &section_path, org) else {
             continue;
         };
 
-        let org_material = encoding.public_material.org(id);
+        let org_material = encoding.public_material.org(org_id);
         let mismatched_kinds = KnownRoots::from_msp(block_msp)
             .mismatched_ca_kinds(&org_material.msp, &org_material.retired_ca_fingerprints());
         for ca_kind in mismatched_kinds {
@@ -99,7 +96,7 @@ fn check_roots(
                 "the genesis block of channel `{}` has another {ca_kind} for `{}` than `{}`",
                 channel.name,
                 org.name,
-                encoding.network.org(id).dir().join("msp").display()
+                encoding.network.org(org_id).dir().join("msp").display()
             );
             let help = if channel.followed.is_some() {
                 format!(

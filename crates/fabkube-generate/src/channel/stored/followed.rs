@@ -68,10 +68,8 @@ impl BlockContent {
     /// safe.
     pub(crate) fn defect(&self) -> Option<&'static str> {
         let is_printable = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
-        let member_msp_ids = || self.lock_entry().members;
-        if self.channel.len() > MAX_CHANNEL_NAME_LENGTH
-            || !member_msp_ids().iter().all(is_printable)
-        {
+        let has_printable_msp_ids = || self.lock_entry().members.iter().all(is_printable);
+        if self.channel.len() > MAX_CHANNEL_NAME_LENGTH || !has_printable_msp_ids() {
             return Some("the channel's name is too long, or an MSP ID has odd characters");
         }
 
@@ -83,18 +81,18 @@ impl BlockContent {
                 .tls_root_certs
                 .iter()
                 .chain(&msp.tls_intermediate_certs)
-                .any(|file| Certificate::parse(file).is_err());
+                .any(|pem| Certificate::parse(pem).is_err());
             if has_invalid_tls_ca {
                 return Some("one of its TLS CAs is not a certificate");
             }
         }
 
-        let orderers_size: usize = self
+        let orderer_entries_size: usize = self
             .orderers()
             .into_values()
             .map(|roots| roots.pem.len() + ORDERER_ENTRY_SIZE)
             .sum();
-        (orderers_size > MAX_ORDERERS_SIZE).then_some("it has too many orderers or TLS CAs")
+        (orderer_entries_size > MAX_ORDERERS_SIZE).then_some("it has too many orderers or TLS CAs")
     }
 
     /// The channel's entry for the lock file: its members and whether it uses BFT, without the
@@ -185,18 +183,16 @@ pub(super) fn read_newest_block(
             "`importedChannels.{name}.{field}` in `fabkube.lock` does not match the channel's blocks"
         );
         let files = [channel.artifact_file().into(), newest_block_file(name)];
-        let mut import_command = "import".to_owned();
+        let mut import_args = vec!["import".to_owned()];
         for file in files {
             if store.exists(&file)? {
-                import_command += &format!(
-                    " {}",
-                    command::shell_quoted_path(store.path(&file).display())
-                );
+                let quoted_path = command::shell_quoted_path(store.path(&file).display());
+                import_args.push(quoted_path);
             }
         }
         let help = advice!(
             "restore `fabkube.lock` from git; or, if these blocks are the right ones, run {}",
-            command::fabkube(import_command)
+            command::fabkube(import_args.join(" "))
         );
         problems.report_at(Code::ChangedBlock, &lock::place(), message, help);
     }
@@ -215,21 +211,21 @@ pub(super) fn read_newest_block(
 /// The name of the first field in a channel's entry in the lock file that its blocks contradict.
 /// The Job acts on this entry, and a pull request can edit it without changing a redacted manifest.
 fn mismatched_lock_field(
-    name: &str,
+    channel_name: &str,
     lock_entry: &ImportedChannel,
     genesis: &[u8],
     newest_block: &BlockContent,
     store: &Store,
 ) -> Result<Option<&'static str>, Stop> {
     let lock_lists_only_genesis = lock_entry.newest.is_empty();
-    let unlisted_file = if lock_lists_only_genesis {
-        store.read(&newest_block_file(name))?
-    } else {
-        None
+    let is_later_block = |bytes: Vec<u8>| {
+        read_config_block(&bytes)
+            .is_ok_and(|block| block.channel == channel_name && block.number > 0)
     };
-    let has_unlisted_block = unlisted_file.is_some_and(|bytes| {
-        read_config_block(&bytes).is_ok_and(|block| block.channel == name && block.number > 0)
-    });
+    let has_unlisted_block = lock_lists_only_genesis
+        && store
+            .read(&newest_block_file(channel_name))?
+            .is_some_and(is_later_block);
 
     let expected_entry = newest_block.lock_entry();
     let genesis_hash = sha256(&without_peer_metadata(genesis.to_vec()));

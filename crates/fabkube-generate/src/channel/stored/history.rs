@@ -90,14 +90,17 @@ pub(crate) fn read_stored_channels(
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<StoredChannels, Stop> {
-    let mut history = StoredChannels {
+    let mut stored = StoredChannels {
         orderer_states: lock.orderer_history.clone(),
         ..StoredChannels::default()
     };
-    let is_system = |channel: &Channel| channel.created_by == CreatedBy::SystemBlock;
-    if !network.channels.iter().any(is_system) {
+    let has_system_channel = network
+        .channels
+        .iter()
+        .any(|channel| channel.created_by == CreatedBy::SystemBlock);
+    if !has_system_channel {
         let locked_name = (!lock.system_channel.is_empty()).then(|| lock.system_channel.clone());
-        history.former_system_channel = stored_system_channel(store)?.or(locked_name);
+        stored.former_system_channel = stored_system_channel(store)?.or(locked_name);
     }
 
     for channel in network.channels_with_block() {
@@ -110,7 +113,7 @@ pub(crate) fn read_stored_channels(
                 Some(_) => problems.push(missing_block_problem(channel, &path)),
                 // fabkube never creates this block, so only a command that needs it reports it.
                 None if channel.followed.is_some() => {}
-                None => history.blockless_channels.push(channel.name.clone()),
+                None => stored.blockless_channels.push(channel.name.clone()),
             }
         }
 
@@ -126,22 +129,22 @@ pub(crate) fn read_stored_channels(
             && channel.followed.is_none()
         {
             brokers::check(genesis, channel, network, problems);
-            history
+            stored
                 .consenter_keys
                 .extend(consenter_keys(network, channel, genesis));
             for org_in_block in orgs_in_blocks(channel, genesis) {
-                let is_listed = history
+                let is_already_listed = stored
                     .orgs_in_blocks
                     .iter()
-                    .any(|entry| entry.org == org_in_block.org);
-                if !is_listed {
-                    history.orgs_in_blocks.push(org_in_block);
+                    .any(|listed| listed.org == org_in_block.org);
+                if !is_already_listed {
+                    stored.orgs_in_blocks.push(org_in_block);
                 }
             }
         }
-        history.genesis_per_channel.push(genesis);
+        stored.genesis_per_channel.push(genesis);
     }
-    Ok(history)
+    Ok(stored)
 }
 
 /// The name of the system channel whose genesis block is stored; `None` if there is no such block.
@@ -160,7 +163,7 @@ fn missing_block_problem(channel: &Channel, path: &Path) -> Problem {
         "`{path}` was not found, but `fabkube.lock` lists it as the genesis block of channel \
          `{name}`"
     );
-    let help = advice!(
+    let remedy = advice!(
         "restore this file from git, or fetch it from the running channel: {}; if it is in \
          another folder, add `--artifacts-dir DIR`",
         command::on_cluster(format!(
@@ -170,7 +173,7 @@ fn missing_block_problem(channel: &Channel, path: &Path) -> Problem {
     );
     Problem::new(Code::BlocksElsewhere, message)
         .at(&channel.place)
-        .help(help_start_again_or(help))
+        .help(help_start_again_or(remedy))
 }
 
 fn parse_stored_genesis(
@@ -186,12 +189,11 @@ fn parse_stored_genesis(
     if let Some(locked_hash) = channel_lock.map(|channel_lock| &channel_lock.block)
         && *locked_hash != hash
     {
-        let message = format!(
-            "the genesis block of channel `{}` has changed: its hash is not the one in \
-             `fabkube.lock`",
-            channel.name
-        );
         let name = &channel.name;
+        let message = format!(
+            "the genesis block of channel `{name}` has changed: its hash is not the one in \
+             `fabkube.lock`"
+        );
         let restore_help = format!(
             "restore the original block, which has the hash `{locked_hash}`; if another company \
              has also created this channel, see `fabkube explain parties`"

@@ -58,7 +58,9 @@ pub(super) fn unexpected_rights_problem(
     normalize(&genesis.group, &mut desired_config, root_path);
     use_addresses_of_block(&genesis.group, &mut desired_config);
     use_revocations_of_block(&genesis.group, &mut desired_config);
-    // The files of a later member describe the channel as it is now.
+
+    // Only a founder's files describe the genesis block. Those of a later member describe the
+    // channel as it is now.
     let is_founder = all_orgs(&genesis.group)
         .filter_map(msp_of)
         .any(|msp| network.orgs.iter().any(|org| org.msp_id == msp.name));
@@ -95,10 +97,10 @@ pub(super) fn unexpected_rights_problem(
     )
 }
 
-/// Gives each MSP in `desired_config` the revocations that it has in the block, so that they are
-/// not compared. They give nobody any rights.
-fn use_revocations_of_block(block: &ConfigGroup, desired_config: &mut ConfigGroup) {
-    if let Some(block_msp) = msp_of(block)
+/// Copies the revocation list of each MSP from the block to `desired_config`, so that the
+/// comparison ignores them. A revocation cannot grant rights.
+fn use_revocations_of_block(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
+    if let Some(block_msp) = msp_of(block_config)
         && let Some(mut desired_msp) = msp_of(desired_config)
         && desired_msp.revocation_list != block_msp.revocation_list
     {
@@ -107,7 +109,7 @@ fn use_revocations_of_block(block: &ConfigGroup, desired_config: &mut ConfigGrou
     }
 
     for (name, desired_group) in &mut desired_config.groups {
-        if let Some(block_group) = block.groups.get(name) {
+        if let Some(block_group) = block_config.groups.get(name) {
             use_revocations_of_block(block_group, desired_group);
         }
     }
@@ -145,16 +147,16 @@ fn shifts_control(change: &ConfigChange) -> bool {
     }
 }
 
-/// Gives the consenters in `desired_config` the addresses that they have in `block`. A consenter's
+/// Gives the consenters in `desired_config` the addresses that they have in the block. A consenter's
 /// key gives rights, but its address does not, and configtxgen writes other addresses than fabkube.
-fn use_addresses_of_block(block: &ConfigGroup, desired_config: &mut ConfigGroup) {
-    let block_consenters = consenters(block);
+fn use_addresses_of_block(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
+    let block_consenters = consenters(block_config);
     let mut desired_consenters = consenters(desired_config);
     for consenter in &mut desired_consenters {
-        let with_same_cert = block_consenters
+        if let Some(block_consenter) = block_consenters
             .iter()
-            .find(|candidate| candidate.server_tls_cert == consenter.server_tls_cert);
-        if let Some(block_consenter) = with_same_cert {
+            .find(|candidate| candidate.server_tls_cert == consenter.server_tls_cert)
+        {
             consenter.host.clone_from(&block_consenter.host);
             consenter.port = block_consenter.port;
         }

@@ -26,7 +26,7 @@ pub(crate) fn migration_count(from: OrdererType, to: OrdererType) -> Option<usiz
 /// Reports the first channel whose stored block cannot lead to the consensus type of the files.
 pub(crate) fn check_migration(
     network: &Network,
-    history: &StoredChannels,
+    stored: &StoredChannels,
     store: &Store,
     lock: &Lock,
     problems: &mut Problems,
@@ -34,7 +34,7 @@ pub(crate) fn check_migration(
     let mut first_problem = None;
     for (channel, genesis) in network
         .channels_with_block()
-        .zip(&history.genesis_per_channel)
+        .zip(&stored.genesis_per_channel)
     {
         if let Some(genesis) = genesis
             && let Some(problem) =
@@ -44,8 +44,8 @@ pub(crate) fn check_migration(
         }
     }
 
-    // Kafka needs a system channel, so after a change to Kafka, the old blocks are no longer in
-    // use.
+    // Kafka needs a system channel, so a change to Kafka takes the application channels out of
+    // `channels_with_block`. Their old genesis blocks are checked here.
     for channel in &network.channels {
         let file = PathBuf::from(format!("{}.block", channel.name));
         let once_had_genesis_block = channel.created_by == CreatedBy::Transaction
@@ -69,14 +69,14 @@ pub(crate) fn check_migration(
 fn migration_problem(
     network: &Network,
     channel: &Channel,
-    genesis: &ConfigGroup,
-    path: &Path,
+    genesis_config: &ConfigGroup,
+    block_path: &Path,
 ) -> Option<Problem> {
     if channel.followed.is_some() {
         return None;
     }
 
-    let old_type = orderer_type(genesis)?;
+    let old_type = orderer_type(genesis_config)?;
     let new_type = OrdererType::from(network.ordering_config(channel).consensus()?);
     let can_migrate = migration_count(old_type, new_type).is_some();
     if can_migrate {
@@ -91,7 +91,7 @@ fn migration_problem(
     let help = help_start_again_or("undo this edit of configtx.yaml");
     Some(
         Problem::new(Code::UnusableBlock, message)
-            .at(&Place::file(path))
+            .at(&Place::file(block_path))
             .at(&channel.place)
             .help(help),
     )

@@ -27,18 +27,18 @@ pub struct TlsRoots {
 
 impl TlsRoots {
     fn from_orgs<'a>(orgs: impl IntoIterator<Item = &'a ConfigGroup>) -> Self {
-        let mut certificates = Vec::new();
+        let mut cert_files = Vec::new();
         for msp in orgs.into_iter().filter_map(msp_of) {
-            certificates.extend(msp.tls_root_certs);
-            certificates.extend(msp.tls_intermediate_certs);
+            cert_files.extend(msp.tls_root_certs);
+            cert_files.extend(msp.tls_intermediate_certs);
         }
 
         // Other companies can put any text around a certificate, and manifests show these files.
-        let pem_blocks: Vec<_> = certificates
+        let pem_blocks: Vec<_> = cert_files
             .iter()
             .flat_map(|file| pem::read(file).unwrap_or_default())
             .collect();
-        let text: String = pem_blocks
+        let clean_pem: String = pem_blocks
             .iter()
             .map(|block| pem::write(block.label, &block.der))
             .collect();
@@ -46,9 +46,10 @@ impl TlsRoots {
         let sorted_ders: BTreeSet<Vec<u8>> =
             pem_blocks.iter().map(|block| block.der.to_vec()).collect();
         let digest_input: Vec<u8> = sorted_ders.into_iter().flatten().collect();
+        let digest = hex::encode(Sha256::digest(digest_input));
         Self {
-            id: format!("ca-{:.16}", hex::encode(Sha256::digest(digest_input))),
-            pem: text.into_bytes().into(),
+            id: format!("ca-{digest:.16}"),
+            pem: clean_pem.into_bytes().into(),
         }
     }
 }
@@ -105,31 +106,35 @@ struct ChannelOrderers {
 }
 
 impl ChannelOrderers {
-    fn new(at_genesis: Endpoints, mut later_states: OrdererStates, current: Endpoints) -> Self {
-        let addresses: BTreeSet<String> = at_genesis
+    fn new(
+        genesis_endpoints: Endpoints,
+        mut states_since_genesis: OrdererStates,
+        current_endpoints: Endpoints,
+    ) -> Self {
+        let addresses: BTreeSet<String> = genesis_endpoints
             .keys()
-            .chain(later_states.keys())
-            .chain(current.keys())
+            .chain(states_since_genesis.keys())
+            .chain(current_endpoints.keys())
             .cloned()
             .collect();
         for address in addresses {
-            let current_state = current
+            let current_state = current_endpoints
                 .get(&address)
                 .map_or(REMOVED_STATE, |roots| roots.id.as_str());
-            let is_as_at_genesis = at_genesis
+            let matches_genesis = genesis_endpoints
                 .get(&address)
                 .is_some_and(|roots| roots.id == current_state);
-            if !is_as_at_genesis {
-                later_states
+            if !matches_genesis {
+                states_since_genesis
                     .entry(address)
                     .or_default()
                     .insert(current_state.to_owned());
             }
         }
         Self {
-            genesis_endpoints: at_genesis,
-            current_endpoints: current,
-            states_since_genesis: later_states,
+            genesis_endpoints,
+            current_endpoints,
+            states_since_genesis,
         }
     }
 
@@ -270,21 +275,21 @@ impl OrdererHistory {
     pub(super) fn warnings(&self) -> Vec<Problem> {
         let redirected_addresses = self.redirected_addresses();
         let mut problems = Vec::new();
-        for (name, channel) in &self.followed_channels {
-            for address in channel.states_since_genesis.keys() {
-                if channel.current_endpoints.contains_key(address)
+        for (name, orderers) in &self.followed_channels {
+            for address in orderers.states_since_genesis.keys() {
+                if orderers.current_endpoints.contains_key(address)
                     || redirected_addresses.contains(address.as_str())
                 {
                     continue;
                 }
-                let conflict = self
+                let channel_with_same_address = self
                     .own_channels
                     .iter()
                     .chain(&self.followed_channels)
-                    .find(|(other_name, orderers)| {
-                        *other_name != name && orderers.ever_had_address(address)
+                    .find(|(other_name, other_orderers)| {
+                        *other_name != name && other_orderers.ever_had_address(address)
                     });
-                let Some((other_name, _)) = conflict else {
+                let Some((other_name, _)) = channel_with_same_address else {
                     continue;
                 };
 
@@ -306,23 +311,26 @@ impl OrdererHistory {
         problems
     }
 
-    /// Finds an override that this history has and `after` lacks, for a followed channel other than
-    /// `channel`. Returns the name of that channel and the address.
-    pub(crate) fn lost_override(&self, after: &Self, channel: &str) -> Option<(&String, &str)> {
-        let still_redirected = after.redirected_addresses();
-        self.overrides()
-            .into_iter()
-            .map(|entry| entry.from)
-            .filter(|address| !still_redirected.contains(address))
-            .find_map(|address| {
-                let (other_channel, _) =
-                    self.followed_channels
-                        .iter()
-                        .find(|(other_channel, orderers)| {
-                            *other_channel != channel && orderers.ever_had_address(address)
-                        })?;
-                Some((other_channel, address))
-            })
+    /// Finds an override that this history has and `new_history` lacks, for a followed channel
+    /// other than `changed_channel`. Returns the name of that channel and the address.
+    pub(crate) fn lost_override(
+        &self,
+        new_history: &Self,
+        changed_channel: &str,
+    ) -> Option<(&String, &str)> {
+        let still_redirected = new_history.redirected_addresses();
+        for address_override in self.overrides() {
+            let address = address_override.from;
+            if still_redirected.contains(address) {
+                continue;
+            }
+            for (channel, orderers) in &self.followed_channels {
+                if channel != changed_channel && orderers.ever_had_address(address) {
+                    return Some((channel, address));
+                }
+            }
+        }
+        None
     }
 
     fn redirected_addresses(&self) -> BTreeSet<&str> {
@@ -357,8 +365,8 @@ impl OrdererHistory {
     /// others get the orderers that serve most of their channels.
     fn successors(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
         for channel in self.own_channels.values() {
-            if let Some(orderer) = channel.current_endpoints.get_key_value(address) {
-                return vec![orderer];
+            if let Some(same_orderer) = channel.current_endpoints.get_key_value(address) {
+                return vec![same_orderer];
             }
         }
 
@@ -374,16 +382,16 @@ impl OrdererHistory {
                 .count()
         };
 
-        let mut candidates: Vec<(&String, &TlsRoots)> = Vec::new();
-        for &channel in &affected_channels {
-            candidates.extend(&channel.current_endpoints);
-        }
-        let max_count = candidates
+        let mut candidates: Vec<(&String, &TlsRoots)> = affected_channels
+            .iter()
+            .flat_map(|&channel| &channel.current_endpoints)
+            .collect();
+        let most_channels_served = candidates
             .iter()
             .map(|(candidate, _)| served_channel_count(candidate))
             .max()
             .unwrap_or(0);
-        candidates.retain(|(candidate, _)| served_channel_count(candidate) == max_count);
+        candidates.retain(|(candidate, _)| served_channel_count(candidate) == most_channels_served);
         candidates
     }
 }

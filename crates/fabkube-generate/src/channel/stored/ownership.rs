@@ -35,19 +35,18 @@ impl BlockContent {
     /// knows application organizations by their IDs in all its channels (fabric
     /// `internal/peer/gossip/sa.go`).
     pub(crate) fn may_share_msp_id(&self, msp_id: &str, network: &Network) -> bool {
-        let is_only_orderer_org = network
+        let is_used_only_by_orderer_orgs = network
             .orgs
             .iter()
             .filter(|org| org.msp_id == msp_id)
             .all(|org| org.kind == OrgKind::Orderer);
-        let is_application_org = network
+        let is_member_in_files = network
             .channels
             .iter()
             .flat_map(|channel| channel.config.application_orgs())
             .any(|member| member.msp_id == msp_id);
-        is_only_orderer_org
-            && !is_application_org
-            && !section_has_msp_id(&self.group, "Application", msp_id)
+        let is_member_in_block = || section_has_msp_id(&self.group, "Application", msp_id);
+        is_used_only_by_orderer_orgs && !is_member_in_files && !is_member_in_block()
     }
 
     /// Renames the ordering organization with this MSP ID, so that checks of this copy do not take

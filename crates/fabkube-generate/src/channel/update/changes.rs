@@ -170,13 +170,13 @@ impl Changes<'_> {
 
         let old_facts = old.map_or_else(Facts::new, |old| full_facts(self.path, key, &old.value));
         let new_facts = new.map_or_else(Facts::new, |new| full_facts(self.path, key, &new.value));
-        for name in union_of_keys(old_facts.keys(), new_facts.keys()) {
-            let describes_whole_value = name.is_empty();
+        for fact_name in union_of_keys(old_facts.keys(), new_facts.keys()) {
+            let describes_whole_value = fact_name.is_empty();
             let element = ChangedElement::Value {
                 key: key.to_owned(),
-                part: (!describes_whole_value).then(|| name.clone()),
+                part: (!describes_whole_value).then(|| fact_name.clone()),
             };
-            self.compare_text(element, old_facts.get(name), new_facts.get(name));
+            self.compare_text(element, old_facts.get(fact_name), new_facts.get(fact_name));
         }
 
         let whole_value = ChangedElement::Value {

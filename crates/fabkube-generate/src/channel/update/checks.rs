@@ -49,8 +49,8 @@ pub(super) fn report_refused_structure(
 
     let target_msp_ids = msp_ids_by_path(&target.group);
     for (path, old_id) in msp_ids_by_path(&running.group) {
-        if let Some(old_id) = old_id
-            && let Some(Some(new_id)) = target_msp_ids.get(&path)
+        let new_id = target_msp_ids.get(&path).and_then(Option::as_ref);
+        if let (Some(old_id), Some(new_id)) = (old_id, new_id)
             && old_id != *new_id
         {
             report(
@@ -98,14 +98,11 @@ pub(super) fn report_refused(
     } else if old_consensus.state != new_consensus.state {
         let mut config_with_new_state = running.group.clone();
         if let Some(orderer) = config_with_new_state.group_at_mut(&["Orderer"]) {
-            let state = new_consensus.state;
-            orderer.replace_value(
-                "ConsensusType",
-                &ConsensusType {
-                    state,
-                    ..old_consensus
-                },
-            );
+            let consensus = ConsensusType {
+                state: new_consensus.state,
+                ..old_consensus
+            };
+            orderer.replace_value("ConsensusType", &consensus);
         }
         let other_changes = changes::changes_between(&config_with_new_state, &target.group);
         if !other_changes.is_empty() {
@@ -125,15 +122,15 @@ pub(super) fn report_removed_orgs(
     target: &TargetConfig,
     problems: &mut Problems,
 ) {
-    let target_orgs = msp_ids_by_path(&target.group);
-    let removed_paths = msp_ids_by_path(&running.group)
+    let target_msp_ids = msp_ids_by_path(&target.group);
+    let removed_org_paths = msp_ids_by_path(&running.group)
         .into_keys()
-        .filter(|path| !target_orgs.contains_key(path));
+        .filter(|path| !target_msp_ids.contains_key(path));
 
-    for path in removed_paths {
-        let (section, name) = path.rsplit_once('/').unwrap_or_default();
+    for path in removed_org_paths {
+        let (section, org_name) = path.rsplit_once('/').unwrap_or_default();
         let message = format!(
-            "the update removes `{name}` from `{section}` of channel `{}`",
+            "the update removes `{org_name}` from `{section}` of channel `{}`",
             running.channel
         );
         let help = "to keep the org, add it to the channel's profile in configtx.yaml; if another \

@@ -2,7 +2,7 @@
 //! imported block, the result of a proposal, or the running channel.
 
 use super::current::RunningConfig;
-use super::ou_issuers::{OuIssuers, ou_issuers_from_config, ou_issuers_from_folder};
+use super::ou_issuers::{ANY_CA, OuIssuers, ou_issuers_from_config, ou_issuers_from_folder};
 use super::setting_key::{SettingKey, SettingPart};
 use super::settings::flatten_settings;
 use super::wanted::WantedConfig;
@@ -102,6 +102,7 @@ impl OwnOrg {
     ) -> Self {
         Self {
             msp_id: msp_id.to_owned(),
+            // An org without an entry in configtx.yaml may still be defined once in the channel.
             section_count: configtx_entries.len().max(1),
             policies: configtx_entries
                 .iter()
@@ -128,10 +129,9 @@ impl OwnOrg {
             // Orderers accept a change of an MSP only if all of its copies change.
             let has_extra_copies = org_groups.len() > self.section_count;
             if has_extra_copies {
-                let path = path.join("/");
                 detected_rights.push(DetectedRight::not_fixable_by_files(format!(
                     "`{msp_id}` is defined several times, once as `/Channel/{}`",
-                    path.escape_debug()
+                    path.join("/").escape_debug()
                 )));
             }
             if detected_rights.is_empty() {
@@ -139,7 +139,7 @@ impl OwnOrg {
             }
 
             let settings = flatten_settings(root);
-            let revocable_setting = |part| {
+            let setting_if_fixable = |part| {
                 let key = SettingKey::new(&path, part);
                 let setting = settings.get(&key)?;
                 let can_admins_change = setting
@@ -150,7 +150,7 @@ impl OwnOrg {
             rights.extend(detected_rights.into_iter().map(|right| ForeignRight {
                 msp_id: msp_id.clone(),
                 text: right.text,
-                setting: right.part.and_then(revocable_setting),
+                setting: right.part.and_then(setting_if_fixable),
                 may_be_outdated: right.may_be_outdated,
             }));
         }
@@ -165,7 +165,7 @@ impl OwnOrg {
 
     /// The elements whose changes need another policy than the organization's own `Admins`.
     fn rights_from_mod_policies(&self, path: &[&str], group: &ConfigGroup) -> Vec<DetectedRight> {
-        let id = &self.msp_id;
+        let msp_id = &self.msp_id;
         let mut elements = vec![("the group".to_owned(), &group.mod_policy)];
         for (name, value) in &group.values {
             let element = format!("the value `{}`", name.escape_debug());
@@ -176,18 +176,21 @@ impl OwnOrg {
             elements.push((element, &policy.mod_policy));
         }
         let admins_path = format!("/Channel/{}/{ADMINS}", path.join("/"));
-        elements.retain(|(_, mod_policy)| *mod_policy != ADMINS && **mod_policy != admins_path);
 
         let mut texts = Vec::new();
         for (element, mod_policy) in elements {
-            let mod_policy = mod_policy.escape_debug();
-            texts.push(format!(
-                "{element} of `{id}` has the `mod_policy` `{mod_policy}`"
-            ));
+            let needs_own_admins = mod_policy == ADMINS || *mod_policy == admins_path;
+            if !needs_own_admins {
+                texts.push(format!(
+                    "{element} of `{msp_id}` has the `mod_policy` `{}`",
+                    mod_policy.escape_debug()
+                ));
+            }
         }
+
         let is_admins_configured = self.configured_policies(ADMINS).next().is_some();
         if is_admins_configured && !group.policies.contains_key(ADMINS) {
-            texts.push(format!("`{id}` lacks its policy `{ADMINS}`"));
+            texts.push(format!("`{msp_id}` lacks its policy `{ADMINS}`"));
         }
         texts
             .into_iter()
@@ -226,25 +229,28 @@ impl OwnOrg {
                     Policy::Signature(rule) => Some(rule),
                     Policy::ImplicitMeta { .. } => None,
                 });
-            let rule = required_signatures(root, path, name);
+            let channel_rule = required_signatures(root, path, name);
             let policy_label = format!("the policy `{}` of `{}`", name.escape_debug(), self.msp_id);
-            let text = if self.gives_others_more_rights(&rule, configured_rule) {
-                let other_msps: Vec<_> = rule
+            let text = if self.gives_others_more_rights(&channel_rule, configured_rule) {
+                let other_msp_ids: Vec<_> = channel_rule
                     .msp_ids()
                     .into_iter()
                     .filter(|id| *id != self.msp_id)
                     .map(|id| id.escape_debug().to_string())
                     .collect();
-                let needs_no_signature = rule.is_satisfiable_by(|_| false);
-                if other_msps.is_empty() || needs_no_signature {
+                let needs_no_signature = channel_rule.is_satisfiable_by(|_| false);
+                if other_msp_ids.is_empty() || needs_no_signature {
                     format!("others can satisfy {policy_label}")
                 } else {
-                    format!("{policy_label} gives `{}` a say", other_msps.join("`, `"))
+                    format!(
+                        "{policy_label} gives `{}` a say",
+                        other_msp_ids.join("`, `")
+                    )
                 }
             } else if name == ADMINS
                 && let Some(configured_rule) = configured_rule
                 && let Some(who_can_phrase) =
-                    self.describe_who_can_administer(&rule, configured_rule)
+                    self.describe_who_can_administer(&channel_rule, configured_rule)
             {
                 format!("{who_can_phrase} satisfy {policy_label}")
             } else {
@@ -259,42 +265,48 @@ impl OwnOrg {
         rights
     }
 
-    /// Whether other organizations can satisfy or block a rule in a way that `granted_rule`
+    /// Whether other organizations can satisfy or block a rule in a way that `configured_rule`
     /// forbids.
-    fn gives_others_more_rights(&self, rule: &Rule, granted_rule: Option<&Rule>) -> bool {
+    fn gives_others_more_rights(
+        &self,
+        channel_rule: &Rule,
+        configured_rule: Option<&Rule>,
+    ) -> bool {
         let unsatisfiable_rule = Rule::unsatisfiable();
-        let granted_rule = granted_rule.unwrap_or(&unsatisfiable_rule);
+        let configured_rule = configured_rule.unwrap_or(&unsatisfiable_rule);
         let is_foreign = |principal: &Principal| principal.msp_id != self.msp_id;
-        let mut foreign_principals = rule.principals();
+        let mut foreign_principals = channel_rule.principals();
         foreign_principals.retain(|principal| is_foreign(principal));
 
         let is_newly_open_to = |is_signer: &dyn Fn(&Principal) -> bool| {
-            rule.is_satisfiable_by(is_signer) && !granted_rule.is_satisfiable_by(is_signer)
+            channel_rule.is_satisfiable_by(is_signer)
+                && !configured_rule.is_satisfiable_by(is_signer)
         };
         let no_signer = |_: &Principal| false;
         let names_new_principal = foreign_principals
             .iter()
-            .any(|principal| !granted_rule.principals().contains(principal));
+            .any(|principal| !configured_rule.principals().contains(principal));
         if is_newly_open_to(&no_signer) || names_new_principal || is_newly_open_to(&is_foreign) {
             return true;
         }
 
-        let is_open_to_single_org = foreign_principals
+        let is_open_to_one_foreign_org = foreign_principals
             .iter()
             .any(|principal| is_newly_open_to(&|signer| signer.msp_id == principal.msp_id));
-        let can_sign_alone =
+        let own_org_suffices =
             |rule: &Rule| rule.is_satisfiable_by(|signer| signer.msp_id == self.msp_id);
-        let gives_veto =
-            !foreign_principals.is_empty() && !can_sign_alone(rule) && can_sign_alone(granted_rule);
-        is_open_to_single_org || gives_veto
+        let gives_veto = !foreign_principals.is_empty()
+            && !own_org_suffices(channel_rule)
+            && own_org_suffices(configured_rule);
+        is_open_to_one_foreign_org || gives_veto
     }
 
     /// Says how a rule for `Admins` shifts control among the organization's own identities; `None`
     /// if it does not.
     fn describe_who_can_administer(
         &self,
-        rule: &Rule,
-        granted_rule: &Rule,
+        channel_rule: &Rule,
+        configured_rule: &Rule,
     ) -> Option<&'static str> {
         let is_open_to_users = |rule: &Rule| {
             rule.is_satisfiable_by(|principal| {
@@ -303,9 +315,9 @@ impl OwnOrg {
         };
         let is_open_to_admins =
             |rule: &Rule| rule.is_satisfiable_by(|principal| self.is_admin(principal));
-        if is_open_to_users(rule) && !is_open_to_users(granted_rule) {
+        if is_open_to_users(channel_rule) && !is_open_to_users(configured_rule) {
             Some("users or nodes that are not administrators can")
-        } else if is_open_to_admins(granted_rule) && !is_open_to_admins(rule) {
+        } else if is_open_to_admins(configured_rule) && !is_open_to_admins(channel_rule) {
             Some("your administrators cannot")
         } else {
             None
@@ -315,9 +327,9 @@ impl OwnOrg {
     /// The CAs, administrators, OUs and missing revocations by which an MSP accepts more identities
     /// than the files, or gives them other roles.
     fn rights_from_msp(&self, group: &ConfigGroup) -> Vec<DetectedRight> {
-        let id = &self.msp_id;
+        let msp_id = &self.msp_id;
         let Some(config) = msp_of(group) else {
-            let text = format!("`{id}` has an MSP of another type");
+            let text = format!("`{msp_id}` has an MSP of another type");
             return vec![DetectedRight::not_fixable_by_files(text)];
         };
 
@@ -331,34 +343,33 @@ impl OwnOrg {
             });
         };
 
-        let former_certs = self.formerly_trusted_keys(&channel_msp);
-        for trusted_cert in channel_msp.trusted_keys_not_in(&self.msp) {
-            let is_former = former_certs.iter().any(|former_cert| {
-                former_cert.kind == trusted_cert.kind
-                    && former_cert.fingerprint == trusted_cert.fingerprint
+        let former_keys = self.formerly_trusted_keys(&channel_msp);
+        for extra_key in channel_msp.trusted_keys_not_in(&self.msp) {
+            let is_former = former_keys.iter().any(|former_key| {
+                former_key.kind == extra_key.kind && former_key.fingerprint == extra_key.fingerprint
             });
             add_right(
-                format!("`{id}` has the {trusted_cert}"),
+                format!("`{msp_id}` has the {extra_key}"),
                 Origin::former_if(is_former),
             );
         }
 
         if let Some(origin) = self.origin_of_ou_difference(&config) {
-            let text =
-                format!("`{id}` has other NodeOUs or OUs, which decide who is an administrator");
+            let text = format!(
+                "`{msp_id}` has other NodeOUs or OUs, which decide who is an administrator"
+            );
             add_right(text, origin);
         }
 
         let channel_revocations: BTreeSet<_> =
             Revocations::from_msp(&channel_msp).names().collect();
         let channel_ca_keys = ca_keys(&channel_msp);
-        for (name, ca) in Revocations::from_msp(&self.msp).names_with_issuers() {
-            if channel_ca_keys.contains(ca.key_fingerprint.as_bytes())
-                && !channel_revocations.contains(&name)
-            {
-                let name = name.escape_debug();
+        for (cert_name, ca) in Revocations::from_msp(&self.msp).names_with_issuers() {
+            let channel_trusts_ca = channel_ca_keys.contains(ca.key_fingerprint.as_bytes());
+            if channel_trusts_ca && !channel_revocations.contains(&cert_name) {
+                let cert_name = cert_name.escape_debug();
                 add_right(
-                    format!("`{id}` accepts the revoked certificate {name}"),
+                    format!("`{msp_id}` accepts the revoked certificate {cert_name}"),
                     Origin::FormerDefinition,
                 );
             }
@@ -385,17 +396,19 @@ impl OwnOrg {
     }
 
     fn rights_from_forged_cas(&self, channel_msp: &MspFolder) -> Vec<DetectedRight> {
-        let id = &self.msp_id;
+        let msp_id = &self.msp_id;
         let mut rights = Vec::new();
         // Anybody can put our key into a CA certificate to which our revocation lists do not apply.
         let own_ca_keys = ca_keys(&self.msp);
         for ca in channel_msp.issuers(Usage::Identity) {
-            if own_ca_keys.contains(ca.key_fingerprint.as_bytes())
-                && !ca.is_signed_by_one_of(self.issuers())
-                && !self.issuers().any(|own_ca| own_ca.is_same_as(ca))
-            {
+            let has_own_key = own_ca_keys.contains(ca.key_fingerprint.as_bytes());
+            let is_genuine = || {
+                ca.is_signed_by_one_of(self.issuers())
+                    || self.issuers().any(|own_ca| own_ca.is_same_as(ca))
+            };
+            if has_own_key && !is_genuine() {
                 rights.push(DetectedRight::not_fixable_by_files(format!(
-                    "`{id}` has a certificate for its CA `{}` that you have not issued",
+                    "`{msp_id}` has a certificate for its CA `{}` that you have not issued",
                     ca.common_name.escape_debug()
                 )));
             }
@@ -420,8 +433,9 @@ impl OwnOrg {
             return false;
         }
 
-        let has_admin_ou = self.ou_issuers.keys().any(|(role, name)| {
-            *role == Some(PrincipalRole::Admin) && certificate.organizational_units.contains(name)
+        let has_admin_ou = self.ou_issuers.keys().any(|(role, ou_name)| {
+            *role == Some(PrincipalRole::Admin)
+                && certificate.organizational_units.contains(ou_name)
         });
         let is_in_admincerts = self
             .all_msps()
@@ -453,7 +467,7 @@ impl OwnOrg {
         let present_ca_keys = ca_keys(&self.msp);
         let former_ca_keys: BTreeSet<_> = self.former_msps.iter().flat_map(ca_keys).collect();
         let accepted_keys = |keys: &BTreeSet<Vec<u8>>| {
-            let allows_any_ca = keys.contains(&Vec::new());
+            let allows_any_ca = keys.contains(ANY_CA);
             if allows_any_ca {
                 present_ca_keys.clone()
             } else {
@@ -462,9 +476,10 @@ impl OwnOrg {
         };
 
         let mut added_keys = BTreeSet::new();
-        // Both maps have the same keys, so their values line up.
-        for (channel_keys, own_keys) in channel_ous.values().zip(self.ou_issuers.values()) {
-            added_keys.extend(&accepted_keys(channel_keys) - &accepted_keys(own_keys));
+        for (ou, channel_keys) in &channel_ous {
+            let accepted_by_channel = accepted_keys(channel_keys);
+            let accepted_by_files = accepted_keys(&self.ou_issuers[ou]);
+            added_keys.extend(accepted_by_channel.difference(&accepted_by_files).cloned());
         }
         if added_keys.is_empty() {
             return None;
@@ -504,6 +519,7 @@ pub(in crate::channel) fn foreign_rights(
             })
         };
 
+        // A right that an older definition of ours explains only counts if it was just granted.
         rights.extend(
             org.foreign_rights_in(root)
                 .into_iter()
@@ -529,17 +545,19 @@ impl WantedConfig {
     pub fn own_orgs(&self) -> Vec<OwnOrg> {
         let mut orgs_by_id = BTreeMap::<String, OwnOrg>::new();
         for group in all_orgs(self.group()) {
-            let Some(config) = msp_of(group).filter(|config| self.is_own_msp(&config.name)) else {
+            let Some(msp_config) =
+                msp_of(group).filter(|msp_config| self.is_own_msp(&msp_config.name))
+            else {
                 continue;
             };
             let org = orgs_by_id
-                .entry(config.name.clone())
+                .entry(msp_config.name.clone())
                 .or_insert_with(|| OwnOrg {
-                    msp_id: config.name.clone(),
+                    msp_id: msp_config.name.clone(),
                     section_count: 0,
                     policies: Vec::new(),
-                    msp: MspFolder::from_channel_msp(&config),
-                    ou_issuers: ou_issuers_from_config(&config),
+                    msp: MspFolder::from_channel_msp(&msp_config),
+                    ou_issuers: ou_issuers_from_config(&msp_config),
                     former_msps: Vec::new(),
                 });
             org.section_count += 1;

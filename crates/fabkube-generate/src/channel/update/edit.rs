@@ -43,7 +43,7 @@ impl RunningConfig {
         edit: &Edit,
         problems: &mut Problems,
     ) -> Result<Option<Vec<u8>>, Stop> {
-        let group = match edit {
+        let edited_config = match edit {
             Edit::State(state) => self.target_with_state(*state, problems)?.group,
             Edit::RemoveConsenter(fingerprint) => {
                 let target = wanted_config.clone().into_target(self, problems)?;
@@ -51,25 +51,25 @@ impl RunningConfig {
                 let running_fingerprint = old_fingerprints_by_new
                     .get(fingerprint)
                     .unwrap_or(fingerprint);
-                let mut group = self.group.clone();
+                let mut config = self.group.clone();
                 let mut remaining_consenters = consenters(&self.group);
                 remaining_consenters
                     .retain(|consenter| tls_key_fingerprint(consenter) != *running_fingerprint);
-                replace_consenters(&mut group, remaining_consenters);
-                group
+                replace_consenters(&mut config, remaining_consenters);
+                config
             }
             Edit::Revoke {
                 msp: msp_setting,
                 serials,
             } => {
                 let target = wanted_config.clone().into_target(self, problems)?;
-                let mut group = self.group.clone();
+                let mut config = self.group.clone();
                 if let Some(target_org) = target.group.group_at(&msp_setting.group)
-                    && let Some(org) = group.group_at_mut(&msp_setting.group)
+                    && let Some(org) = config.group_at_mut(&msp_setting.group)
                 {
                     copy_revocations(serials, target_org, org);
                 }
-                group
+                config
             }
             Edit::Settings(setting_keys) => {
                 let target = wanted_config.clone().into_target(self, problems)?;
@@ -77,14 +77,14 @@ impl RunningConfig {
             }
         };
 
-        // A plan has tried the whole change, but a part of it can be fatal alone.
-        let objections = self.objections(&group, wanted_config.trial_inputs());
+        // The plan has checked the whole change, but one step of it can still break the channel.
+        let objections = self.objections(&edited_config, wanted_config.trial_inputs());
         if let Some(problem) = objections.refusal(&self.channel, &Places::single(&self.place)) {
             problems.push(problem);
         }
         problems.stop_on_errors()?;
 
-        let update = delta::config_update(&self.channel, &self.group, &group);
+        let update = delta::config_update(&self.channel, &self.group, &edited_config);
         Ok(update.map(|update| update.encode_to_vec()))
     }
 
@@ -112,9 +112,8 @@ fn copy_revocations(serials: &BTreeSet<String>, from: &ConfigGroup, to: &mut Con
     };
 
     for crl in source_msp.revocation_list {
-        if Revocations::serials_in(&crl).is_subset(serials)
-            && !target_msp.revocation_list.contains(&crl)
-        {
+        let revokes_only_requested = Revocations::serials_in(&crl).is_subset(serials);
+        if revokes_only_requested && !target_msp.revocation_list.contains(&crl) {
             target_msp.revocation_list.push(crl);
         }
     }
@@ -141,11 +140,11 @@ pub(super) fn with_settings_from(
     }
 
     let mut config = current.clone();
-    let mut consenter_list = consenters(current);
+    let mut new_consenters = consenters(current);
     let mut consenters_changed = false;
     for key in keys {
         let Some(parent) = key.parent() else { continue };
-        let (Some(from), Some(to)) = (
+        let (Some(source), Some(destination)) = (
             target.group_at(&parent.group),
             config.group_at_mut(&parent.group),
         ) else {
@@ -154,19 +153,24 @@ pub(super) fn with_settings_from(
 
         match &key.part {
             SettingPart::Group => {
-                let name = &key.group[key.group.len() - 1];
-                copy_or_remove(name, &from.groups, &mut to.groups);
+                if let Some(name) = key.group.last() {
+                    copy_or_remove(name, &source.groups, &mut destination.groups);
+                }
             }
-            SettingPart::Value(name) => copy_or_remove(name, &from.values, &mut to.values),
-            SettingPart::Policy(name) => copy_or_remove(name, &from.policies, &mut to.policies),
+            SettingPart::Value(name) => {
+                copy_or_remove(name, &source.values, &mut destination.values);
+            }
+            SettingPart::Policy(name) => {
+                copy_or_remove(name, &source.policies, &mut destination.policies);
+            }
             SettingPart::Consenter(fingerprint) => {
-                adopt_consenter(fingerprint, current, target, &mut consenter_list);
+                adopt_consenter(fingerprint, current, target, &mut new_consenters);
                 consenters_changed = true;
             }
         }
         if key.is_value("ConsensusType") {
             // BFT lists its consenters in `Orderers`, which must change with the type.
-            copy_or_remove("Orderers", &from.values, &mut to.values);
+            copy_or_remove("Orderers", &source.values, &mut destination.values);
             consenters_changed = true;
         }
     }
@@ -174,7 +178,7 @@ pub(super) fn with_settings_from(
     // Encoding an unchanged list again could change its bytes, and so need the orderers'
     // signatures.
     if consenters_changed {
-        replace_consenters(&mut config, consenter_list);
+        replace_consenters(&mut config, new_consenters);
     }
     config
 }
@@ -186,6 +190,7 @@ fn adopt_consenter(
     target: &ConfigGroup,
     consenter_list: &mut Vec<Consenter>,
 ) {
+    // If the target lacks this consenter, there is no replacement, and it is removed.
     let mut replacements = consenters(target);
     replacements.retain(|consenter| tls_key_fingerprint(consenter) == fingerprint);
 

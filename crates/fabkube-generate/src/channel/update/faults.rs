@@ -32,7 +32,10 @@ impl Faults {
             fatal_reason,
             doubts,
         } = &self.objections;
-        let is_about_rights = !matches!(key.part, SettingPart::Value(_)) || key.is_value("ACLs");
+        let is_about_rights = match &key.part {
+            SettingPart::Value(_) => key.is_value("ACLs"),
+            SettingPart::Group | SettingPart::Policy(_) | SettingPart::Consenter(_) => true,
+        };
         let relevant_doubt = doubts
             .iter()
             .find(|(doubt_key, _)| match doubt_key.as_str() {
@@ -40,10 +43,9 @@ impl Faults {
                 trial::SIGNED_SIZE_DOUBT => true,
                 trial::ENDPOINTS_DOUBT | trial::SLOW_ELECTION_DOUBT => false,
                 _ => is_about_rights,
-            });
-        fatal_reason
-            .as_ref()
-            .or(relevant_doubt.map(|(_, reason)| reason))
+            })
+            .map(|(_, reason)| reason);
+        fatal_reason.as_ref().or(relevant_doubt)
     }
 }
 
@@ -81,9 +83,10 @@ impl WantedConfig {
                 certificates,
             );
             if objections.fatal_reason.is_none()
-                && let Some(bytes) = genesis_block
+                && let Some(genesis_block) = genesis_block
             {
-                genesis_fault = self.genesis_fault(bytes, inputs_without_chaincodes, certificates);
+                genesis_fault =
+                    self.genesis_fault(genesis_block, inputs_without_chaincodes, certificates);
             }
         }
 
@@ -127,25 +130,26 @@ impl WantedConfig {
     /// Tries a genesis block that differs from the files, and describes its fatal fault.
     fn genesis_fault(
         &self,
-        bytes: &[u8],
+        genesis_block: &[u8],
         mut inputs: TrialInputs,
         certificates: &OwnCertificates<'_>,
     ) -> Option<String> {
-        let genesis = block::read_genesis(bytes).ok()?.group;
-        if genesis == *self.group() {
+        let genesis_config = block::read_genesis(genesis_block).ok()?.group;
+        if genesis_config == *self.group() {
             return None;
         }
 
         // Today's identities say nothing about an MSP with earlier CAs, roles or administrators.
         // Without them, the trial assumes every identity that this MSP could accept.
-        let changed_ids = changed_msp_ids(&genesis, self.group());
+        let changed_ids = changed_msp_ids(&genesis_config, self.group());
         inputs
             .identities
             .retain(|identity| !changed_ids.contains(&identity.msp_id));
 
         let previous_config = None;
         let reason =
-            trial::find_objections(previous_config, &genesis, &inputs, certificates).fatal_reason?;
+            trial::find_objections(previous_config, &genesis_config, &inputs, certificates)
+                .fatal_reason?;
         Some(format!(
             "the genesis block of `{}` still has a fault that your files have corrected: {reason}",
             self.channel()

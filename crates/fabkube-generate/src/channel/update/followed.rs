@@ -46,18 +46,17 @@ pub(super) fn needs_consent(
     current: &ConfigGroup,
     own_config: &ConfigGroup,
 ) -> bool {
-    let concerns_own_member = current
-        .group_at(&change.group_path)
-        .and_then(msp_id_of)
-        .is_some_and(|id| {
-            own_config
-                .groups_at(&[APPLICATION])
-                .values()
-                .any(|member| msp_id_of(member).as_ref() == Some(&id))
-        });
+    let changed_msp_id = current.group_at(&change.group_path).and_then(msp_id_of);
+    let concerns_own_member = changed_msp_id.is_some_and(|changed_msp_id| {
+        own_config
+            .groups_at(&[APPLICATION])
+            .values()
+            .filter_map(msp_id_of)
+            .any(|own_msp_id| own_msp_id == changed_msp_id)
+    });
     let is_about_rights = match &change.element {
         ChangedElement::Group | ChangedElement::Policy(_) => true,
-        // Capabilities can stop our peers, and the MSP of another member says who that is.
+        // Capabilities can stop our peers, and an MSP decides who can act for another member.
         ChangedElement::Value { key, .. } => {
             ["ACLs", "Capabilities", "MSP"].contains(&key.as_str())
         }

@@ -75,11 +75,12 @@ impl ForeignParts {
         current: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
-        let mut parts = Self::default();
+        let mut foreign_parts = Self::default();
         let config = &mut channel.config;
         for (section, orgs) in config.org_lists_mut() {
             for org in std::mem::take(orgs) {
-                let is_foreign = parts.add_org_if_foreign(&org, &section, current, problems)?;
+                let is_foreign =
+                    foreign_parts.add_org_if_foreign(&org, &section, current, problems)?;
                 if !is_foreign {
                     orgs.push(org);
                 }
@@ -94,8 +95,8 @@ impl ForeignParts {
             Some(Consensus::Raft { consenters, .. }) => {
                 let bft_entry = None;
                 for consenter in std::mem::take(consenters) {
-                    let is_foreign =
-                        parts.add_consenter_if_foreign(&consenter, bft_entry, current, problems)?;
+                    let is_foreign = foreign_parts
+                        .add_consenter_if_foreign(&consenter, bft_entry, current, problems)?;
                     if !is_foreign {
                         consenters.push(consenter);
                     }
@@ -103,7 +104,7 @@ impl ForeignParts {
             }
             Some(Consensus::Bft { consenters, .. }) => {
                 for entry in std::mem::take(consenters) {
-                    let is_foreign = parts.add_consenter_if_foreign(
+                    let is_foreign = foreign_parts.add_consenter_if_foreign(
                         &entry.consenter,
                         Some(&entry),
                         current,
@@ -116,7 +117,7 @@ impl ForeignParts {
             }
             Some(Consensus::Solo | Consensus::Kafka { .. }) | None => {}
         }
-        Ok(parts)
+        Ok(foreign_parts)
     }
 
     /// Adds the ordering orgs and the consenters of another channel.
@@ -155,6 +156,7 @@ impl ForeignParts {
             return Ok(false);
         };
 
+        // The running channel has no definition of a new member that could be kept.
         let is_new_member = current.is_some_and(|current| {
             org_group_key(&current.group, section, &org.msp_id, &org.name).is_none()
         });
@@ -191,9 +193,9 @@ impl ForeignParts {
         problems: &mut Problems,
     ) -> Result<bool, Stop> {
         let foreign_consenter = ForeignConsenter::new(consenter, bft_entry);
-        let identity = bft_entry.map(|bft| &bft.identity);
-        let certificates = [&consenter.client_tls_cert, &consenter.server_tls_cert];
-        let Some(missing_path) = missing_certificate(identity.into_iter().chain(certificates))?
+        let identity_cert = bft_entry.map(|entry| &entry.identity);
+        let tls_certs = [&consenter.client_tls_cert, &consenter.server_tls_cert];
+        let Some(missing_path) = missing_certificate(identity_cert.into_iter().chain(tls_certs))?
         else {
             return Ok(false);
         };
@@ -294,14 +296,14 @@ fn missing_certificate<'a>(
 /// The key of an org's group in the section at this path; `None` if the org is not there. Finds it
 /// by MSP ID, or by name if `msp_id` is empty.
 pub(super) fn org_group_key(
-    group: &ConfigGroup,
+    root: &ConfigGroup,
     section: &[String],
     msp_id: &str,
-    name: &str,
+    org_name: &str,
 ) -> Option<String> {
-    let (key, _) = group.groups_at(section).iter().find(|(key, org)| {
+    let (key, _) = root.groups_at(section).iter().find(|(key, org)| {
         if msp_id.is_empty() {
-            *key == name
+            *key == org_name
         } else {
             msp_id_of(org).is_some_and(|id| id == msp_id)
         }

@@ -16,6 +16,7 @@ mod checks;
 mod foreign;
 mod followed;
 mod ou_issuers;
+mod simulator;
 pub(super) mod parts;
 pub(super) mod start;
 pub(super) mod order;

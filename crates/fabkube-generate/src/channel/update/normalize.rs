@@ -51,11 +51,11 @@ fn normalize_values_at<'a>(
     current: &'a ConfigGroup,
     target: &mut ConfigGroup,
 ) {
-    for (key, value) in &mut target.values {
-        if let Some(current_value) = current.values.get(key)
-            && json::is_same_value(&current_value.value, &value.value, path, key)
+    for (key, target_entry) in &mut target.values {
+        if let Some(current_entry) = current.values.get(key)
+            && json::is_same_value(&current_entry.value, &target_entry.value, path, key)
         {
-            value.value.clone_from(&current_value.value);
+            target_entry.value.clone_from(&current_entry.value);
         }
     }
 
@@ -70,9 +70,11 @@ fn normalize_values_at<'a>(
 
 fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_msps: &[String]) {
     target.mod_policy.clone_from(&current.mod_policy);
-    for (key, value) in &mut target.values {
+    for (key, target_value) in &mut target.values {
         if let Some(current_value) = current.values.get(key) {
-            value.mod_policy.clone_from(&current_value.mod_policy);
+            target_value
+                .mod_policy
+                .clone_from(&current_value.mod_policy);
         }
     }
 
@@ -82,13 +84,15 @@ fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_m
         target.replace_value("MSP", &msp_config);
     }
 
-    for (key, entry) in &mut target.policies {
+    for (key, target_entry) in &mut target.policies {
         let Some(current_entry) = current.policies.get(key) else {
             continue;
         };
-        entry.mod_policy.clone_from(&current_entry.mod_policy);
-        if is_same_policy(current_entry, entry) {
-            entry.policy.clone_from(&current_entry.policy);
+        target_entry
+            .mod_policy
+            .clone_from(&current_entry.mod_policy);
+        if is_same_policy(current_entry, target_entry) {
+            target_entry.policy.clone_from(&current_entry.policy);
         }
     }
 
@@ -117,6 +121,7 @@ fn normalized_msp(
     let mut target_msp = target.fabric_config()?;
     let accepts_renewals = renewed_msps.contains(&target_msp.name);
 
+    // Both MSPs return their lists of certificates in the same order.
     let cert_lists = current_msp
         .certificates_mut()
         .into_iter()
@@ -127,7 +132,7 @@ fn normalized_msp(
         });
     }
 
-    // Fabric finds the CA of a unit by comparing its bytes with the CAs of the MSP.
+    // Fabric finds the CA of an OU by comparing its bytes with the CAs of the MSP.
     let ca_certs = [
         target_msp.root_certs.as_slice(),
         &target_msp.intermediate_certs,
@@ -163,10 +168,10 @@ fn reuse_current_certs(
             continue;
         }
         let fingerprints = key_fingerprints(certificate);
-        let with_same_keys = current_certs
+        let current_with_same_keys = current_certs
             .iter()
             .find(|pem| key_fingerprints(pem) == fingerprints);
-        if let Some(current_pem) = with_same_keys {
+        if let Some(current_pem) = current_with_same_keys {
             certificate.clone_from(current_pem);
         }
     }
@@ -190,20 +195,21 @@ pub(super) fn key_fingerprints(pem: &[u8]) -> Vec<String> {
 /// Whether a certificate is newer than all known ones with the same key. It may expire on the same
 /// day, together with its CA.
 fn is_renewed(current_certs: &[Vec<u8>], certificate: &[u8]) -> bool {
-    // Validities are ordered by their end, and then by their start.
-    let validity = |certificate: &[u8]| {
-        let certificate = Certificate::parse(certificate).ok()?;
-        Some((certificate.not_after, certificate.not_before))
+    // Of two certificates that end at the same time, the one that starts later is newer.
+    let end_and_start = |pem: &[u8]| {
+        let parsed = Certificate::parse(pem).ok()?;
+        Some((parsed.not_after, parsed.not_before))
     };
     let key = public_key_id(certificate);
-    current_certs
+    let Some(newest_current) = current_certs
         .iter()
         .filter(|pem| public_key_id(pem) == key)
-        .filter_map(|pem| validity(pem))
+        .filter_map(|pem| end_and_start(pem))
         .max()
-        .is_some_and(|latest_validity| {
-            validity(certificate).is_some_and(|new_validity| new_validity > latest_validity)
-        })
+    else {
+        return false;
+    };
+    end_and_start(certificate).is_some_and(|candidate| candidate > newest_current)
 }
 
 /// Replaces a certificate by the first known one with the same key.
@@ -228,14 +234,11 @@ fn normalize_consensus(current: &ConfigGroup, target: &mut ConfigGroup) {
         return;
     };
     if let Some(orderer) = target.groups.get_mut("Orderer") {
-        let state = current_consensus.state;
-        orderer.replace_value(
-            "ConsensusType",
-            &ConsensusType {
-                state,
-                ..target_consensus
-            },
-        );
+        let consensus = ConsensusType {
+            state: current_consensus.state,
+            ..target_consensus
+        };
+        orderer.replace_value("ConsensusType", &consensus);
     }
 
     let current_consenters = consenters(current);
@@ -249,6 +252,7 @@ fn normalize_consensus(current: &ConfigGroup, target: &mut ConfigGroup) {
             let client_cert = &counterpart.client_tls_cert;
             let server_cert = &counterpart.server_tls_cert;
             reuse_cert_with_same_key(&[&counterpart.identity], &mut consenter.identity);
+            // Both TLS certificates can share a key, so the one with the same use is preferred.
             reuse_cert_with_same_key(&[client_cert, server_cert], &mut consenter.client_tls_cert);
             reuse_cert_with_same_key(&[server_cert, client_cert], &mut consenter.server_tls_cert);
         }

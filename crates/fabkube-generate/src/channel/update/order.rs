@@ -5,7 +5,7 @@
 
 use super::edit::with_settings_from;
 use super::setting_key::{SettingKey, SettingPart};
-use super::settings::{Setting, flatten_settings, running_settings};
+use super::settings::{ChannelSettings, Setting, flatten_settings, running_settings};
 use crate::channel::config::consensus::{consenters, is_bft, orderer_type, replace_consenters};
 use fabric_proto::configtx::ConfigGroup;
 use std::collections::BTreeSet;
@@ -123,27 +123,8 @@ pub(super) fn successive_configs(current: &ConfigGroup, target: ConfigGroup) -> 
 
     let current_settings = running_settings(current, &target);
     let target_settings = flatten_settings(&target);
-    let mut differences = Vec::new();
-    let keys: BTreeSet<_> = current_settings
-        .keys()
-        .chain(target_settings.keys())
-        .collect();
-    for key in keys {
-        let old_setting = current_settings.get(key);
-        let new_setting = target_settings.get(key);
-        let old_digest = old_setting.map(|setting| &setting.digest);
-        let new_digest = new_setting.map(|setting| &setting.digest);
-        if old_digest != new_digest {
-            differences.push((key, Operation::between(old_setting, new_setting)));
-        }
-    }
-
-    differences.sort_by_key(|&(key, operation)| {
-        let setting = current_settings.get(key).or(target_settings.get(key));
-        (operation, setting.and_then(Setting::consenter_address))
-    });
     let order = UpdateOrder {
-        differences,
+        differences: sorted_differences(&current_settings, &target_settings),
         is_migration: false,
     };
 
@@ -164,6 +145,33 @@ pub(super) fn successive_configs(current: &ConfigGroup, target: ConfigGroup) -> 
     steps.pop();
     steps.push(target);
     steps
+}
+
+/// The settings that differ, sorted by operation, and consenters by their address.
+fn sorted_differences<'a>(
+    current_settings: &'a ChannelSettings,
+    target_settings: &'a ChannelSettings,
+) -> Vec<(&'a SettingKey, Operation)> {
+    let keys: BTreeSet<_> = current_settings
+        .keys()
+        .chain(target_settings.keys())
+        .collect();
+    let mut differences = Vec::new();
+    for key in keys {
+        let current = current_settings.get(key);
+        let target = target_settings.get(key);
+        let current_digest = current.map(|setting| &setting.digest);
+        let target_digest = target.map(|setting| &setting.digest);
+        if current_digest != target_digest {
+            differences.push((key, Operation::between(current, target)));
+        }
+    }
+
+    differences.sort_by_key(|&(key, operation)| {
+        let setting = current_settings.get(key).or(target_settings.get(key));
+        (operation, setting.and_then(Setting::consenter_address))
+    });
+    differences
 }
 
 fn has_duplicate_ids(config: &ConfigGroup) -> bool {

@@ -10,6 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// empty key allows any CA, and an OU without a role is required of every identity.
 pub(super) type OuIssuers = BTreeMap<(Option<PrincipalRole>, String), BTreeSet<Vec<u8>>>;
 
+/// The key in [`OuIssuers`] that allows any CA of the MSP.
+pub(super) const ANY_CA: &[u8] = &[];
+
 pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
     let config = OuConfig::read_unchecked(msp.config.as_ref());
     let ous_with_role = config
@@ -34,10 +37,10 @@ pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
             .organizational_unit_identifier
             .clone()
             .unwrap_or_default();
-        // An empty key stands for any CA of the MSP.
-        let ca_key = ca_file
-            .map(|file| public_key_id(&file.bytes))
-            .unwrap_or_default();
+        let ca_key = match ca_file {
+            Some(file) => public_key_id(&file.bytes),
+            None => ANY_CA.to_vec(),
+        };
         issuers.entry((role, name)).or_default().insert(ca_key);
     }
     issuers
@@ -49,10 +52,8 @@ pub(super) fn ou_issuers_from_config(config: &FabricMspConfig) -> OuIssuers {
         .iter()
         .map(|ou| (None, ou))
         .collect();
-    if let Some(node_ous) = config
-        .fabric_node_ous
-        .as_ref()
-        .filter(|node_ous| node_ous.enable)
+    if let Some(node_ous) = &config.fabric_node_ous
+        && node_ous.enable
     {
         for (role, ou) in [
             (PrincipalRole::Client, &node_ous.client_ou_identifier),

@@ -117,30 +117,23 @@ pub(super) fn texts_by_subject(root: &ConfigGroup) -> BTreeMap<String, String> {
 }
 
 fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
-    let mut parts: Vec<_> = group
-        .policies
-        .keys()
-        .cloned()
-        .map(SettingPart::Policy)
-        .collect();
-    let values = group
-        .values
-        .keys()
-        .filter(|name| EDITABLE_VALUES.contains(&name.as_str()))
-        .cloned()
-        .map(SettingPart::Value);
-    parts.extend(values);
+    let mut keys = BTreeSet::new();
+    for name in group.policies.keys() {
+        keys.insert(SettingKey::new(path, SettingPart::Policy(name.clone())));
+    }
+    for name in group.values.keys() {
+        if EDITABLE_VALUES.contains(&name.as_str()) {
+            keys.insert(SettingKey::new(path, SettingPart::Value(name.clone())));
+        }
+    }
     let is_member_org = matches!(path, ["Application", _] | ["Consortiums", _, _]);
     if is_member_org {
-        parts.push(SettingPart::Group);
+        keys.insert(SettingKey::new(path, SettingPart::Group));
     }
 
-    let mut keys: BTreeSet<_> = parts
-        .into_iter()
-        .map(|part| SettingKey::new(path, part))
-        .collect();
     for (name, subgroup) in &group.groups {
-        keys.extend(editable_keys(subgroup, &[path, &[name.as_str()]].concat()));
+        let subgroup_path = [path, &[name.as_str()]].concat();
+        keys.extend(editable_keys(subgroup, &subgroup_path));
     }
     keys
 }
@@ -148,7 +141,9 @@ fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
 /// The part with this key in `root`; `None` if the files do not have the group that contains it.
 fn editable_part(root: &ConfigGroup, key: SettingKey) -> Option<EditablePart> {
     let mut json_path = vec!["channel_group"];
-    json_path.extend(key.group.iter().flat_map(|name| ["groups", name]));
+    for name in &key.group {
+        json_path.extend(["groups", name]);
+    }
     match &key.part {
         SettingPart::Value(name) => json_path.extend(["values", name]),
         SettingPart::Policy(name) => json_path.extend(["policies", name]),
@@ -158,14 +153,11 @@ fn editable_part(root: &ConfigGroup, key: SettingKey) -> Option<EditablePart> {
     // The files give these elements the `mod_policy` of the group that contains them.
     let parent = key.parent()?;
     let parent_path: Vec<_> = parent.group.iter().map(String::as_str).collect();
+    let mod_policy = &root.group_at(&parent_path)?.mod_policy;
     Some(EditablePart {
         path: json_path.into_iter().map(str::to_owned).collect(),
         element: element_json(root, &key).unwrap_or_default(),
-        required_signers: required_signatures(
-            root,
-            &parent_path,
-            &root.group_at(&parent_path)?.mod_policy,
-        ),
+        required_signers: required_signatures(root, &parent_path, mod_policy),
         key,
     })
 }
@@ -215,12 +207,12 @@ fn inline_identities(rule: &Value, identities: &Value) -> Value {
         return identity.cloned().unwrap_or(Value::Null);
     }
 
-    let gate = &rule["n_out_of"];
-    let rules: Vec<_> = gate["rules"]
+    let n_out_of = &rule["n_out_of"];
+    let rules: Vec<_> = n_out_of["rules"]
         .as_array()
         .into_iter()
         .flatten()
         .map(|rule| inline_identities(rule, identities))
         .collect();
-    json!({"n_out_of": {"n": gate["n"], "rules": rules}})
+    json!({"n_out_of": {"n": n_out_of["n"], "rules": rules}})
 }

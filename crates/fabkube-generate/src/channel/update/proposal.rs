@@ -8,9 +8,9 @@ use super::current::RunningConfig;
 use super::followed;
 use super::settings::{Setting, flatten_settings};
 use super::signing::SignableUpdate;
+use super::simulator::UpdateSimulator;
 use super::wanted::WantedConfig;
 use crate::channel::config::orgs::{all_orgs, msp_of, msp_version};
-use crate::channel::config::policy::required_signatures;
 use crate::channel::config::trial::{TrialInputs, objections_to_change};
 use crate::crypto::{Certificate, ChannelMsp};
 use fabkube_model::diag::{Code, Problem, Problems, lookalike_msp_id_warnings};
@@ -92,23 +92,7 @@ impl RunningConfig {
             return ProposalState::Outdated(path);
         }
 
-        let target_config = wanted_config.and_then(|wanted_config| {
-            let mut ignored_problems = Problems::new();
-            wanted_config
-                .clone()
-                .accepting_new_consenter_keys(&self.group, &updated_config)
-                .into_target(self, &mut ignored_problems)
-                .ok()
-        });
-        let expected_config = target_config
-            .as_ref()
-            .map_or(&self.group, |target| &target.group);
-        let mut deviations = changes::changes_between(expected_config, &updated_config);
-        deviations.retain(|deviation| {
-            let is_caused_by_proposal = || changes.iter().any(|change| overlaps(change, deviation));
-            deviation.kind != ChangeKind::Reencoded && is_caused_by_proposal()
-        });
-
+        let mut deviations = self.deviations_from_files(wanted_config, &updated_config, &changes);
         let mut hazards = hazards_between(&self.group, &updated_config);
         if let Some(wanted_config) = wanted_config
             && wanted_config.is_followed()
@@ -155,6 +139,36 @@ impl RunningConfig {
         })
     }
 
+    /// The differences between `updated_config` and the files that the proposed changes cause.
+    fn deviations_from_files(
+        &self,
+        wanted_config: Option<&WantedConfig>,
+        updated_config: &ConfigGroup,
+        proposed_changes: &[ConfigChange],
+    ) -> Vec<ConfigChange> {
+        let target_config = wanted_config.and_then(|wanted_config| {
+            let mut ignored_problems = Problems::new();
+            wanted_config
+                .clone()
+                .accepting_new_consenter_keys(&self.group, updated_config)
+                .into_target(self, &mut ignored_problems)
+                .ok()
+        });
+        let expected_config = target_config
+            .as_ref()
+            .map_or(&self.group, |target| &target.group);
+
+        changes::changes_between(expected_config, updated_config)
+            .into_iter()
+            .filter(|deviation| deviation.kind != ChangeKind::Reencoded)
+            .filter(|deviation| {
+                proposed_changes
+                    .iter()
+                    .any(|change| overlaps(change, deviation))
+            })
+            .collect()
+    }
+
     /// Whether the channel accepts a certificate as that of an administrator of `msp_id`. Use it
     /// only for our own certificates, because it may believe the name of the issuer.
     pub fn accepts_admin(&self, msp_id: &str, certificate: &Certificate) -> bool {
@@ -187,9 +201,10 @@ impl WantedConfig {
         if self.is_followed() {
             return None;
         }
-        let group = self.group();
-        let updated_config = UpdateSimulator::new(group).apply(update);
-        let objections = objections_to_change(group, &updated_config, self.trial_inputs());
+        let config_in_files = self.group();
+        let updated_config = UpdateSimulator::new(config_in_files).apply(update);
+        let objections =
+            objections_to_change(config_in_files, &updated_config, self.trial_inputs());
         let reason = objections
             .fatal_reason
             .or_else(|| objections.doubts.into_values().next())?;
@@ -221,11 +236,11 @@ fn hazards_between(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String
         // A consenter that gets a new key at the same address is not removed.
         let address = old_setting.consenter_address();
         let is_consenter = address.is_some();
-        let keeps_address = is_consenter
+        let consenter_remains = is_consenter
             && new_settings
                 .values()
                 .any(|setting| setting.consenter_address() == address);
-        if !keeps_address {
+        if !consenter_remains {
             let setting_hazards = Setting::hazards(key, Some(old_setting), new_setting);
             hazards.extend(setting_hazards.iter().map(ToString::to_string));
         }
@@ -258,195 +273,6 @@ fn overlaps(left: &ConfigChange, right: &ConfigChange) -> bool {
     (is_same_element && left.group_path == right.group_path)
         || contains(left, right)
         || contains(right, left)
-}
-
-/// Applies an update to a configuration, and collects the policies that it must satisfy. An element
-/// is written if the read set does not have it with the same version.
-struct UpdateSimulator<'a> {
-    root: &'a ConfigGroup,
-    required_signers: Vec<Rule>,
-    outdated_path: Option<String>,
-}
-
-/// The version and the `mod_policy` of an element.
-#[derive(Clone, Copy)]
-struct ElementHeader<'a> {
-    version: u64,
-    mod_policy: &'a str,
-}
-
-/// The values or the policies of one group, in the channel and in both sets of an update.
-struct ElementMaps<'a, T> {
-    current: &'a BTreeMap<String, T>,
-    read_set: &'a BTreeMap<String, T>,
-    write_set: &'a BTreeMap<String, T>,
-}
-
-/// The key that stands for a group, and not for one of its values or policies.
-const GROUP_ITSELF: &str = "";
-
-impl<'a> UpdateSimulator<'a> {
-    fn new(root: &'a ConfigGroup) -> Self {
-        Self {
-            root,
-            required_signers: Vec::new(),
-            outdated_path: None,
-        }
-    }
-
-    /// The configuration with the changes of an update, even if the update is outdated.
-    fn apply(&mut self, update: &SignableUpdate) -> ConfigGroup {
-        let update = update.config_update();
-        if let Some(read_set) = &update.read_set {
-            self.check_read_set(&[], read_set);
-        }
-        let write_set = update.write_set.unwrap_or_default();
-        self.apply_to_group(&[], update.read_set.as_ref(), &write_set)
-    }
-
-    /// Remembers the first outdated element.
-    fn note_outdated(&mut self, path: &[&str], key: &str) {
-        let path = [&["/Channel"], path].concat().join("/");
-        self.outdated_path
-            .get_or_insert(format!("{path} {key}").trim_end().to_owned());
-    }
-
-    fn check_read_set(&mut self, path: &[&str], read_set: &ConfigGroup) {
-        let Some(current) = self
-            .root
-            .group_at(path)
-            .filter(|group| group.version == read_set.version)
-        else {
-            self.note_outdated(path, GROUP_ITSELF);
-            return;
-        };
-
-        for (key, value) in &read_set.values {
-            if current.values.get(key).map(|entry| entry.version) != Some(value.version) {
-                self.note_outdated(path, key);
-            }
-        }
-        for (key, policy) in &read_set.policies {
-            if current.policies.get(key).map(|entry| entry.version) != Some(policy.version) {
-                self.note_outdated(path, key);
-            }
-        }
-
-        for (name, group) in &read_set.groups {
-            self.check_read_set(&[path, &[name.as_str()]].concat(), group);
-        }
-    }
-
-    /// Checks the version of a written element, and adds its `mod_policy` to the guards. A new
-    /// element has version 0, and the signatures for its group cover it.
-    fn record_write(
-        &mut self,
-        path: &[&str],
-        key: &str,
-        old_header: Option<ElementHeader<'_>>,
-        version: u64,
-    ) {
-        let expected_version = old_header.map_or(0, |header| header.version.wrapping_add(1));
-        if version != expected_version {
-            self.note_outdated(path, key);
-        }
-        if let Some(header) = old_header {
-            self.required_signers
-                .push(required_signatures(self.root, path, header.mod_policy));
-        }
-    }
-
-    fn apply_to_group(
-        &mut self,
-        path: &[&str],
-        read_set: Option<&ConfigGroup>,
-        write_set: &ConfigGroup,
-    ) -> ConfigGroup {
-        let existing_group = self.root.group_at(path);
-        let empty_group = ConfigGroup::default();
-        let is_written = read_set.is_none_or(|read_group| read_group.version != write_set.version);
-        let old_group = existing_group.unwrap_or(&empty_group);
-        let read_set = read_set.unwrap_or(&empty_group);
-
-        let mut new_group = ConfigGroup {
-            values: self.apply_to_elements(
-                path,
-                &ElementMaps {
-                    current: &old_group.values,
-                    read_set: &read_set.values,
-                    write_set: &write_set.values,
-                },
-                |value| ElementHeader {
-                    version: value.version,
-                    mod_policy: &value.mod_policy,
-                },
-            ),
-            policies: self.apply_to_elements(
-                path,
-                &ElementMaps {
-                    current: &old_group.policies,
-                    read_set: &read_set.policies,
-                    write_set: &write_set.policies,
-                },
-                |policy| ElementHeader {
-                    version: policy.version,
-                    mod_policy: &policy.mod_policy,
-                },
-            ),
-            ..old_group.clone()
-        };
-        for (name, written_subgroup) in &write_set.groups {
-            let subgroup_path = [path, &[name.as_str()]].concat();
-            let subgroup =
-                self.apply_to_group(&subgroup_path, read_set.groups.get(name), written_subgroup);
-            new_group.groups.insert(name.clone(), subgroup);
-        }
-
-        // Only a written group gains and loses members.
-        let member_source = if is_written { write_set } else { old_group };
-        new_group
-            .values
-            .retain(|key, _| member_source.values.contains_key(key));
-        new_group
-            .policies
-            .retain(|key, _| member_source.policies.contains_key(key));
-        new_group
-            .groups
-            .retain(|key, _| member_source.groups.contains_key(key));
-        new_group.mod_policy.clone_from(&member_source.mod_policy);
-        if is_written {
-            let old_header = existing_group.map(|group| ElementHeader {
-                version: group.version,
-                mod_policy: &group.mod_policy,
-            });
-            self.record_write(path, GROUP_ITSELF, old_header, write_set.version);
-        }
-        new_group
-    }
-
-    /// The values or policies of a group after the update. `maps` are those of the channel, the
-    /// read set and the write set.
-    fn apply_to_elements<T: Clone>(
-        &mut self,
-        path: &[&str],
-        maps: &ElementMaps<'_, T>,
-        header_of: fn(&T) -> ElementHeader<'_>,
-    ) -> BTreeMap<String, T> {
-        let mut new_elements = maps.current.clone();
-        for (key, element) in maps.write_set {
-            let version = header_of(element).version;
-            let read_version = maps
-                .read_set
-                .get(key)
-                .map(|read_element| header_of(read_element).version);
-            let is_written = read_version != Some(version);
-            if is_written {
-                self.record_write(path, key, maps.current.get(key).map(header_of), version);
-                new_elements.insert(key.clone(), element.clone());
-            }
-        }
-        new_elements
-    }
 }
 
 #[cfg(test)]

@@ -138,7 +138,7 @@ impl Setting {
             .lacks_revocations_of(&other.msp_or_empty())
     }
 
-    /// The MSP in this setting. An unreadable one trusts nobody, and revokes nothing.
+    /// The MSP in this setting. An unreadable MSP counts as empty, with no CAs or revocations.
     fn msp_or_empty(&self) -> Cow<'_, MspContent> {
         self.msp().map(Cow::Borrowed).unwrap_or_default()
     }
@@ -187,14 +187,13 @@ impl RunningConfig {
     /// lead to them.
     pub fn compare(&self, wanted_config: &WantedConfig) -> Result<Comparison, Vec<Problem>> {
         let mut problems = Problems::new();
-        let target = wanted_config.clone().into_target(self, &mut problems);
-        if let Ok(target) = &target {
-            checks::report_refused_structure(self, target, &mut problems);
-        }
-        let target = match target {
-            Ok(target) if !problems.has_errors() => target,
-            _ => return Err(problems.iter().cloned().collect()),
+        let Ok(target) = wanted_config.clone().into_target(self, &mut problems) else {
+            return Err(problems.iter().cloned().collect());
         };
+        checks::report_refused_structure(self, &target, &mut problems);
+        if problems.has_errors() {
+            return Err(problems.iter().cloned().collect());
+        }
 
         let objections = self.objections(&target.group, &target.trial_inputs);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
@@ -206,19 +205,17 @@ impl RunningConfig {
             return Err(vec![refusal.help(help)]);
         }
 
-        let state = consensus::consensus_type_of(&self.group)
+        let consensus_state = consensus::consensus_type_of(&self.group)
             .unwrap_or_default()
             .state;
         let mut membership = Membership::from_group(&self.group);
         let old_keys_by_new = replaced_tls_keys(&self.group, &target.group);
         // A consenter whose TLS key is being replaced is listed under its new key.
         for (new_key, old_key) in &old_keys_by_new {
-            for key in membership
-                .consenter_keys
-                .iter_mut()
-                .filter(|key| *key == old_key)
-            {
-                key.clone_from(new_key);
+            for key in &mut membership.consenter_keys {
+                if key == old_key {
+                    key.clone_from(new_key);
+                }
             }
         }
 
@@ -227,7 +224,7 @@ impl RunningConfig {
             wanted: flatten_settings(&target.group),
             membership,
             new_tls_keys: old_keys_by_new.into_keys().collect(),
-            state: state.try_into().unwrap_or(ConsensusState::Normal),
+            state: consensus_state.try_into().unwrap_or(ConsensusState::Normal),
             commit_policy: commit_policy(&self.group),
             approval_policies: implicit_collection_policies(&self.group),
             doubts: objections.doubts,
@@ -261,16 +258,21 @@ pub(super) fn replaced_tls_keys(
 ) -> BTreeMap<String, String> {
     let old_addresses = addresses_by_key(current);
     let new_addresses = addresses_by_key(target);
-    new_addresses
-        .iter()
-        .filter(|(new_key, _)| !old_addresses.contains_key(*new_key))
-        .filter_map(|(new_key, address)| {
-            let (old_key, _) = old_addresses.iter().find(|(old_key, old_address)| {
-                *old_address == address && !new_addresses.contains_key(*old_key)
-            })?;
-            Some((new_key.clone(), old_key.clone()))
-        })
-        .collect()
+
+    let mut old_keys_by_new = BTreeMap::new();
+    for (new_key, new_address) in &new_addresses {
+        if old_addresses.contains_key(new_key) {
+            continue;
+        }
+        let replaced_consenter = old_addresses
+            .iter()
+            .filter(|(old_key, _)| !new_addresses.contains_key(*old_key))
+            .find(|(_, old_address)| *old_address == new_address);
+        if let Some((old_key, _)) = replaced_consenter {
+            old_keys_by_new.insert(new_key.clone(), old_key.clone());
+        }
+    }
+    old_keys_by_new
 }
 
 fn addresses_by_key(group: &ConfigGroup) -> BTreeMap<String, String> {
@@ -301,6 +303,7 @@ pub(super) fn flatten_settings(root: &ConfigGroup) -> ChannelSettings {
     let root_path = &[];
     add_group_settings(root, root_path, &mut settings);
 
+    // BFT lists its consenters in `Orderers`, and Raft in `ConsensusType`.
     let consenters_mod_policy = root
         .group_at(&["Orderer"])
         .and_then(|orderer| {
@@ -331,7 +334,7 @@ fn add_group_settings(root: &ConfigGroup, path: &[&str], settings: &mut ChannelS
     };
     add(SettingPart::Group, SettingContent::Group, &group.mod_policy);
 
-    // Each consenter is a setting of its own.
+    // `Orderers` lists the BFT consenters, each of which becomes a separate setting.
     for (key, value) in group.values.iter().filter(|(key, _)| *key != "Orderers") {
         let content = SettingContent::from_value(path, key, &value.value);
         add(SettingPart::Value(key.clone()), content, &value.mod_policy);
@@ -352,7 +355,8 @@ fn add_group_settings(root: &ConfigGroup, path: &[&str], settings: &mut ChannelS
     }
 
     for name in group.groups.keys() {
-        add_group_settings(root, &[path, &[name.as_str()]].concat(), settings);
+        let subgroup_path = [path, &[name.as_str()]].concat();
+        add_group_settings(root, &subgroup_path, settings);
     }
 }
 

@@ -108,18 +108,20 @@ impl SignableUpdate {
     }
 
     /// Describes for people everything that a signature of the update covers. Warns of MSP IDs in
-    /// it that look like each other, or like `known_ids`.
-    pub fn summary(&self, known_ids: &[String], problems: &mut Problems) -> Result<String, Stop> {
+    /// it that look like each other, or like `known_msp_ids`.
+    pub fn summary(
+        &self,
+        known_msp_ids: &[String],
+        problems: &mut Problems,
+    ) -> Result<String, Stop> {
         let written_msp_ids = named_msp_ids(&self.config_update().write_set.unwrap_or_default());
         let lookalike_problems = lookalike_msp_id_warnings(
             written_msp_ids.iter().map(String::as_str),
-            known_ids.iter().map(String::as_str),
+            known_msp_ids.iter().map(String::as_str),
         );
-        problems.extend(
-            lookalike_problems
-                .into_iter()
-                .map(|problem| problem.at(&self.place)),
-        );
+        for problem in lookalike_problems {
+            problems.push(problem.at(&self.place));
+        }
 
         let bytes = self.update.encode_to_vec();
         let type_name = Some("common.ConfigUpdateEnvelope");
@@ -146,18 +148,20 @@ impl SignableUpdate {
     /// By MSP ID, the fingerprints of the keys of a channel's administrators who have signed.
     pub(super) fn valid_signers(
         &self,
-        channel: &RunningConfig,
+        running_config: &RunningConfig,
     ) -> BTreeMap<String, BTreeSet<String>> {
-        let mut signers = BTreeMap::<_, BTreeSet<_>>::new();
+        let mut signer_keys_by_msp_id = BTreeMap::<_, BTreeSet<_>>::new();
         for signature in &self.update.signatures {
-            if let Some(signer) = valid_signer(&self.update.config_update, signature, channel) {
-                signers
+            if let Some(signer) =
+                valid_signer(&self.update.config_update, signature, running_config)
+            {
+                signer_keys_by_msp_id
                     .entry(signer.msp_id)
                     .or_default()
                     .insert(signer.key_fingerprint);
             }
         }
-        signers
+        signer_keys_by_msp_id
     }
 
     /// Whether one of the update's signatures names this identity as its signer. It is not
@@ -174,16 +178,16 @@ impl SignableUpdate {
             })
     }
 
-    /// Fails if the update gives NodeOUs to an org whose administrator, among `identities`, has no
+    /// Fails if the update gives NodeOUs to an org whose administrator, among `admins`, has no
     /// role in its certificate yet. The org's nodes have none either, and would stop.
     pub fn check_roles(
         &self,
-        identities: &[SigningIdentity],
+        admins: &[SigningIdentity],
         problems: &mut Problems,
     ) -> Result<(), Stop> {
         let write_set = self.config_update().write_set.unwrap_or_default();
         for mut msp in all_orgs(&write_set).filter_map(msp_of) {
-            let Some(admin) = identities
+            let Some(admin) = admins
                 .iter()
                 .rfind(|identity| identity.msp_id() == msp.name)
             else {
@@ -193,10 +197,10 @@ impl SignableUpdate {
             let common_name = &admin.certificate().common_name;
             let admin_ous = &admin.certificate().organizational_units;
             let has_node_ous = msp.fabric_node_ous.is_some();
-            let has_role = msp
+            let admin_has_role_ou = msp
                 .ou_identifiers_mut()
                 .any(|ou| admin_ous.contains(&ou.organizational_unit_identifier));
-            if has_node_ous && !has_role {
+            if has_node_ous && !admin_has_role_ou {
                 let message = format!(
                     "the update requires roles in certificates, but `{common_name}` has none"
                 );
@@ -254,13 +258,14 @@ impl SignableUpdate {
     }
 
     /// Encodes the update with its signatures. The result is an envelope, which `identity` signs as
-    /// its sender, if the update was read from one or `wrapping` asks for one.
+    /// its sender, if the update was read from one or `requested_wrapping` asks for one.
     pub fn into_bytes(
         self,
-        wrapping: Wrapping,
+        requested_wrapping: Wrapping,
         identity: &SigningIdentity,
     ) -> Result<Vec<u8>, Stop> {
-        let needs_envelope = self.wrapping == Wrapping::Envelope || wrapping == Wrapping::Envelope;
+        let needs_envelope =
+            self.wrapping == Wrapping::Envelope || requested_wrapping == Wrapping::Envelope;
         if !needs_envelope {
             return Ok(self.update.encode_to_vec());
         }
@@ -289,12 +294,18 @@ pub(super) struct ValidSigner {
 pub(super) fn valid_signer(
     update: &[u8],
     signature: &ConfigSignature,
-    channel: &RunningConfig,
+    running_config: &RunningConfig,
 ) -> Option<ValidSigner> {
     let signer = signature_creator(signature)?;
-    let message = [signature.signature_header.as_slice(), update].concat();
-    let certificate = verify(&signer, &message, &signature.signature, &channel.group).ok()?;
-    if !channel.certainly_accepts_admin(&signer.mspid, &certificate) {
+    let signed_bytes = [signature.signature_header.as_slice(), update].concat();
+    let certificate = verify(
+        &signer,
+        &signed_bytes,
+        &signature.signature,
+        &running_config.group,
+    )
+    .ok()?;
+    if !running_config.certainly_accepts_admin(&signer.mspid, &certificate) {
         return None;
     }
 

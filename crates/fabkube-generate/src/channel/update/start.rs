@@ -34,12 +34,13 @@ pub(crate) struct ChannelStart {
 
 impl ChannelStart {
     /// Computes what the scripts need for a channel that starts with this block.
-    pub(crate) fn from_block(block: &RunningConfig, wanted_config: &WantedConfig) -> Self {
+    pub(crate) fn from_block(genesis: &RunningConfig, wanted_config: &WantedConfig) -> Self {
         let mut ignored_problems = Problems::new();
         let Ok(target) = wanted_config
             .clone()
-            .into_target(block, &mut ignored_problems)
+            .into_target(genesis, &mut ignored_problems)
         else {
+            // The files name members whose certificates neither they nor this block contain.
             let initial_text = None;
             return Self {
                 differences: [("the members of other companies".to_owned(), initial_text)].into(),
@@ -47,32 +48,32 @@ impl ChannelStart {
             };
         };
 
-        let mut differences = differing_subjects(&block.group, &target.group);
+        let mut differences = differing_subjects(&genesis.group, &target.group);
         if wanted_config.is_followed() {
             differences.extend(later_member_differences(
-                &block.group,
+                &genesis.group,
                 wanted_config.group(),
             ));
         }
         Self {
             differences,
-            consenters: consenter_identities(&block.group),
-            editable_parts: wanted_config.editable_parts(&block.group),
-            anchor_transactions: Self::bft_anchor_transactions(block, &target.group),
+            consenters: consenter_identities(&genesis.group),
+            editable_parts: wanted_config.editable_parts(&genesis.group),
+            anchor_transactions: Self::bft_anchor_transactions(genesis, &target.group),
         }
     }
 
     /// The transactions that set the first anchor peers of each org of a BFT channel, by MSP ID.
     fn bft_anchor_transactions(
-        block: &RunningConfig,
+        genesis: &RunningConfig,
         target: &ConfigGroup,
     ) -> BTreeMap<String, Vec<u8>> {
-        let mut transactions = BTreeMap::new();
-        if !is_bft(&block.group) {
-            return transactions;
+        let mut transactions_by_msp_id = BTreeMap::new();
+        if !is_bft(&genesis.group) {
+            return transactions_by_msp_id;
         }
 
-        for (name, org) in block.group.groups_at(&["Application"]) {
+        for (name, org) in genesis.group.groups_at(&["Application"]) {
             if org.values.contains_key(ANCHOR_PEERS) {
                 continue;
             }
@@ -80,20 +81,21 @@ impl ChannelStart {
                 &["Application", name],
                 SettingPart::Value(ANCHOR_PEERS.into()),
             );
-            let config_with_anchors = with_settings_from(&block.group, target, &[key]);
-            let update = delta::config_update(&block.channel, &block.group, &config_with_anchors);
+            let config_with_anchors = with_settings_from(&genesis.group, target, &[key]);
+            let update =
+                delta::config_update(&genesis.channel, &genesis.group, &config_with_anchors);
             if let Some(msp_id) = msp_id_of(org)
                 && let Some(update) = update
             {
                 let envelope = ConfigUpdateEnvelope::unsigned(&update);
                 let timestamp = None;
-                transactions.insert(
+                transactions_by_msp_id.insert(
                     msp_id,
-                    unsigned_update_transaction(&block.channel, &envelope, timestamp),
+                    unsigned_update_transaction(&genesis.channel, &envelope, timestamp),
                 );
             }
         }
-        transactions
+        transactions_by_msp_id
     }
 
     /// Computes what the scripts need for a channel that a transaction creates. Such a channel
@@ -103,8 +105,8 @@ impl ChannelStart {
         wanted_config: &WantedConfig,
     ) -> Self {
         let mut initial_config = wanted_config.group().clone();
-        if let Some(orderer) =
-            system_channel.and_then(|system_channel| system_channel.group().group_at(&["Orderer"]))
+        if let Some(system_channel) = system_channel
+            && let Some(orderer) = system_channel.group().group_at(&["Orderer"])
         {
             initial_config
                 .groups
@@ -128,13 +130,13 @@ impl ChannelStart {
 /// The differences of our members that the block of a followed channel lacks. The others add them
 /// without anchor peers.
 fn later_member_differences(
-    block: &ConfigGroup,
+    genesis_config: &ConfigGroup,
     own_config: &ConfigGroup,
 ) -> BTreeMap<String, Option<String>> {
     let mut differences = BTreeMap::new();
     for name in own_config.groups_at(&["Application"]).keys() {
         let path = ["Application", name];
-        let joined_later = block.group_at(&path).is_none();
+        let joined_later = genesis_config.group_at(&path).is_none();
         if joined_later {
             let key = SettingKey::new(&path, SettingPart::Value(ANCHOR_PEERS.into()));
             let initial_text = None;
@@ -153,15 +155,17 @@ fn differing_subjects(
         return differences;
     }
 
-    let old_texts = texts_by_subject(initial);
-    let new_texts = texts_by_subject(target);
-    for subject in union_of_keys(old_texts.keys(), new_texts.keys()) {
+    let initial_texts = texts_by_subject(initial);
+    let target_texts = texts_by_subject(target);
+    for subject in union_of_keys(initial_texts.keys(), target_texts.keys()) {
+        let initial_text = initial_texts.get(subject);
+        // A subject is either a setting's key, such as `/Channel/Orderer`, or `value of KEY`.
         let is_setting_key = subject.starts_with('/');
         // An org's first anchor peers are part of the set-up, even where scripts make no edits.
         let is_first_anchor_peers =
-            is_setting_key && subject.ends_with(ANCHOR_PEERS) && !old_texts.contains_key(subject);
-        if old_texts.get(subject) != new_texts.get(subject) && !is_first_anchor_peers {
-            differences.insert(subject.clone(), old_texts.get(subject).cloned());
+            is_setting_key && subject.ends_with(ANCHOR_PEERS) && initial_text.is_none();
+        if initial_text != target_texts.get(subject) && !is_first_anchor_peers {
+            differences.insert(subject.clone(), initial_text.cloned());
         }
     }
     differences

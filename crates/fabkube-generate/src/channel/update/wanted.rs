@@ -33,7 +33,7 @@ pub struct WantedConfig {
 #[derive(Clone, PartialEq, Message)]
 struct Content {
     #[prost(string, tag = "1")]
-    kind: String,
+    format_name: String,
     #[prost(string, tag = "2")]
     channel: String,
     #[prost(message, required, tag = "3")]
@@ -42,7 +42,7 @@ struct Content {
     foreign_parts: ForeignParts,
     /// Whether only the sections in the files change, because a system channel defined the rest.
     #[prost(bool, tag = "5")]
-    inherits_root: bool,
+    inherits_from_system_channel: bool,
     /// The MSP IDs of the network's own orgs. Other companies add their renewed certificates
     /// themselves.
     #[prost(string, repeated, tag = "7")]
@@ -50,7 +50,7 @@ struct Content {
     /// The TLS keys of consenters that replace the channel's entry, whichever org's CA has issued
     /// that.
     #[prost(bytes = "vec", repeated, tag = "8")]
-    consenter_keys: Vec<Vec<u8>>,
+    accepted_consenter_keys: Vec<Vec<u8>>,
     #[prost(message, required, tag = "9")]
     trial_inputs: TrialInputs,
     /// Whether the channel belongs to other companies. The group then has only our own members.
@@ -84,15 +84,16 @@ pub(crate) fn local_parts(
     })
 }
 
-/// Encodes the configuration of each channel in `local`, in their order. Fails if an MSP or a
+/// Encodes the configuration of each channel in `local_parts`, in their order. Fails if an MSP or a
 /// certificate is missing.
 pub(crate) fn wanted_configs(
     encoding: Encoding<'_>,
-    local: LocalParts,
+    local_parts: LocalParts,
     problems: &mut Problems,
 ) -> Result<Vec<WantedConfig>, Stop> {
     let mut configs = Vec::new();
-    for (channel, foreign_parts) in local.channels.iter().zip(local.foreign_parts) {
+    // `foreign_parts` has one entry for each channel, in the same order.
+    for (channel, foreign_parts) in local_parts.channels.iter().zip(local_parts.foreign_parts) {
         configs.push(WantedConfig::new(
             channel,
             encoding,
@@ -127,9 +128,9 @@ impl WantedConfig {
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
         let mut group = groups::new_channel_group(channel, encoding, problems)?;
-        let inherits_root = channel.created_by == CreatedBy::Transaction;
+        let inherits_from_system_channel = channel.created_by == CreatedBy::Transaction;
         // Profiles for Fabric 1 may contain an Orderer section that nothing uses.
-        if inherits_root && channel.config.orderer_orgs().is_empty() {
+        if inherits_from_system_channel && channel.config.orderer_orgs().is_empty() {
             group.groups.remove("Orderer");
         }
         let is_followed = channel.followed.is_some();
@@ -138,20 +139,23 @@ impl WantedConfig {
         }
 
         let network = encoding.network;
-        let consenter_keys = network
+        let accepted_consenter_keys = network
             .nodes()
             .filter(|node| node.role == Role::Orderer)
-            .map(|node| public_key_id(&encoding.public_material.node(node.id).tls.certificate.pem))
+            .map(|orderer| {
+                let tls_cert = &encoding.public_material.node(orderer.id).tls.certificate;
+                public_key_id(&tls_cert.pem)
+            })
             .collect();
 
         let content = Content {
-            kind: FORMAT_NAME.to_owned(),
+            format_name: FORMAT_NAME.to_owned(),
             channel: channel.name.clone(),
             group,
             foreign_parts,
-            inherits_root,
+            inherits_from_system_channel,
             own_msp_ids: network.orgs.iter().map(|org| org.msp_id.clone()).collect(),
-            consenter_keys,
+            accepted_consenter_keys,
             trial_inputs: trial_inputs(channel, encoding),
             is_followed,
         };
@@ -165,7 +169,7 @@ impl WantedConfig {
     pub fn read(bytes: &[u8], place: &Place) -> Option<Self> {
         let content = Content::decode(bytes)
             .ok()
-            .filter(|content| content.kind == FORMAT_NAME)?;
+            .filter(|content| content.format_name == FORMAT_NAME)?;
         Some(Self {
             content,
             places: Places::single(place),
@@ -222,7 +226,7 @@ impl WantedConfig {
 
     /// Whether no part of the configuration is known only to the running channel.
     pub(super) fn is_complete(&self) -> bool {
-        !self.content.inherits_root
+        !self.content.inherits_from_system_channel
             && !self.is_followed()
             && self.content.foreign_parts == ForeignParts::default()
     }
@@ -230,32 +234,24 @@ impl WantedConfig {
     /// Gives a channel that the system channel creates the parts that it gets from there: the
     /// settings of `/Channel`, and the Orderer section unless its profile has one (fabric
     /// `orderer/common/msgprocessor/systemchannel.go`, NewChannelConfig).
-    pub fn inherit_from(&mut self, system: &Self) {
-        let content = &mut self.content;
-        let system_content = &system.content;
-        if !content.inherits_root {
+    pub fn inherit_from(&mut self, system_channel: &Self) {
+        if !self.content.inherits_from_system_channel {
             return;
         }
-        content.inherits_root = false;
+        // The inherited parts are copied below, so they no longer come from the running channel.
+        self.content.inherits_from_system_channel = false;
 
-        content
-            .group
-            .values
-            .clone_from(&system_content.group.values);
-        content
-            .group
-            .policies
-            .clone_from(&system_content.group.policies);
-        if content.group.group_at(&["Orderer"]).is_none()
-            && let Some(orderer) = system_content.group.group_at(&["Orderer"])
+        let root = &mut self.content.group;
+        let system_root = &system_channel.content.group;
+        root.values.clone_from(&system_root.values);
+        root.policies.clone_from(&system_root.policies);
+        if root.group_at(&["Orderer"]).is_none()
+            && let Some(orderer) = system_root.group_at(&["Orderer"])
         {
-            content
-                .group
-                .groups
-                .insert("Orderer".to_owned(), orderer.clone());
-            content
+            root.groups.insert("Orderer".to_owned(), orderer.clone());
+            self.content
                 .foreign_parts
-                .add_orderers(&system_content.foreign_parts);
+                .add_orderers(&system_channel.content.foreign_parts);
         }
     }
 
@@ -282,11 +278,12 @@ impl WantedConfig {
             let new_key = public_key_id(new_cert);
             let is_rollback = || match (valid_from(old_cert), valid_from(new_cert)) {
                 (Some(old_start), Some(new_start)) => new_start < old_start,
+                // An unreadable certificate must not replace a readable one.
                 (Some(_), None) => true,
                 (None, _) => false,
             };
             if public_key_id(old_cert) != new_key && !is_rollback() {
-                self.content.consenter_keys.push(new_key);
+                self.content.accepted_consenter_keys.push(new_key);
             }
         }
         self
@@ -301,19 +298,20 @@ impl WantedConfig {
     ) -> Result<TargetConfig, Stop> {
         let Self { content, places } = self;
         let Content {
-            kind: _,
+            format_name: _,
             channel,
             mut group,
             foreign_parts,
-            inherits_root,
+            inherits_from_system_channel,
             own_msp_ids,
-            consenter_keys,
+            accepted_consenter_keys,
             trial_inputs,
             is_followed,
         } = content;
 
         adopt_org_names(&current.group, &mut group);
-        for missing_part in foreign_parts.restore_into(&current.group, &mut group) {
+        let missing_parts = foreign_parts.restore_into(&current.group, &mut group);
+        for missing_part in missing_parts {
             let message = format!(
                 "the update cannot add {missing_part} to channel `{channel}`: your files do not \
                  contain its certificates"
@@ -331,12 +329,17 @@ impl WantedConfig {
         if is_followed {
             group = followed::with_own_members(&current.group, group, &own_msp_ids);
         } else {
-            if inherits_root {
+            if inherits_from_system_channel {
                 let wanted_sections = group.groups;
                 group = current.group.clone();
                 group.groups.extend(wanted_sections);
             }
-            keep_other_companies(&current.group, &mut group, &own_msp_ids, &consenter_keys);
+            keep_other_companies(
+                &current.group,
+                &mut group,
+                &own_msp_ids,
+                &accepted_consenter_keys,
+            );
             normalize::normalize(&current.group, &mut group, &own_msp_ids);
         }
 
@@ -354,33 +357,42 @@ fn keep_other_companies(
     current: &ConfigGroup,
     target: &mut ConfigGroup,
     own_msp_ids: &[String],
-    consenter_keys: &[Vec<u8>],
+    accepted_consenter_keys: &[Vec<u8>],
 ) {
     let mut foreign_orderer_msps = Vec::new();
     for path in org_section_paths(current) {
-        let (Some(current_section), Some(section)) =
+        let (Some(current_section), Some(target_section)) =
             (current.group_at(&path), target.group_at_mut(&path))
         else {
             continue;
         };
-        for (name, org) in &mut section.groups {
-            if let Some(current_org) = current_section.groups.get(name)
-                && let Some(msp_id) = msp_id_of(org)
-                && !own_msp_ids.contains(&msp_id)
-                && msp_id_of(current_org) == Some(msp_id)
+        for (name, target_org) in &mut target_section.groups {
+            let Some(current_org) = current_section.groups.get(name) else {
+                continue;
+            };
+            let is_same_foreign_org = msp_id_of(target_org).is_some_and(|msp_id| {
+                !own_msp_ids.contains(&msp_id) && msp_id_of(current_org) == Some(msp_id)
+            });
+            if !is_same_foreign_org {
+                continue;
+            }
+
+            target_org.clone_from(current_org);
+            if path == ["Orderer"]
+                && let Some(msp) = msp_of(current_org)
             {
-                org.clone_from(current_org);
-                if path == ["Orderer"]
-                    && let Some(msp) = msp_of(current_org)
-                {
-                    foreign_orderer_msps.push(MspFolder::from_channel_msp(&msp));
-                }
+                foreign_orderer_msps.push(MspFolder::from_channel_msp(&msp));
             }
         }
     }
 
     if !foreign_orderer_msps.is_empty() && orderer_type(current) == orderer_type(target) {
-        keep_foreign_consenters(current, target, &foreign_orderer_msps, consenter_keys);
+        keep_foreign_consenters(
+            current,
+            target,
+            &foreign_orderer_msps,
+            accepted_consenter_keys,
+        );
     }
 }
 
@@ -398,15 +410,21 @@ fn keep_foreign_consenters(
                     .iter()
                     .any(|msp| msp.has_issued(&certificate, Usage::Tls))
             });
-        let with_same_address = target_consenters
+        if !is_foreign {
+            continue;
+        }
+        let Some(target_consenter) = target_consenters
             .iter_mut()
-            .find(|consenter| consenter.address() == current_consenter.address());
-        if is_foreign
-            && let Some(consenter) = with_same_address
-            // Another company can add any TLS CA to its MSP.
-            && !accepted_keys.contains(&public_key_id(&consenter.server_tls_cert))
-        {
-            *consenter = current_consenter;
+            .find(|consenter| consenter.address() == current_consenter.address())
+        else {
+            continue;
+        };
+
+        // Another company can add any TLS CA to its MSP, and so make our consenters look foreign.
+        let has_accepted_key =
+            accepted_keys.contains(&public_key_id(&target_consenter.server_tls_cert));
+        if !has_accepted_key {
+            *target_consenter = current_consenter;
         }
     }
     if !target_consenters.is_empty() {
@@ -437,15 +455,16 @@ pub(in crate::channel) fn adopt_org_names(current: &ConfigGroup, target: &mut Co
             continue;
         };
         let target_names: Vec<String> = section_group.groups.keys().cloned().collect();
-        for name in &target_names {
+        for target_name in &target_names {
+            // With an empty MSP ID, the org is looked up by its name.
             let msp_id = section_group
                 .groups
-                .get(name)
+                .get(target_name)
                 .and_then(msp_id_of)
                 .unwrap_or_default();
-            if let Some(current_name) = org_group_key(current, &section_path, &msp_id, name)
+            if let Some(current_name) = org_group_key(current, &section_path, &msp_id, target_name)
                 && !target_names.contains(&current_name)
-                && let Some(org) = section_group.groups.remove(name)
+                && let Some(org) = section_group.groups.remove(target_name)
             {
                 section_group.groups.insert(current_name, org);
             }

@@ -35,7 +35,7 @@ pub(crate) fn describe_group(group: &ConfigGroup, path: &[&str]) -> Mapping {
     if is_root {
         description.extend(subgroups);
     } else if !subgroups.is_empty() {
-        // An org can have any name, also that of a value.
+        // Orgs are nested, because an org can have the same name as a value.
         description.insert("Members".into(), subgroups.into());
     }
     description
@@ -50,30 +50,31 @@ fn facts_to_yaml(facts: Facts) -> Value {
     }
 
     // A fact without text cannot be an entry of a map.
-    let is_list = facts.values().any(String::is_empty);
-    let mut list = Vec::new();
-    let mut map = Mapping::new();
-    for (name, text) in facts {
-        if text.is_empty() {
-            list.push(name.into());
-        } else if is_list {
-            list.push(format!("{name} {text}").into());
-        } else if name.starts_with("consenter ") {
-            // Each certificate gets its own line.
-            let parts = text
-                .split_inclusive("), ")
-                .map(|part| part.trim_end_matches(", "));
-            map.insert(name.into(), parts.collect());
-        } else {
-            map.insert(name.into(), number_or_string(&text));
-        }
+    if facts.values().any(String::is_empty) {
+        let items = facts.into_iter().map(|(name, text)| {
+            if text.is_empty() {
+                name
+            } else {
+                format!("{name} {text}")
+            }
+        });
+        return Value::Sequence(items.map(Value::from).collect());
     }
 
-    if is_list {
-        Value::Sequence(list)
-    } else {
-        map.into()
+    let mut map = Mapping::new();
+    for (name, text) in facts {
+        let is_consenter = name.starts_with("consenter ");
+        let value = if is_consenter {
+            // Each certificate ends with a parenthesis, and gets its own line.
+            text.split_inclusive("), ")
+                .map(|line| line.trim_end_matches(", "))
+                .collect()
+        } else {
+            number_or_string(&text)
+        };
+        map.insert(name.into(), value);
     }
+    map.into()
 }
 
 /// Gives each part of a long policy its own line.

@@ -92,8 +92,11 @@ impl<'c> ChainBuilder<'c> {
         let Some(child) = chain.last().copied() else {
             return;
         };
-        let authorities = self.authorities;
-        for (index, candidate) in authorities.iter().enumerate() {
+        let Authorities {
+            roots,
+            intermediates,
+        } = self.authorities;
+        for (index, candidate) in roots.iter().chain(intermediates).enumerate() {
             if candidate.subject != child.issuer || self.signature_checks == MAX_SIGNATURE_CHECKS {
                 continue;
             }
@@ -118,8 +121,8 @@ impl<'c> ChainBuilder<'c> {
                 continue;
             }
 
-            let extended_chain: Chain<'c> = chain.iter().copied().chain([candidate]).collect();
-            let is_root = index < authorities.roots.len();
+            let extended_chain = [chain, &[candidate]].concat();
+            let is_root = index < roots.len();
             if is_root {
                 self.complete_chains.push(extended_chain);
             } else {

@@ -51,7 +51,8 @@ impl PemFile {
         let name = &self.name;
         let path = dir.join(name);
         check_no_private_key(store, &path, &self.bytes, problems);
-        if self.contains_pem() || name.starts_with('.') {
+        let is_hidden = name.starts_with('.');
+        if self.contains_pem() || is_hidden {
             return;
         }
 
@@ -188,9 +189,10 @@ impl MspFolder {
     ) -> Result<Self, Stop> {
         // Listing the folder once is faster than looking for each of its seven possible folders.
         let entry_names = store.list(msp_dir)?;
+        let has_entry = |name: &str| entry_names.iter().any(|entry_name| entry_name == name);
         let mut msp = Self::default();
         for (folder, files) in msp.folders_mut() {
-            if !should_read(folder) || !entry_names.iter().any(|name| name == folder) {
+            if !should_read(folder) || !has_entry(folder) {
                 continue;
             }
 
@@ -208,12 +210,13 @@ impl MspFolder {
                     }
                 }
             } else {
+                // Nobody is told of a private key here, so its file must not be passed on.
                 files.retain(|file| !guard::contains_private_key(&file.bytes));
             }
             files.retain(PemFile::contains_pem);
         }
 
-        if entry_names.iter().any(|name| name == "config.yaml") {
+        if has_entry("config.yaml") {
             msp.config = store.read(&msp_dir.join("config.yaml"))?;
         }
         Ok(msp)
@@ -307,11 +310,14 @@ impl MspFolder {
         let [folder, file_name] = parts.as_slice() else {
             return None;
         };
+        let holds_certificates = *folder != "crls";
+        if !holds_certificates {
+            return None;
+        }
         let (_, files) = self
             .folders()
             .into_iter()
-            .filter(|(folder_name, _)| *folder_name != "crls")
-            .find(|(folder_name, _)| folder == folder_name)?;
+            .find(|(name, _)| folder == name)?;
         Some((files, file_name))
     }
 
@@ -375,6 +381,7 @@ pub(crate) fn keep_public_pem_blocks(bytes: Vec<u8>) -> Option<Vec<u8>> {
         return None;
     }
 
+    // A file with nothing else in it keeps its exact bytes.
     let is_already_public_only =
         without_whitespace(&bytes).eq(without_whitespace(public_pem.as_bytes()));
     if is_already_public_only {
@@ -417,17 +424,18 @@ pub(crate) struct SecretFile {
 /// them reports that, and existing files are never replaced. A certificate that we may not read is
 /// an error, because its CA would seem to be missing.
 pub(crate) fn read_secret_files(store: &Store, dir: &Path) -> Result<Vec<SecretFile>, Stop> {
-    let is_certificate = |name: &str| {
+    let has_certificate_extension = |name: &str| {
         [".pem", ".crt", ".cer"]
             .iter()
             .any(|extension| name.ends_with(extension))
     };
+    // A key that this user may not read counts as absent.
     let names = match store.list(dir) {
         Err(error) if error.is_permission_denied() => return Ok(Vec::new()),
         result => result?,
     };
     let read_file = |name: &str| match store.read_secret(&dir.join(name)) {
-        Err(error) if error.is_permission_denied() && !is_certificate(name) => Ok(None),
+        Err(error) if error.is_permission_denied() && !has_certificate_extension(name) => Ok(None),
         result => result,
     };
     read_files(names, read_file, |name, bytes| SecretFile { name, bytes })

@@ -85,10 +85,12 @@ impl OuConfig {
 
         let mut node_ous = json!({"Enable": self.has_node_ous()});
         for (role, ou) in self.role_ous() {
-            node_ous[format!("{role:?}OUIdentifier")] =
-                json!({"OrganizationalUnitIdentifier": ou.name()});
+            // For example, `PeerOUIdentifier`.
+            let key = format!("{role:?}OUIdentifier");
+            node_ous[key] = json!({"OrganizationalUnitIdentifier": ou.name()});
         }
 
+        // JSON is valid YAML.
         let required_ous = json!(required_ous);
         format!("OrganizationalUnitIdentifiers: {required_ous}\nNodeOUs: {node_ous}\n").into_bytes()
     }

@@ -43,7 +43,7 @@ impl TrustedKey {
                 fingerprint: certificate.key_fingerprint.clone(),
             })
             .collect();
-        // Go may be able to read what fabkube refuses.
+        // Fabric may accept a certificate that fabkube cannot parse, so the file still counts.
         if keys.is_empty() {
             keys.push(Self::from_file_digest(kind, "unreadable", bytes));
         }
@@ -65,7 +65,10 @@ impl MspFolder {
     pub fn from_channel_msp(msp: &FabricMspConfig) -> Self {
         let to_files = |pems: &[Vec<u8>]| {
             pems.iter()
-                .map(|bytes| PemFile::new(String::new(), bytes.clone()))
+                .map(|pem| {
+                    let no_file_name = String::new();
+                    PemFile::new(no_file_name, pem.clone())
+                })
                 .collect()
         };
         Self {
@@ -103,7 +106,8 @@ impl MspFolder {
                     first_key.fingerprint = fingerprint(&ca.der);
                 }
 
-                // Only TLS reads further certificates. Moving one to the front gives it new rights.
+                // Only TLS reads past the first certificate of a file. Elsewhere, a later one gains
+                // rights if it moves to the front, so it must not compare equal.
                 let is_tls_ca = matches!(kind, "TLS CA" | "intermediate TLS CA");
                 if !is_tls_ca {
                     for extra_key in file_keys.iter_mut().skip(1) {
@@ -132,25 +136,29 @@ impl MspFolder {
     /// whatever the files are called. `None` if there are no OUs.
     pub(crate) fn ou_fingerprint(&self) -> Option<TrustedKey> {
         let config = OuConfig::read_unchecked(self.config.as_ref());
-        let required_ous = config.organizational_unit_identifiers.iter().flatten();
-        let ca_fingerprint = |path| key_fingerprint(&self.file_at(path)?.bytes);
-        let lines: BTreeSet<_> = config
-            .role_ous()
-            .into_iter()
-            .map(|(role, ou)| (role.as_str(), ou))
-            .chain(required_ous.map(|ou| ("required", ou)))
-            .map(|(role, ou)| {
-                let fingerprint = ca_fingerprint(ou.ca_path()).unwrap_or_default();
-                format!("{role} {fingerprint} {}\n", hex::encode(ou.name()))
-            })
-            .collect();
+        let describe = |purpose: &str, ou_name: &str, ca_path: &str| {
+            let ca_fingerprint = self
+                .file_at(ca_path)
+                .and_then(|file| key_fingerprint(&file.bytes))
+                .unwrap_or_default();
+            format!("{purpose} {ca_fingerprint} {}\n", hex::encode(ou_name))
+        };
+
+        let mut lines = BTreeSet::new();
+        for (role, ou) in config.role_ous() {
+            lines.insert(describe(role.as_str(), ou.name(), ou.ca_path()));
+        }
+        for ou in config.organizational_unit_identifiers.iter().flatten() {
+            lines.insert(describe("required", ou.name(), ou.ca_path()));
+        }
         if lines.is_empty() {
             return None;
         }
 
         let text: String = lines.into_iter().collect();
+        let kind = "NodeOUs in";
         Some(TrustedKey::from_file_digest(
-            "NodeOUs in",
+            kind,
             "msp/config.yaml",
             text.as_bytes(),
         ))
@@ -243,13 +251,13 @@ impl<'a> ChannelMsp<'a> {
             return BTreeSet::new();
         };
 
+        let matches_issuer = |ca_pem: &[u8]| {
+            let accepts_any_issuer = ca_pem.is_empty();
+            accepts_any_issuer
+                || ca_pem == issuer.pem
+                || key_fingerprint(ca_pem).is_some_and(|key| key == issuer.key_fingerprint)
+        };
         let has_ou = |ou: &FabricOuIdentifier| {
-            let matches_issuer = |pem: &[u8]| {
-                let accepts_any_issuer = pem.is_empty();
-                accepts_any_issuer
-                    || pem == issuer.pem
-                    || key_fingerprint(pem).is_some_and(|key| key == issuer.key_fingerprint)
-            };
             certificate
                 .organizational_units
                 .contains(&ou.organizational_unit_identifier)
@@ -265,7 +273,7 @@ impl<'a> ChannelMsp<'a> {
         let has_unambiguous_role = self.node_ous.is_empty() || roles.len() == 1;
         let required_ous = &self.config.organizational_unit_identifiers;
         let has_required_ou = required_ous.is_empty() || required_ous.iter().any(has_ou);
-        // Nodes and SDKs sign with SHA-256.
+        // Nodes and SDKs sign with SHA-256, and an unset hash family means SHA2.
         let uses_sha2 = self
             .config
             .crypto_config

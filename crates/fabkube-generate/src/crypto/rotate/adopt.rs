@@ -33,7 +33,7 @@ impl Adoption<'_> {
     pub(super) fn pair_to_adopt(&self, usage: Usage) -> Option<NewPair> {
         let certificate = self.holder.stored_member.pair(usage).certificate()?;
         let fingerprint = &certificate.key_fingerprint;
-        let is_new = match self.recorded_key(usage) {
+        let needs_adoption = match self.recorded_key(usage) {
             // Until the adoption is complete, the org's MSP still lists an old administrator.
             Some(recorded_key) => {
                 recorded_key != fingerprint
@@ -49,7 +49,7 @@ impl Adoption<'_> {
             None => false,
         };
         let is_retired_key = self.org_lock.replaced_keys.contains(fingerprint);
-        if !is_new || is_retired_key {
+        if !needs_adoption || is_retired_key {
             return None;
         }
 
@@ -87,6 +87,7 @@ impl Adoption<'_> {
                 .get(name)
                 .or(holder_lock.map(|holder_lock| &holder_lock.tls_key)),
         };
+        // The lock file has an empty string for a key that it does not record.
         recorded_key.filter(|key| !key.is_empty())
     }
 
@@ -181,6 +182,7 @@ impl Adoption<'_> {
         let mut problems =
             org_check.member_problems(member_index.unwrap_or_default(), member, stored_member);
 
+        // A wrong role also forbids the adoption, even where it is otherwise only a warning.
         for problem in &mut problems {
             if problem.code == Code::WrongRole {
                 problem.severity = Severity::Error;

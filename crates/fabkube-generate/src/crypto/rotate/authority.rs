@@ -140,13 +140,10 @@ impl Replacement {
     ) -> Option<Replacement> {
         let stored_ca = stored_org.ca_pair(usage);
         let old_cert = stored_ca.certificate()?.clone();
+        let is_old_cert = |candidate: &Certificate| has_same_key_and_issuer(&old_cert, candidate);
         let copy_paths: BTreeSet<PathBuf> = files_with_ca_certificates(org, stored_org)
             .into_iter()
-            .filter(|(_, bytes)| {
-                bundle::contains_certificate(bytes, |candidate| {
-                    has_same_key_and_issuer(&old_cert, candidate)
-                })
-            })
+            .filter(|(_, bytes)| bundle::contains_certificate(bytes, is_old_cert))
             .map(|(path, _)| path)
             .filter(|path| path != &stored_ca.path)
             .collect();
@@ -196,6 +193,7 @@ pub(super) fn files_with_ca_certificates<'f>(
         if let Some(bytes) = &stored_member.tls_ca_pem {
             files.push((layout::tls_ca_path(org, member), bytes));
         }
+        // The file of a TLS certificate can also contain its chain.
         if let Some(certificate) = stored_member.tls.certificate() {
             files.push((stored_member.tls.path.clone(), &certificate.pem));
         }

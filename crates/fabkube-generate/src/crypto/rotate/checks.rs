@@ -80,9 +80,9 @@ impl Renewal<'_> {
                 problems.push(unknown_member_problem(name).at(&option_place));
                 continue;
             };
-            if stored_member.identity.certificate().is_none()
-                && stored_member.tls.certificate().is_none()
-            {
+            let has_certificate = stored_member.identity.certificate().is_some()
+                || stored_member.tls.certificate().is_some();
+            if !has_certificate {
                 let message = format!("`{name}` has no certificate to renew");
                 let help = advice!(
                     "run {} to generate missing certificates",
@@ -151,7 +151,8 @@ impl Renewal<'_> {
             problems.report_at(Code::InvalidSubjectName, &place, reason, help);
         }
 
-        // A renewal adds the holder's hosts, so a moved certificate could then act as this server.
+        // A renewal adds the member's hosts, so a certificate that was copied from another member
+        // could then act as this server.
         let name = task.member.common_name();
         let is_server_cert = task.usage == Usage::Tls && !matches!(task.member, Member::User(_));
         let identifies_member = task.old_cert.common_name == name
@@ -208,7 +209,7 @@ impl Renewal<'_> {
         let Some(org_lock) = self.request.lock.orgs.get(&org_key) else {
             return false;
         };
-        let (compares_only_keys, consenters) = match task.usage {
+        let (compares_only_keys, keys_by_consenter) = match task.usage {
             Usage::Tls => (
                 features.raft_matches_by_public_key,
                 &org_lock.consenter_tls_keys,
@@ -218,6 +219,6 @@ impl Renewal<'_> {
                 &org_lock.consenter_signing_keys,
             ),
         };
-        !compares_only_keys && consenters.contains_key(task.member.common_name())
+        !compares_only_keys && keys_by_consenter.contains_key(task.member.common_name())
     }
 }

@@ -40,7 +40,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use time::{Duration, OffsetDateTime};
 
-/// The certificates to renew: those that any of the fields except `old_names` selects.
+/// The certificates to renew: those that any of the fields except `old_san_policy` selects.
 #[derive(Clone, Debug)]
 pub struct RenewalSelection<'a> {
     /// Selects the members' certificates that expire within this time; CAs are only reported.
@@ -119,7 +119,7 @@ pub(crate) fn renew(
 ) -> Result<Vec<Renewed>, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let org_indices_without_ca = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+    let unusable_org_indices = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
     let renewal = Renewal {
         request,
         selection,
@@ -127,26 +127,26 @@ pub(crate) fn renew(
     };
     renewal.check_names(&stored_orgs, problems);
 
-    let mut orgs_with_ca = Vec::new();
+    let mut usable_orgs = Vec::new();
     for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
-        if org_indices_without_ca.contains(&org.id.index()) {
+        if unusable_org_indices.contains(&org.id.index()) {
             continue;
         }
         let renewed_cas = RenewedCas {
             identity: renewal.renew_ca_if_selected(org, stored_org, Usage::Identity, problems),
             tls: renewal.renew_ca_if_selected(org, stored_org, Usage::Tls, problems),
         };
-        orgs_with_ca.push((org, stored_org, renewed_cas));
+        usable_orgs.push((org, stored_org, renewed_cas));
     }
 
     let mut tasks = Vec::new();
-    for (org, stored_org, renewed_cas) in &orgs_with_ca {
+    for (org, stored_org, renewed_cas) in &usable_orgs {
         tasks.extend(renewal.plan_tasks(org, stored_org, renewed_cas, problems));
     }
     problems.stop_on_errors()?;
 
     let mut replacements: Vec<Replacement> = Vec::new();
-    for (org, stored_org, renewed_cas) in &orgs_with_ca {
+    for (org, stored_org, renewed_cas) in &usable_orgs {
         for usage in Usage::BOTH {
             if let Some(new_cert) = renewed_cas.get(usage)
                 && let Some(replacement) = Replacement::for_ca(org, stored_org, usage, new_cert)
@@ -169,7 +169,7 @@ pub(crate) fn renew(
     for (replacement, archive_path) in replacements.iter().zip(&archive_paths) {
         renewed.push(Renewed::new(store, replacement, archive_path));
     }
-    for (org, stored_org, _) in &orgs_with_ca {
+    for (org, stored_org, _) in &usable_orgs {
         if renewal.enables_node_ous(org, stored_org) {
             renewed.push(replace::enable_node_ous(store, org, stored_org)?);
         }
@@ -250,9 +250,9 @@ impl<'a> Renewal<'a> {
                         .map(|task| (task.member, task.stored_member));
                     let help = help.unwrap_or_else(|| order.help(members));
                     let name = first_task.member.common_name();
-                    let named_count = 1;
-                    let more_suffix = and_more(selected_tasks.len(), named_count);
-                    let message = format!("`{name}`{more_suffix} cannot be renewed: {reason}");
+                    let shown_count = 1;
+                    let and_others = and_more(selected_tasks.len(), shown_count);
+                    let message = format!("`{name}`{and_others} cannot be renewed: {reason}");
                     let place = self.request.store.place(&stored_org.ca_pair(usage).path);
                     problems.report_at(Code::CaCannotIssue, &place, message, help);
                     continue;
@@ -289,11 +289,11 @@ impl<'a> Renewal<'a> {
             let Some(old_cert) = pair.certificate() else {
                 continue;
             };
-            let lacks_role = enables_node_ous && old_cert.role().is_none();
+            let needs_role = enables_node_ous && old_cert.role().is_none();
             let is_renewable =
                 member.usages().contains(&usage) && !is_revoked(stored_org, stored_member);
             if is_renewable
-                && (lacks_role || self.is_selected(stored_org, member, stored_member, usage))
+                && (needs_role || self.is_selected(stored_org, member, stored_member, usage))
             {
                 tasks.push(RenewalTask {
                     org,
@@ -301,7 +301,7 @@ impl<'a> Renewal<'a> {
                     member,
                     stored_member,
                     usage,
-                    role_to_add: lacks_role.then(|| member.role(org.node_ous)),
+                    role_to_add: needs_role.then(|| member.role(org.node_ous)),
                     old_cert,
                     path: &pair.path,
                 });
@@ -319,8 +319,9 @@ impl<'a> Renewal<'a> {
             let has_selected_cert =
                 self.is_selected(stored_org, member, stored_member, Usage::Identity)
                     || self.is_selected(stored_org, member, stored_member, Usage::Tls);
-            if self.is_selected_by_name(member) || (member.is_node_or_admin() && has_selected_cert)
-            {
+            let needs_renewal = self.is_selected_by_name(member)
+                || (member.is_node_or_admin() && has_selected_cert);
+            if needs_renewal {
                 let name = member.common_name();
                 let message =
                     format!("the key of `{name}` is revoked, so it gets no new certificate");
@@ -359,16 +360,17 @@ impl<'a> Renewal<'a> {
             .selection
             .expiring_within
             .is_some_and(|window| time_left <= window);
-        // Nobody should have to ask a CA for names that the network does not use.
+        // Without the CA's key, the user has to order the certificate, which only required names
+        // justify.
         let has_ca_key = stored_org.ca_pair(usage).key().is_some();
-        let missing_sans = if has_ca_key {
+        let sans_to_add = if has_ca_key {
             missing_sans(member, certificate)
         } else {
             missing_required_sans(member, certificate)
         };
-        let lacks_sans =
-            self.selection.adds_missing_sans && usage == Usage::Tls && !missing_sans.is_empty();
-        is_expiring || lacks_sans || self.is_selected_by_name(member)
+        let needs_more_sans =
+            self.selection.adds_missing_sans && usage == Usage::Tls && !sans_to_add.is_empty();
+        is_expiring || needs_more_sans || self.is_selected_by_name(member)
     }
 
     fn is_selected_by_name(&self, member: Member<'_>) -> bool {
@@ -384,8 +386,8 @@ impl<'a> Renewal<'a> {
         issuer: &Issuer,
     ) -> Result<Replacement, Stop> {
         let mut profile = CertProfile::for_member(task.org, task.member, task.usage);
-        // The old certificate stays valid, so the new one keeps its attributes. Only a new key,
-        // with a revocation, takes rights away.
+        // No new attributes are passed, so the old ones are kept. The old certificate stays valid,
+        // so only a new key and a revocation can take rights away.
         profile.attributes.clear();
         let new_cert = issuer.reissue(
             task.old_cert,

@@ -87,13 +87,13 @@ impl NewAuthorities<'_> {
                     .iter()
                     .any(|name| ca_has_name(name, org, stored_org, *usage))
             };
-            let usages = Usage::BOTH.into_iter().filter(is_selected).collect();
+            let selected_usages = Usage::BOTH.into_iter().filter(is_selected).collect();
             let replacement = CaReplacement {
                 network,
                 store,
                 org,
                 stored_org,
-                selected_usages: usages,
+                selected_usages,
             };
 
             let was_interrupted =
@@ -169,13 +169,12 @@ impl<'a> CaReplacement<'a> {
                     .help(help)
             };
             let has_pending_rotation = rotation.is_some_and(|rotation| {
-                rotation.stage == RotationStage::Switch
-                    || stored_org.retired_cas.iter().any(|retired_ca| {
-                        retired_ca.usage == usage
-                            && rotation
-                                .former_ca_keys
-                                .contains(retired_ca.key_fingerprint())
-                    })
+                let is_retiring_this_ca = stored_org
+                    .retired_cas
+                    .iter()
+                    .filter(|ca| ca.usage == usage)
+                    .any(|ca| rotation.former_ca_keys.contains(ca.key_fingerprint()));
+                rotation.stage == RotationStage::Switch || is_retiring_this_ca
             });
             let is_root_ca = stored_ca
                 .certificate()
@@ -219,11 +218,11 @@ impl<'a> CaReplacement<'a> {
             let Some(old_cert) = pair.certificate() else {
                 continue;
             };
-            let is_certified = match &self.stored_org.ca.pair.state {
+            let is_certified_by_own_ca = match &self.stored_org.ca.pair.state {
                 PairState::WithKey(ca, _) => holder.is_certified_by(old_cert, ca),
                 _ => false,
             };
-            if !is_certified {
+            if !is_certified_by_own_ca {
                 let message = format!(
                     "fabkube cannot tell that the key of `{}` is the one in your HSM",
                     holder.member.common_name()
@@ -346,7 +345,7 @@ impl<'a> CaReplacement<'a> {
     /// `lock`. Returns the CAs that were replaced.
     fn write_new_state(
         &self,
-        old_names: OldSanPolicy,
+        old_san_policy: OldSanPolicy,
         lock: &mut Lock,
     ) -> Result<Vec<NewAuthority>, Stop> {
         let Self {
@@ -400,21 +399,18 @@ impl<'a> CaReplacement<'a> {
         for holder in self.holders() {
             let mut new_pairs = Vec::new();
             for usage in self.affected_usages(holder, &replaced_usages) {
-                new_pairs.push(holder.generate_pair(
-                    usage,
-                    issuer_for(usage)?,
-                    stored_org.ca_pair(usage).certificate(),
-                    old_names,
-                )?);
+                let issuer = issuer_for(usage)?;
+                let old_ca = stored_org.ca_pair(usage).certificate();
+                new_pairs.push(holder.generate_pair(usage, issuer, old_ca, old_san_policy)?);
             }
             holder.write_pairs(store, &new_pairs)?;
             holder.record_in_lock(&new_pairs, lock);
             written_pairs.extend(new_pairs.into_iter().map(|pair| (holder, pair)));
         }
 
-        let retired_signing_ca = retired_cas.iter().find(|ca| ca.usage == Usage::Identity);
-        if let Some(retired_ca) = retired_signing_ca {
-            let identities: Vec<_> = written_pairs
+        let retired_identity_ca = retired_cas.iter().find(|ca| ca.usage == Usage::Identity);
+        if let Some(retired_ca) = retired_identity_ca {
+            let new_identities: Vec<_> = written_pairs
                 .iter()
                 .filter(|(_, pair)| pair.usage == Usage::Identity)
                 .map(|(holder, pair)| (*holder, &pair.certificate))
@@ -422,7 +418,7 @@ impl<'a> CaReplacement<'a> {
             self.replace_admincerts_and_crls(
                 retired_ca,
                 issuer_for(Usage::Identity)?,
-                &identities,
+                &new_identities,
             )?;
         }
 
@@ -468,14 +464,11 @@ impl<'a> CaReplacement<'a> {
             |candidate: &Certificate| candidate.is_ca && candidate.subject == old_cert.subject;
         let ca_dir = layout::authority_dir(org, usage);
         for (path, bytes) in files_with_ca_certificates(org, stored_org) {
-            if bundle::contains_certificate(bytes, has_same_ca_subject)
-                && !path.starts_with(&ca_dir)
-            {
-                let contents = store.read(&path)?.unwrap_or_default();
-                store.replace(
-                    &path,
-                    &bundle::with_replaced(&contents, has_same_ca_subject, &new_cert.pem),
-                )?;
+            let is_copy = !path.starts_with(&ca_dir);
+            if is_copy && bundle::contains_certificate(bytes, has_same_ca_subject) {
+                let old_pem = store.read(&path)?.unwrap_or_default();
+                let new_pem = bundle::with_replaced(&old_pem, has_same_ca_subject, &new_cert.pem);
+                store.replace(&path, &new_pem)?;
             }
         }
 
@@ -492,7 +485,7 @@ impl<'a> CaReplacement<'a> {
         &self,
         retired_ca: &RetiredCa,
         issuer: &Issuer,
-        identities: &[(Holder<'_>, &Certificate)],
+        new_identities: &[(Holder<'_>, &Certificate)],
     ) -> Result<(), Stop> {
         let Self {
             store,
@@ -500,15 +493,14 @@ impl<'a> CaReplacement<'a> {
             stored_org,
             ..
         } = *self;
-        // Revoked users have a new certificate like all others, so that they are still known as
-        // revoked.
+        // Revoked users get a new certificate too. It is revoked at once, so they stay revoked.
         let old_revocations = retired_ca.revocations();
         let mut certs_to_revoke = Vec::new();
-        for (holder, new_cert) in identities {
-            let old_pair = retired::last_pair_issued_by(store, org, holder.member, retired_ca)?;
-            let was_revoked = old_pair
+        for (holder, new_cert) in new_identities {
+            let archived = retired::last_pair_issued_by(store, org, holder.member, retired_ca)?;
+            let was_revoked = archived
                 .as_ref()
-                .and_then(|old_pair| old_pair.pair.certificate())
+                .and_then(|archived| archived.pair.certificate())
                 .is_some_and(|old_cert| old_revocations.is_revoked(old_cert));
             if was_revoked && !holder.member.is_node_or_admin() {
                 certs_to_revoke.push(*new_cert);
@@ -526,7 +518,7 @@ impl<'a> CaReplacement<'a> {
                 store.remove(&dir.join("crls").join(&file.name))?;
             }
 
-            self.replace_admincerts(&dir, &msp.admincerts, retired_ca, identities)?;
+            self.replace_admincerts(&dir, &msp.admincerts, retired_ca, new_identities)?;
         }
 
         if !certs_to_revoke.is_empty() {
@@ -542,7 +534,7 @@ impl<'a> CaReplacement<'a> {
         msp_dir: &Path,
         admincerts: &[PemFile],
         retired_ca: &RetiredCa,
-        identities: &[(Holder<'_>, &Certificate)],
+        new_identities: &[(Holder<'_>, &Certificate)],
     ) -> Result<(), Stop> {
         let mut written_certs = Vec::new();
         for file in admincerts {
@@ -553,7 +545,7 @@ impl<'a> CaReplacement<'a> {
                 continue;
             }
 
-            let new_cert = identities
+            let new_cert = new_identities
                 .iter()
                 .map(|(_, new_cert)| *new_cert)
                 .find(|new_cert| new_cert.common_name == old_cert.common_name);

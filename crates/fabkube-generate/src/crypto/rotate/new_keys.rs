@@ -61,8 +61,8 @@ impl NewKeys<'_> {
         let stored_orgs = reader::read_orgs(network, store, problems)?;
         lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
 
-        // This command is the remedy for a consenter's key that is lost or has changed, and for
-        // a shared or replaced key. It reports old certificates again when it has saved the new.
+        // This command is the remedy for a changed, shared or replaced key. Unrevoked certificates
+        // are reported again after the new keys are saved.
         let shared_key_problems: Vec<_> = problems
             .iter()
             .filter(|problem| problem.code == Code::SharedKey)
@@ -79,7 +79,7 @@ impl NewKeys<'_> {
         });
 
         self.check_members_exist(request, problems);
-        let selected_orgs: Vec<_> = self
+        let selected_org_ids: Vec<_> = self
             .org_names
             .iter()
             .filter_map(|name| network.select_org(name, problems).ok())
@@ -89,7 +89,7 @@ impl NewKeys<'_> {
 
         let mut replacements = Vec::new();
         for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
-            let is_org_selected = selected_orgs.contains(&org.id);
+            let is_org_selected = selected_org_ids.contains(&org.id);
             let selected_members: Vec<_> = stored_org
                 .members_of(org)
                 .filter(|(member, _)| {
@@ -163,6 +163,7 @@ fn write_replacements(
     }
     save_lock(&lock)?;
 
+    // What was written is synced even if a later write has failed.
     let write_result: Result<_, _> = replacements
         .iter()
         .map(|replacement| replacement.write(store))
@@ -175,30 +176,43 @@ fn write_replacements(
         if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir()))
             && !org_lock.holders.is_empty()
         {
-            let stored_org = reader::read_org(org, store)?.value;
-            problems.extend(old_keys::unrevoked_cert_problems(
-                store,
-                org,
-                &stored_org,
-                org_lock,
-            ));
-
-            // An adopted key of `Admin` has never confirmed the key for backups.
-            let is_admin_key_adopted = replacements.iter().any(|replacement| {
-                let holder = replacement.holder;
-                holder.org.id == org.id
-                    && holder.member.is_admin()
-                    && replacement.adopted_identity().is_some()
-            });
-            if is_admin_key_adopted
-                && let Some(backup_file) = BackupPublicFile::read(store)?
-                && let Some(problem) = backup_file.missing_proof_problem(store, org, &stored_org)
-            {
-                problems.push(problem);
-            }
+            check_after_replacement(store, org, org_lock, replacements, problems)?;
         }
     }
     Ok(replaced_keys)
+}
+
+/// Reports the old certificates of an org that its CA has yet to revoke, and a missing proof of the
+/// key for backups.
+fn check_after_replacement(
+    store: &Store,
+    org: &Org,
+    org_lock: &OrgLock,
+    replacements: &[KeyReplacement<'_>],
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let stored_org = reader::read_org(org, store)?.value;
+    problems.extend(old_keys::unrevoked_cert_problems(
+        store,
+        org,
+        &stored_org,
+        org_lock,
+    ));
+
+    // An adopted key of `Admin` has never confirmed the key for backups.
+    let is_admin_key_adopted = replacements.iter().any(|replacement| {
+        let holder = replacement.holder;
+        holder.org.id == org.id
+            && holder.member.is_admin()
+            && replacement.adopted_identity().is_some()
+    });
+    if is_admin_key_adopted
+        && let Some(backup_file) = BackupPublicFile::read(store)?
+        && let Some(problem) = backup_file.missing_proof_problem(store, org, &stored_org)
+    {
+        problems.push(problem);
+    }
+    Ok(())
 }
 
 /// The problem that the keys in a Fabric CA's Secret are not replaced, although whoever has read
@@ -254,7 +268,7 @@ impl<'a> KeyReplacer<'a> {
         request: &'a KeyRequest<'a>,
         org: &Org,
         stored_org: &'a StoredOrg,
-        old_names: OldSanPolicy,
+        old_san_policy: OldSanPolicy,
         problems: &mut Problems,
     ) -> Result<Option<Self>, Stop> {
         let mut issuers = Vec::new();
@@ -282,7 +296,7 @@ impl<'a> KeyReplacer<'a> {
             org_lock: org_lock.cloned().unwrap_or_default(),
             issued_certs: IssuedCerts::read(request.store, org)?,
             issuers,
-            old_san_policy: old_names,
+            old_san_policy,
         }))
     }
 
@@ -321,13 +335,10 @@ impl<'a> KeyReplacer<'a> {
             if let Some(issuer) = self.issuer(usage)
                 && !member.has_hsm()
             {
+                // The CA stays the same, so it has also issued the old certificate.
                 let old_ca = Some(&issuer.certificate);
-                generated_pairs.push(holder.generate_pair(
-                    usage,
-                    issuer,
-                    old_ca,
-                    self.old_san_policy,
-                )?);
+                let pair = holder.generate_pair(usage, issuer, old_ca, self.old_san_policy)?;
+                generated_pairs.push(pair);
             } else if let Some(pair) = adoption.pair_to_adopt(usage) {
                 adopted_pairs.push(pair);
             } else {
@@ -348,8 +359,10 @@ impl<'a> KeyReplacer<'a> {
         let keeps_only_tls_key = unchanged_usages == [Usage::Tls];
         let is_non_bft_node =
             matches!(member, Member::Node(node) if !network.is_signing_consenter(node.id));
-        let keeps_vote = keeps_only_tls_key && is_non_bft_node;
-        if !keeps_vote && let Some(problem) = holder.too_few_consenters_problem(network) {
+        let keeps_consenter_identity = keeps_only_tls_key && is_non_bft_node;
+        if !keeps_consenter_identity
+            && let Some(problem) = holder.too_few_consenters_problem(network)
+        {
             problems.push(problem);
             return Ok(None);
         }
@@ -359,10 +372,10 @@ impl<'a> KeyReplacer<'a> {
         }
         for usage in unchanged_usages {
             // A TLS key that the lock file lacks may be new too.
-            let may_be_new = usage == Usage::Tls
+            let may_already_be_replaced = usage == Usage::Tls
                 && !adopted_pairs.is_empty()
                 && !adoption.has_recorded_key(usage);
-            if !may_be_new {
+            if !may_already_be_replaced {
                 problems.push(self.unreplaced_key_problem(&adoption, usage));
             }
         }
@@ -527,7 +540,7 @@ impl KeyReplacement<'_> {
             .map(|pair| pair.usage)
             .collect();
         let are_all_keys_adopted = generated_usages.is_empty();
-        if !are_all_keys_adopted {
+        if !generated_usages.is_empty() {
             self.holder.archive_pairs(store, &generated_usages)?;
         }
         if self.adopted_identity().is_some() {
@@ -542,7 +555,9 @@ impl KeyReplacement<'_> {
             .find(|pair| pair.usage == Usage::Identity)
             .map(|pair| &pair.certificate);
         let mut revoked = self.revocation.write(store, new_signing_cert)?;
-        revoked.needs_revocation_at_ca |= are_all_keys_adopted;
+        if are_all_keys_adopted {
+            revoked.needs_revocation_at_ca = true;
+        }
         store.sync_to_disk()?;
         self.holder.write_pairs(store, &self.pairs)?;
         Ok(ReplacedKeys {

@@ -45,10 +45,10 @@ impl Holder<'_> {
         };
         let channel = network.channels.iter().find(|channel| {
             let consenters = channel.config.consenters();
-            consenters.len() < MIN_CONSENTERS_FOR_KEY_CHANGE
-                && consenters
-                    .iter()
-                    .any(|consenter| consenter.node() == Some(node.id))
+            let includes_node = consenters
+                .iter()
+                .any(|consenter| consenter.node() == Some(node.id));
+            includes_node && consenters.len() < MIN_CONSENTERS_FOR_KEY_CHANGE
         })?;
 
         let message = format!(
@@ -84,7 +84,7 @@ impl Holder<'_> {
         usage: Usage,
         issuer: &Issuer,
         old_ca: Option<&Certificate>,
-        old_names: OldSanPolicy,
+        old_san_policy: OldSanPolicy,
     ) -> Result<NewPair, Stop> {
         let Self {
             org,
@@ -102,7 +102,13 @@ impl Holder<'_> {
             return Ok(NewPair {
                 usage,
                 generated_key: None,
-                certificate: issuer.reissue(old_cert, &profile, role_to_add, old_names, now)?,
+                certificate: issuer.reissue(
+                    old_cert,
+                    &profile,
+                    role_to_add,
+                    old_san_policy,
+                    now,
+                )?,
             });
         }
 
@@ -118,9 +124,15 @@ impl Holder<'_> {
         if keeps_old_subject
             && let Some(old_cert) = old_cert
             && old_ca.is_some_and(|old_ca| self.is_certified_by(old_cert, old_ca))
-            && let Some(template) = with_key_of(old_cert, &certificate)
+            && let Some(old_cert_with_new_key) = with_key_of(old_cert, &certificate)
         {
-            certificate = issuer.reissue(&template, &profile, role_to_add, old_names, now)?;
+            certificate = issuer.reissue(
+                &old_cert_with_new_key,
+                &profile,
+                role_to_add,
+                old_san_policy,
+                now,
+            )?;
         }
         Ok(NewPair {
             usage,
@@ -149,9 +161,10 @@ impl Holder<'_> {
                         Usage::Identity => &mut org_lock.consenter_signing_keys,
                         Usage::Tls => &mut org_lock.consenter_tls_keys,
                     };
-                    let old_key = match pinned_keys.get_mut(&node.common_name) {
-                        Some(pinned_key) => Some(std::mem::replace(pinned_key, new_key.clone())),
-                        None => self.stored_member.pair(usage).fingerprint(),
+                    let old_key = if pinned_keys.contains_key(&node.common_name) {
+                        pinned_keys.insert(node.common_name.clone(), new_key.clone())
+                    } else {
+                        self.stored_member.pair(usage).fingerprint()
                     };
                     if let Some(old_key) = old_key
                         && old_key != *new_key
@@ -263,24 +276,20 @@ impl Holder<'_> {
     /// Writes new keys and certificates over the member's old ones. Call [`Self::keep`] first.
     pub(super) fn write_pairs(self, store: &Store, new_pairs: &[NewPair]) -> Result<(), Stop> {
         for new_pair in new_pairs {
+            let old_pair = self.stored_member.pair(new_pair.usage);
             if let Some(new_key) = &new_pair.generated_key {
                 let key_path = layout::key_path(self.org, self.member, new_pair.usage);
-                if let Some(old_key) = self.stored_member.pair(new_pair.usage).key() {
+                if let Some(old_key) = old_pair.key() {
+                    // The file of the old key can have any name.
                     let key_dir = fs::parent(&key_path);
                     for file in read_secret_files(store, key_dir)? {
-                        spare_keys::remove_if_same_key(
-                            store,
-                            &key_dir.join(file.name),
-                            old_key.pem().as_bytes(),
-                        )?;
+                        let path = key_dir.join(file.name);
+                        spare_keys::remove_if_same_key(store, &path, old_key.pem().as_bytes())?;
                     }
                 }
                 spare_keys::write_key(store, &key_path, new_key.pem().as_bytes())?;
             }
-            store.replace(
-                &self.stored_member.pair(new_pair.usage).path,
-                &new_pair.certificate.pem,
-            )?;
+            store.replace(&old_pair.path, &new_pair.certificate.pem)?;
         }
         Ok(())
     }

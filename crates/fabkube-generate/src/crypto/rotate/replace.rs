@@ -78,7 +78,7 @@ pub(crate) fn newer_with_same_subject<'a>(
 
     if first_cert.subject != second_cert.subject {
         None
-    } else if second_cert.not_before < first_cert.not_before {
+    } else if first_cert.not_before > second_cert.not_before {
         Some(first_pem)
     } else {
         Some(second_pem)
@@ -148,19 +148,7 @@ pub(super) fn archive_files(
     files: &[(PathBuf, impl AsRef<[u8]>)],
     today: Date,
 ) -> Result<PathBuf, Stop> {
-    // Numbers can have gaps, where another branch had left a folder behind.
-    let first_number = 1;
-    let prefix = format!(
-        "{}.",
-        dated_folder_name(layout::RENEWED_PREFIX, today, first_number)
-    );
-    let mut number = store
-        .list(dir)?
-        .iter()
-        .filter_map(|name| name.strip_prefix(&prefix)?.parse::<u16>().ok())
-        .max()
-        .map_or(first_number, u32::from);
-
+    let mut number = last_archive_number(store, dir, today)?;
     loop {
         let archive_dir = dir.join(dated_folder_name(layout::RENEWED_PREFIX, today, number));
         let mut new_files = Vec::new();
@@ -181,6 +169,21 @@ pub(super) fn archive_files(
     }
 }
 
+/// The highest number among today's archive folders in `dir`; 1 if there are none.
+fn last_archive_number(store: &Store, dir: &Path, today: Date) -> Result<u32, Stop> {
+    // The first folder of a day has no suffix, and later ones end with `.2`, `.3` and so on.
+    // Numbers can have gaps, where another branch has left a folder behind.
+    let first_number = 1;
+    let first_folder = dated_folder_name(layout::RENEWED_PREFIX, today, first_number);
+    let prefix = format!("{first_folder}.");
+    let highest_suffix = store
+        .list(dir)?
+        .iter()
+        .filter_map(|name| name.strip_prefix(&prefix)?.parse::<u16>().ok())
+        .max();
+    Ok(highest_suffix.map_or(first_number, u32::from))
+}
+
 /// Writes the new certificates. If that fails halfway, the message lists the remaining ones.
 pub(super) fn write_all(
     store: &Store,
@@ -190,7 +193,7 @@ pub(super) fn write_all(
 ) -> Result<(), Stop> {
     for (done_count, replacement) in replacements.iter().enumerate() {
         if let Err(error) = write_replacement(store, replacement, now.date()) {
-            let remaining_paths: Vec<String> = replacements[done_count..]
+            let remaining_lines: Vec<String> = replacements[done_count..]
                 .iter()
                 .map(|replacement| format!("\n  {}", store.path(&replacement.path).display()))
                 .collect();
@@ -198,7 +201,7 @@ pub(super) fn write_all(
                 "renewed {done_count} of {} certificates; fix the error, then run the same command \
                  again for the others:{}",
                 replacements.len(),
-                remaining_paths.concat()
+                remaining_lines.concat()
             ));
             return Err(error.into());
         }
@@ -226,11 +229,9 @@ fn write_replacement(
     let is_old_cert = |candidate: &Certificate| has_same_key_and_issuer(old_cert, candidate);
     // The certificate itself comes last: as long as it is the old one, the next run starts again.
     for target in replacement.copy_paths.iter().chain([path]) {
-        let contents = store.read(target)?.unwrap_or_default();
-        store.replace(
-            target,
-            &bundle::with_replaced(&contents, is_old_cert, &new_cert.pem),
-        )?;
+        let old_pem = store.read(target)?.unwrap_or_default();
+        let new_pem = bundle::with_replaced(&old_pem, is_old_cert, &new_cert.pem);
+        store.replace(target, &new_pem)?;
     }
     Ok(())
 }
@@ -294,7 +295,7 @@ fn new_admincert_path(
         number += 1;
     }
 
-    // A file without the certificate that is being renewed is left from a killed run.
+    // A file that lacks the old certificate is left from a killed run, so it is overwritten.
     if is_last_file_stale {
         number -= 1;
     }

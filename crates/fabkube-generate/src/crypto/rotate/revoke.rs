@@ -177,7 +177,8 @@ impl<'a> Revocation<'a> {
         }
 
         for (dir, msp) in self.stored_org.msps(self.org) {
-            // Users list themselves, as in cryptogen, and their folders need one entry.
+            // Users list themselves in `admincerts`, as in cryptogen, and that folder must not
+            // become empty. Their MSPs are in `users/NAME/msp`.
             let is_user_msp = dir
                 .parent()
                 .and_then(Path::parent)
@@ -209,10 +210,8 @@ impl<'a> Revocation<'a> {
 
     fn unused_crl_path(&self, store: &Store) -> Result<PathBuf, Stop> {
         // The name in a certificate can be any text.
-        let safe_name = self.holder_name.replace(
-            |c: char| !c.is_ascii_alphanumeric() && !"@-_.".contains(c),
-            "_",
-        );
+        let is_safe = |c: char| c.is_ascii_alphanumeric() || "@-_.".contains(c);
+        let safe_name = self.holder_name.replace(|c: char| !is_safe(c), "_");
         let stem = format!("{}-revoked", safe_name.trim_start_matches('.'));
         let today = issue::now().date();
 
@@ -309,7 +308,8 @@ pub(crate) fn revoke(
     let unique_names: BTreeSet<_> = names.iter().collect();
     for name in unique_names {
         // A name is either the path of a certificate or the name of its holder.
-        let cert_from_file = fs::named::read(&store.dir().for_same_project(name))
+        let path = store.dir().for_same_project(name);
+        let cert_from_file = fs::named::read(&path)
             .ok()
             .flatten()
             .and_then(|bytes| Certificate::parse(&bytes).ok());
@@ -351,6 +351,7 @@ pub(crate) fn revoke(
     }
     problems.stop_on_errors()?;
 
+    // What was written is synced and warned about even if a later write has failed.
     let new_cert = None;
     let write_result = revocations
         .iter()
@@ -373,12 +374,12 @@ fn unknown_holder_problem(name: &str, request: &KeyRequest<'_>) -> Problem {
         let org_lock = request.lock.orgs.get(&lock::folder_key(&org.dir()));
         if let Some(holder_lock) = org_lock.and_then(|org_lock| org_lock.holders.get(name)) {
             let message = format!("`{name}` cannot be revoked here: its folder was not found");
-            let enrollment_ids = holder_lock
+            // A Fabric CA uses the enrollment ID as the common name.
+            let identities = holder_lock
                 .certificates
                 .iter()
-                .map(|certificate| &*certificate.common_name);
-            let steps =
-                revocation_steps(store, org, enrollment_ids.map(RevocationTarget::Identity));
+                .map(|certificate| RevocationTarget::Identity(&certificate.common_name));
+            let steps = revocation_steps(store, org, identities);
             return Problem::new(Code::CannotRevoke, message)
                 .at(&org.place)
                 .help(advice!("have the CA revoke it; {}", steps));

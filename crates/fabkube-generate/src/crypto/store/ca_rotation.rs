@@ -69,15 +69,16 @@ pub(crate) fn rewind_to_stage(
             );
             stored_org.msp.crls.extend_from_slice(&retired_ca.msp.crls);
             for (member, stored_member) in Member::all(org).zip(&mut stored_org.members) {
-                if member.usages().contains(&Usage::Identity) {
+                let has_msp = member.usages().contains(&Usage::Identity);
+                if has_msp {
                     rewind_member(request, org, member, stored_member, retired_ca)?;
                 }
             }
         }
 
         for retired_ca in &mut stored_org.retired_cas {
-            retired_ca.is_in_use = stage == RotationStage::Trust
-                && trusted_cas.iter().any(|ca| ca.has_same_key(retired_ca));
+            let is_still_trusted = trusted_cas.iter().any(|ca| ca.has_same_key(retired_ca));
+            retired_ca.is_in_use = stage == RotationStage::Trust && is_still_trusted;
         }
     }
     Ok(())
@@ -160,14 +161,15 @@ fn add_retired_ca(
     stage: RotationStage,
     admincerts: &[PemFile],
 ) {
-    let prefixed_file =
+    let former_file =
         |name: &str, bytes: &[u8]| PemFile::new(format!("former-{name}"), bytes.to_vec());
     let roots = match retired_ca.usage {
         Usage::Identity => &mut msp.cacerts,
         Usage::Tls => &mut msp.tlscacerts,
     };
     let ca_file_name = layout::certificate_file_name(layout::authority_dir_name(retired_ca.usage));
-    let ca_file = prefixed_file(&ca_file_name, &retired_ca.certificate.pem);
+    let ca_file = former_file(&ca_file_name, &retired_ca.certificate.pem);
+    // `stage_in_cluster` recognizes the stage by which CA comes first.
     match stage {
         RotationStage::Trust => roots.insert(0, ca_file),
         RotationStage::Switch => roots.push(ca_file),
@@ -177,14 +179,14 @@ fn add_retired_ca(
         let old_admincerts: Vec<_> = admincerts
             .iter()
             .filter(|file| !msp.admincerts.contains(file))
-            .map(|file| prefixed_file(&file.name, &file.bytes))
+            .map(|file| former_file(&file.name, &file.bytes))
             .collect();
         msp.admincerts.extend(old_admincerts);
 
         if let Some(config) = &mut msp.config {
             let retired_ca_path = format!("cacerts/former-{ca_file_name}");
-            *config =
-                OuConfig::read_unchecked(Some(config)).to_yaml_with_second_ca(&retired_ca_path);
+            let ou_config = OuConfig::read_unchecked(Some(config));
+            *config = ou_config.to_yaml_with_second_ca(&retired_ca_path);
         }
     }
 }
@@ -209,6 +211,7 @@ pub fn stage_in_cluster(
         return None;
     }
 
+    // These entries of the Secret hold the first CA and the first TLS CA of the MSP.
     let first_ca_files = ["cacert.pem", "tlscacert.pem"];
     let is_former_ca_first = first_ca_files
         .into_iter()

@@ -2,7 +2,7 @@
 
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::fs::{self, FileMode};
-use fabkube_model::network::{Node, Org, Role, User};
+use fabkube_model::network::{Node, Org, OrgKind, Role, User};
 use fabkube_model::store::Store;
 use sha2::{Digest, Sha256};
 use std::path::{Path, PathBuf};
@@ -81,7 +81,8 @@ pub(crate) fn unused_key_path(path: &Path, key: &[u8]) -> PathBuf {
         return Path::new(UNUSED_DIR).join(format!("{short_digest}.{BACKUP_KEY}"));
     }
 
-    let holder_depth = if is_deployer_key(path) {
+    let is_member_key = is_deployer_key(path);
+    let holder_depth = if is_member_key {
         MEMBER_DIR_DEPTH
     } else {
         ORG_DIR_DEPTH
@@ -90,6 +91,12 @@ pub(crate) fn unused_key_path(path: &Path, key: &[u8]) -> PathBuf {
     holder_dir
         .join(UNUSED_DIR)
         .join(format!("{short_digest}_sk"))
+}
+
+/// The folder that contains all orgs of this kind, such as `peerOrganizations`.
+pub(crate) fn orgs_dir(kind: OrgKind) -> PathBuf {
+    let no_domain = "";
+    kind.dir(no_domain)
 }
 
 /// The paths of generated keys within the folder of an org or a member.

@@ -40,17 +40,18 @@ fn move_keys(store: &Store) -> Result<(), Stop> {
     let _dir_lock = store.lock_exclusive(&NoProgress)?;
     // Another run may have changed the store meanwhile.
     let moves = plan_moves(store);
-    for KeyMove { key, to, .. } in &moves {
-        spare_keys::write_key(store, to, key.expose())?;
+    for key_move in &moves {
+        spare_keys::write_key(store, &key_move.to, key_move.key.expose())?;
     }
     store.sync_to_disk()?;
 
-    for KeyMove { key, from, to } in &moves {
-        if let Some(from) = from {
-            spare_keys::remove_if_same_key(store, from, key.expose())?;
+    for key_move in &moves {
+        let key = key_move.key.expose();
+        if let Some(old_file) = &key_move.from {
+            spare_keys::remove_if_same_key(store, old_file, key)?;
         }
-        let spare_path = layout::unused_key_path(to, key.expose());
-        spare_keys::remove_if_same_key(store, &spare_path, key.expose())?;
+        let unused_copy = layout::unused_key_path(&key_move.to, key);
+        spare_keys::remove_if_same_key(store, &unused_copy, key)?;
     }
     Ok(())
 }
@@ -64,8 +65,7 @@ fn plan_moves(store: &Store) -> Vec<KeyMove> {
     };
     let mut holder_dirs = Vec::new();
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
-        let orgs_root = kind.dir("");
-        for org_dir in children_of(orgs_root) {
+        for org_dir in children_of(layout::orgs_dir(kind)) {
             for section in layout::MEMBER_SECTIONS {
                 holder_dirs.extend(children_of(org_dir.join(section)));
             }
@@ -110,11 +110,11 @@ fn read_keys(
         if let Some(key) = PrivateKey::parse(file.bytes.expose()) {
             // Refuse links, because one could lead to the key of another holder.
             store.dir().writable_path(&path)?;
-            let has_certificate = matches_any(&key, certificates);
+            let is_beside_its_certificate = matches_any(&key, certificates);
             held_keys.push(HeldKey {
                 path,
                 key,
-                is_beside_its_certificate: has_certificate,
+                is_beside_its_certificate,
             });
         }
     }

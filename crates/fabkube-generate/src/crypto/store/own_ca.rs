@@ -37,18 +37,20 @@ pub(crate) fn should_record_holders(
 
 /// Records the present certificates of a node or a user.
 pub(crate) fn record_holder(
-    holder: &mut HolderLock,
+    holder_lock: &mut HolderLock,
     signing_cert: &Certificate,
     tls_cert: Option<&Certificate>,
 ) {
-    holder.signing_key.clone_from(&signing_cert.key_fingerprint);
-    holder.record_certificate(signing_cert.to_lock_entry());
+    holder_lock
+        .signing_key
+        .clone_from(&signing_cert.key_fingerprint);
+    holder_lock.record_certificate(signing_cert.to_lock_entry());
 
     let Some(tls_cert) = tls_cert else { return };
-    holder.tls_key.clone_from(&tls_cert.key_fingerprint);
+    holder_lock.tls_key.clone_from(&tls_cert.key_fingerprint);
     // A Fabric CA lets the holder of any of its certificates enroll again.
     if tls_cert.is_enrolled() && tls_cert.issuer == signing_cert.issuer {
-        holder.record_certificate(CertificateLock {
+        holder_lock.record_certificate(CertificateLock {
             is_tls: true,
             ..tls_cert.to_lock_entry()
         });
@@ -88,18 +90,18 @@ impl CertificateOrder<'_> {
         &self,
         members: impl IntoIterator<Item = (Member<'m>, &'m StoredMember)>,
     ) -> Advice {
-        let (keys, subcommand) = match self.keys {
+        let (which_keys, subcommand) = match self.keys {
             KeysToCertify::New => ("new keys", "enroll"),
             KeysToCertify::Current => ("their present keys", "reenroll --csr.keyrequest.reusekey"),
         };
-        let (kind, options) = match self.usage {
+        let (cert_kind, options) = match self.usage {
             Usage::Identity => ("signing", ""),
             Usage::Tls => ("TLS", " --enrollment.profile tls --csr.hosts HOSTS"),
         };
 
         let mut help = key_recovery_help(self.org, self.stored_org, self.usage);
         help += format!(
-            "have the CA issue these {kind} certificates for {keys}, for example with \
+            "have the CA issue these {cert_kind} certificates for {which_keys}, for example with \
              `fabric-ca-client {subcommand}{options}` (`fabkube explain own-ca`):"
         );
         for (member, stored_member) in members {

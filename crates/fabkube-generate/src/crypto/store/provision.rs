@@ -20,12 +20,12 @@ pub(crate) fn provision(
 ) -> Result<Material, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let org_indices_without_ca = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+    let unusable_org_indices = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
     let missing_by_org = find_missing_material(network, &stored_orgs);
 
     let problems_by_org: Vec<Problems> = (&network.orgs, &stored_orgs, &missing_by_org)
         .into_par_iter()
-        .filter(|(org, ..)| !org_indices_without_ca.contains(&org.id.index()))
+        .filter(|(org, ..)| !unusable_org_indices.contains(&org.id.index()))
         .map(|(org, stored_org, missing)| {
             let mut org_problems = Problems::new();
             if request.is_frozen {

@@ -70,6 +70,7 @@ impl ReplacedNetwork {
         block_store: &Store,
         lock_bytes: Option<&[u8]>,
     ) -> Result<Self, Stop> {
+        // An unfinished archive with the same lock file is from an interrupted run of this command.
         let mut interrupted_archive = None;
         for dir_name in layout::replaced_network_dirs(key_store)? {
             if key_store.exists(&dir_name.join(UNFINISHED_MARKER))? {
@@ -101,6 +102,7 @@ impl ReplacedNetwork {
             .collect();
 
         let dir_name = key_store.unused_dated_folder(layout::REPLACED_PREFIX)?;
+        // `key_store` only stages its changes, but the archive must reach the disk first.
         let unstaged_store = Store::new(key_store.dir().clone());
         unstaged_store.add_all(&dir_name, &new_files)?;
         unstaged_store.sync_to_disk()?;
@@ -138,7 +140,8 @@ impl ReplacedNetwork {
                 continue;
             }
             // A private key leaves together with its public file.
-            let depth = if layout::is_deployer_key(&path) {
+            let is_member_file = layout::is_deployer_key(&path);
+            let depth = if is_member_file {
                 layout::MEMBER_DIR_DEPTH
             } else {
                 layout::ORG_SUBDIR_DEPTH
@@ -201,8 +204,8 @@ pub(crate) fn warn_of_current_keys_in_archives(
     key_store: &Store,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    for name in layout::replaced_network_dirs(key_store)? {
-        let archive = ReplacedNetwork::new(key_store, name)?;
+    for dir_name in layout::replaced_network_dirs(key_store)? {
+        let archive = ReplacedNetwork::new(key_store, dir_name)?;
         if archive.has_current_key(key_store)? {
             let message = "this folder has the only copies of keys of the current network";
             let help = advice!(
@@ -248,8 +251,8 @@ pub(crate) fn artifact_files(dir: &Dir) -> Result<Files, Stop> {
 }
 
 fn org_file_paths(dir: &Dir) -> Result<Vec<PathBuf>, Stop> {
-    let mut paths = dir.walk(&OrgKind::Orderer.dir(""))?;
-    paths.extend(dir.walk(&OrgKind::Peer.dir(""))?);
+    let mut paths = dir.walk(&layout::orgs_dir(OrgKind::Orderer))?;
+    paths.extend(dir.walk(&layout::orgs_dir(OrgKind::Peer))?);
     Ok(paths)
 }
 

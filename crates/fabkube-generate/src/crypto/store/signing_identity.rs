@@ -51,10 +51,10 @@ impl SigningIdentity {
         msp_id: &str,
         problems: &mut Problems,
     ) -> Result<Vec<Self>, Stop> {
-        let certificate = read_signcert(store, msp_dir, problems)?;
-        let key = find_private_key(store, msp_dir, &certificate, problems)?;
+        let signcert = read_signcert(store, msp_dir, problems)?;
+        let key = find_private_key(store, msp_dir, &signcert, problems)?;
         let Some(signer) = MessageSigner::open(&key) else {
-            let message = unsupported_key_message(&certificate);
+            let message = unsupported_key_message(&signcert);
             let help = "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 \
                         an Ed25519 key";
             let place = Place::file(&store.path(&msp_dir.join("signcerts")));
@@ -62,8 +62,8 @@ impl SigningIdentity {
             return Err(Stop::Reported);
         };
 
-        let mut certificates = other_admincerts_with_same_key(store, msp_dir, &certificate)?;
-        certificates.push(certificate);
+        let mut certificates = other_admincerts_with_same_key(store, msp_dir, &signcert)?;
+        certificates.push(signcert);
 
         let signer = Arc::new(signer);
         Ok(certificates
@@ -162,10 +162,10 @@ fn accepted_msp_dir(
     let KeyRequest { store, lock, .. } = *request;
     let retired_cas = retired::archived_cas(store, org)?;
     // In the first stage of a rotation, channels may not trust the new CA yet.
-    if let Some((trusted_cas, RotationStage::Trust)) =
+    if let Some((old_cas, RotationStage::Trust)) =
         ca_rotation::still_trusted_cas(lock, org, &retired_cas)
-        && let Some(identity_ca) = trusted_cas.iter().find(|ca| ca.usage == Usage::Identity)
-        && let Some(retired_pair) = retired::last_pair_issued_by(store, org, member, identity_ca)?
+        && let Some(old_ca) = old_cas.iter().find(|ca| ca.usage == Usage::Identity)
+        && let Some(retired_pair) = retired::last_pair_issued_by(store, org, member, old_ca)?
     {
         return Ok(retired_pair.dir.join("msp"));
     }
@@ -204,12 +204,12 @@ pub fn former_administrators(
         }
         let Some(admin) = org.admin() else { continue };
 
-        let dir = layout::member_dir(org, Member::User(admin));
-        for name in store.list(&dir)? {
-            if layout::is_archive_dir(&name) {
+        let admin_dir = layout::member_dir(org, Member::User(admin));
+        for subdir in store.list(&admin_dir)? {
+            if layout::is_archive_dir(&subdir) {
                 identities.extend(read_identities_or_empty(
                     store,
-                    &dir.join(name).join("msp"),
+                    &admin_dir.join(subdir).join("msp"),
                     &org.msp_id,
                 ));
             }
@@ -251,9 +251,9 @@ fn read_signcert(
     msp_dir: &Path,
     problems: &mut Problems,
 ) -> Result<Certificate, Stop> {
-    let signcerts = msp_dir.join("signcerts");
+    let signcerts_dir = msp_dir.join("signcerts");
     let mut reason = "`signcerts` is empty".to_owned();
-    for path in list_files(store, &signcerts)? {
+    for path in list_files(store, &signcerts_dir)? {
         match Certificate::parse(&store.read(&path)?.unwrap_or_default()) {
             Ok(certificate) => return Ok(certificate),
             Err(error) => reason = format!("`{}`: {error}", store.path(&path).display()),
@@ -266,7 +266,7 @@ fn read_signcert(
     );
     let help = "set `--msp-dir` to the MSP folder of an administrator: \
                 `crypto-config/peerOrganizations/<Domain>/users/Admin@<Domain>/msp`";
-    let place = Place::file(&store.path(&signcerts));
+    let place = Place::file(&store.path(&signcerts_dir));
     problems.report_at(Code::UnreadableCertificate, &place, message, help);
     Err(Stop::Reported)
 }

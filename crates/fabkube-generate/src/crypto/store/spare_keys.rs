@@ -58,10 +58,10 @@ pub(crate) fn check_gitignored(store: &Store, key_path: &Path) -> Result<(), Sto
     let parent_dirs = key_path.ancestors().skip(1);
     for dir in parent_dirs.filter(|dir| !is_store_root(dir)) {
         let gitignore = dir.join(".gitignore");
-        let has_negated_pattern = store
+        let may_have_negated_pattern = store
             .read_secret(&gitignore)?
             .is_some_and(|rules| rules.expose().contains(&b'!'));
-        if has_negated_pattern {
+        if may_have_negated_pattern {
             let message = "this file can make git commit a private key that belongs below it";
             let help = "remove it; if you have not written it, find out with `git log` who has";
             return Err(Problem::new(Code::KeyInPublicText, message)

@@ -25,9 +25,10 @@ use std::path::Path;
 pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
     for dir in orphans::orphaned_dirs(network, store)? {
+        // Deployers get the keys in a member's folder, but not those in the folder of a whole org.
+        let is_member_dir = layout::is_deployer_key(&dir);
         // An org without the folder of its CA was imported from another company.
         let ca_dir = dir.join(layout::authority_dir_name(Usage::Identity));
-        let is_member_dir = layout::is_deployer_key(&dir);
         if is_member_dir || store.exists(&ca_dir)? {
             store.hide(&dir)?;
         }
@@ -62,11 +63,10 @@ pub(crate) fn is_for_other_namespace(org: &Org, store: &Store) -> Result<bool, S
         }
     }
 
-    let org_namespace = Some(org.namespace.as_str());
-    Ok(!service_fqdns.is_empty()
-        && service_fqdns
-            .iter()
-            .all(|name| namespace_of(name) != org_namespace))
+    let has_name_in_org_namespace = service_fqdns
+        .iter()
+        .any(|name| namespace_of(name) == Some(org.namespace.as_str()));
+    Ok(!service_fqdns.is_empty() && !has_name_in_org_namespace)
 }
 
 fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
@@ -85,11 +85,8 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     // Without the keys of the CAs, a certificate that works is better than none.
     problems.retain(|problem| can_issue || problem.severity == Severity::Error);
     for (member, stored_member) in stored_org.members_of(org) {
-        let dir = store.path(&layout::member_dir(org, member));
-        let has_problem = problems
-            .iter()
-            .flat_map(|problem| &problem.places)
-            .any(|place| Path::new(place.name()).starts_with(&dir));
+        let member_dir = store.path(&layout::member_dir(org, member));
+        let has_problem = has_problem_under(&problems, &member_dir);
         if has_problem || (can_issue && member_differs(org, member, stored_member)) {
             hide_member(store, org, member)?;
         }
@@ -106,6 +103,13 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
         }
     }
     Ok(())
+}
+
+fn has_problem_under(problems: &Problems, dir: &Path) -> bool {
+    problems
+        .iter()
+        .flat_map(|problem| &problem.places)
+        .any(|place| Path::new(place.name()).starts_with(dir))
 }
 
 /// What is left of an org, and what a first render would report about it.
@@ -129,17 +133,17 @@ fn hide_member(store: &Store, org: &Org, member: Member<'_>) -> Result<(), Stop>
 
 /// Leaves only the CAs that issue, with their chains and their revocations.
 fn hide_all_members(store: &Store, org: &Org, stored_org: &StoredOrg) -> Result<(), Stop> {
-    let mut msp_entries = vec!["admincerts", "config.yaml"];
+    let mut stale_msp_entries = vec!["admincerts", "config.yaml"];
     for usage in Usage::BOTH {
         if !stored_org.msp_accepts_issuing_ca(usage) {
-            msp_entries.extend(stored_org.msp.ca_folders(usage).map(|(folder, _)| folder));
+            stale_msp_entries.extend(stored_org.msp.ca_folders(usage).map(|(folder, _)| folder));
             if usage == Usage::Identity {
-                msp_entries.push("crls");
+                stale_msp_entries.push("crls");
             }
         }
     }
 
-    for name in msp_entries {
+    for name in stale_msp_entries {
         store.hide(&layout::org_msp_dir(org).join(name))?;
     }
     Member::all(org).try_for_each(|member| hide_member(store, org, member))
@@ -183,18 +187,19 @@ fn msp_differs(org: &Org, stored_org: &StoredOrg) -> bool {
     let msp = &stored_org.msp;
     let config = OuConfig::read_unchecked(msp.config.as_ref());
     let roles = config.role_ous();
+    let has_roles = !roles.is_empty();
+    let needs_roles = org.node_ous.has_roles(org.kind);
     let has_admin_role = roles.iter().any(|(role, _)| *role == PrincipalRole::Admin);
+    let needs_admin_role = org.node_ous == NodeOus::On;
+    let roles_differ = has_roles != needs_roles || has_admin_role != needs_admin_role;
+
     let lacks_admin_cert = stored_org.members_of(org).any(|(member, stored_member)| {
         member.is_admin() && stored_member.identity.lacks_certificate()
     });
+    let needs_new_admincerts = !has_admin_role && (lacks_admin_cert || msp.admincerts.is_empty());
+
     let accepts_issuing_cas = Usage::BOTH
         .iter()
         .all(|&usage| stored_org.msp_accepts_issuing_ca(usage));
-    let has_roles = !roles.is_empty();
-    let needs_admin_role = org.node_ous == NodeOus::On;
-
-    let roles_differ =
-        has_roles != org.node_ous.has_roles(org.kind) || has_admin_role != needs_admin_role;
-    let needs_new_admincerts = !has_admin_role && (lacks_admin_cert || msp.admincerts.is_empty());
     !accepts_issuing_cas || roles_differ || needs_new_admincerts
 }

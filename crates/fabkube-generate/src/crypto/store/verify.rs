@@ -25,9 +25,10 @@ pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Resul
     let mut certificate_count = 0;
     let mut incomplete_dirs = Vec::new();
     for (index, (org, stored_org)) in network.orgs.iter().zip(&stored_orgs).enumerate() {
-        let org_entries = org_entries(org, stored_org, store);
+        let inventory = org_entries(org, stored_org, store);
         let missing = MissingMaterial::for_org(org, stored_org);
-        if !org_indexes_without_ca.contains(&index) {
+        let has_ca = !org_indexes_without_ca.contains(&index);
+        if has_ca {
             missing.check_can_generate(request, org, stored_org, problems);
             OrgCheck::new(request, org, stored_org, &missing).run(problems);
             incomplete_dirs.extend(find_incomplete_dirs(request, org, stored_org, &missing));
@@ -36,11 +37,11 @@ pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Resul
                 org,
                 &store.path(&org.dir()),
                 key_requirement,
-                &org_entries,
+                &inventory,
                 problems,
             );
         }
-        certificate_count += org_entries
+        certificate_count += inventory
             .iter()
             .filter(|entry| entry.certificate.is_some())
             .count();
@@ -107,7 +108,7 @@ fn find_incomplete_dirs(
 /// Adds a note about missing keys that are not reported one by one.
 fn note_missing_keys(
     org: &Org,
-    dir: &Path,
+    org_dir: &Path,
     key_requirement: PrivateKeys,
     entries: &[CertificateEntry],
     problems: &mut Problems,
@@ -140,5 +141,5 @@ fn note_missing_keys(
         | PrivateKeys::Unopened => return,
     };
     let help = "this is fine if the keys are kept in another place";
-    problems.report_at(Code::OnlyCertificates, &Place::file(dir), message, help);
+    problems.report_at(Code::OnlyCertificates, &Place::file(org_dir), message, help);
 }

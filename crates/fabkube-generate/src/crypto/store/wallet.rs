@@ -69,24 +69,24 @@ pub fn read_wallets(
 
     let mut wallets = Vec::new();
     for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
-        let mut users = BTreeMap::new();
+        let mut user_credentials = BTreeMap::new();
         for (member, stored_member) in stored_org.members_of(org) {
             if let Member::User(user) = member
                 && let Some(credentials) = Credentials::new(&org.msp_id, stored_member)
             {
-                users.insert(user.common_name.clone(), Arc::new(credentials));
+                user_credentials.insert(user.common_name.clone(), Arc::new(credentials));
             }
         }
 
-        let authorities = Usage::BOTH.map(|usage| stored_org.ca_certificates(usage));
+        let cas_by_usage = Usage::BOTH.map(|usage| stored_org.ca_certificates(usage));
         wallets.push(Wallet {
             msp: stored_org.msp.clone(),
             former_msps: archived_msps(store, org)?,
             revocations: Revocations::from_msp(&stored_org.msp),
             revoked_user_serials: revoked_user_serials(org, stored_org, request.lock),
             certificates: inventory::org_entries(org, stored_org, store),
-            users,
-            ..Wallet::from_authorities(&authorities, &stored_org.retired_cas)
+            users: user_credentials,
+            ..Wallet::from_authorities(&cas_by_usage, &stored_org.retired_cas)
         });
     }
     Ok(wallets)
@@ -97,12 +97,12 @@ fn revoked_user_serials(org: &Org, stored_org: &StoredOrg, lock: &Lock) -> BTree
     let [user_serials, mut non_user_serials] =
         stored_org.revoked_certs.serials_of_users_and_others(org);
     if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir())) {
-        let essential_certificates = Member::all(org)
+        let node_and_admin_certificates = Member::all(org)
             .filter(|member| member.is_node_or_admin())
             .filter_map(|member| org_lock.holders.get(member.common_name()))
             .flat_map(|holder| &holder.certificates);
         non_user_serials
-            .extend(essential_certificates.map(|certificate| certificate.serial.clone()));
+            .extend(node_and_admin_certificates.map(|certificate| certificate.serial.clone()));
     }
 
     // The project has no certificates of a Fabric CA's users. But an unknown certificate may also
@@ -130,10 +130,10 @@ impl Wallet {
         }
     }
 
-    fn from_authorities(authorities: &[Vec<Certificate>; 2], retired_cas: &[RetiredCa]) -> Self {
-        let [signing_cas, tls_cas] = authorities;
+    fn from_authorities(cas_by_usage: &[Vec<Certificate>; 2], retired_cas: &[RetiredCa]) -> Self {
+        let [identity_cas, tls_cas] = cas_by_usage;
         Self {
-            ca_fingerprints: signing_cas
+            ca_fingerprints: identity_cas
                 .iter()
                 .chain(tls_cas)
                 .map(|ca| ca.key_fingerprint.clone())

@@ -50,6 +50,12 @@ fn are_all_elements_valid(bytes: &[u8], is_valid: impl Fn(&[u8]) -> bool) -> boo
 /// Whether one element is canonical DER, with a universal tag or one of `context_tags`. Its
 /// children are not checked.
 pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool {
+    const FALSE: u8 = 0x00;
+    const TRUE: u8 = 0xff;
+    const PRIMITIVE_SEQUENCE: u8 = 0x10;
+    const NUMERIC_STRING: u8 = 0x12;
+    const BMP_STRING: u8 = 0x1e;
+
     let (Some(&tag), Some(content)) = (element.first(), der::content(element)) else {
         return false;
     };
@@ -59,7 +65,7 @@ pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool 
     }
 
     match tag {
-        BOOLEAN => matches!(content, [0 | 0xff]),
+        BOOLEAN => matches!(content, [FALSE | TRUE]),
         INTEGER => Integer::from_der(element).is_ok(),
         BIT_STRING => {
             content.first().is_some_and(|&unused_bits| unused_bits < 8)
@@ -70,8 +76,8 @@ pub(crate) fn is_canonical_element(element: &[u8], context_tags: &[u8]) -> bool 
         UTC_TIME => matches!(content.get("YYMMDDhhmmss".len()..), Some(b"Z")),
         GENERALIZED_TIME => matches!(content.get("YYYYMMDDhhmmss".len()..), Some(b"Z")),
         // The other universal types are mostly strings, which are checked where they are read.
-        // The gap, 0x10 and 0x11, is a sequence or set that is not marked as constructed.
-        OCTET_STRING..0x10 | 0x12..0x1f | SEQUENCE | SET => true,
+        // The gap between the ranges is a sequence or set that is not marked as constructed.
+        OCTET_STRING..PRIMITIVE_SEQUENCE | NUMERIC_STRING..=BMP_STRING | SEQUENCE | SET => true,
         _ => context_tags.contains(&tag),
     }
 }

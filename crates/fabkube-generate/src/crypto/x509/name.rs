@@ -25,7 +25,8 @@ impl Name {
         let raw_rdns = der::children(name.as_raw())?;
         let has_only_oid_value_pairs =
             |rdn: &&[u8]| is_list_of(rdn, |tags| matches!(tags, [OID, _]));
-        if raw_rdns.len() != name.iter().count() || !raw_rdns.iter().all(has_only_oid_value_pairs) {
+        let were_all_rdns_parsed = raw_rdns.len() == name.iter().count();
+        if !were_all_rdns_parsed || !raw_rdns.iter().all(has_only_oid_value_pairs) {
             return None;
         }
 
@@ -55,21 +56,20 @@ impl Name {
 /// type does not allow its characters.
 fn decode_string(value: &Any<'_>) -> Option<String> {
     let bytes = value.data;
-    let is_valid = match value.tag() {
-        Tag::Utf8String => true,
-        Tag::Ia5String => bytes.is_ascii(),
-        Tag::NumericString => bytes.iter().all(|byte| b"0123456789 ".contains(byte)),
-        Tag::PrintableString => bytes
-            .iter()
-            .all(|byte| byte.is_ascii_alphanumeric() || b" &'()*+,-./:=?".contains(byte)),
-        Tag::TeletexString => return Some(bytes.iter().copied().map(char::from).collect()),
-        Tag::BmpString => return bytes.chunks(2).map(decode_bmp_char).collect(),
-        _ => false,
-    };
-    if !is_valid {
-        return None;
+    let is_numeric = |byte: &u8| byte.is_ascii_digit() || *byte == b' ';
+    let is_printable = |byte: &u8| byte.is_ascii_alphanumeric() || b" &'()*+,-./:=?".contains(byte);
+    let decode_utf8 = || str::from_utf8(bytes).ok().map(str::to_owned);
+    let decode_latin1 = || bytes.iter().copied().map(char::from).collect::<String>();
+
+    match value.tag() {
+        Tag::Utf8String => decode_utf8(),
+        Tag::Ia5String if bytes.is_ascii() => decode_utf8(),
+        Tag::NumericString if bytes.iter().all(is_numeric) => decode_utf8(),
+        Tag::PrintableString if bytes.iter().all(is_printable) => decode_utf8(),
+        Tag::TeletexString => Some(decode_latin1()),
+        Tag::BmpString => bytes.chunks(2).map(decode_bmp_char).collect(),
+        _ => None,
     }
-    str::from_utf8(bytes).ok().map(str::to_owned)
 }
 
 fn decode_bmp_char(pair: &[u8]) -> Option<char> {

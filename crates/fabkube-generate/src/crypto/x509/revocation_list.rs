@@ -81,12 +81,15 @@ impl RevocationList {
 /// Checks the tags in the signed part of a list, where x509-parser ignores wrong ones.
 fn has_valid_tags(body: &[u8]) -> bool {
     let fields = der::children(body).unwrap_or_default();
-    // The algorithm and the issuer are the sequences before the entries.
-    let entries = fields
+    // The first two sequences are the algorithm and the issuer.
+    let entry_list = fields
         .iter()
         .filter(|field| field.starts_with(&[SEQUENCE]))
-        .nth(2)
-        .and_then(|list| der::children(list));
+        .nth(2);
+    let entries = entry_list
+        .and_then(|list| der::children(list))
+        .unwrap_or_default();
+
     let has_context_tag = |field: &[u8]| FIELD_TAGS.contains(&field[0]);
     let has_valid_extensions = match fields[..] {
         // The first field is the version or the algorithm, and each field starts with its tag.
@@ -97,7 +100,7 @@ fn has_valid_tags(body: &[u8]) -> bool {
         ] => der::content(extensions_field).is_some_and(extensions::is_list),
         _ => !fields.iter().copied().any(has_context_tag),
     };
-    has_valid_extensions && entries.into_iter().flatten().all(is_valid_entry)
+    has_valid_extensions && entries.into_iter().all(is_valid_entry)
 }
 
 /// Whether an entry of a list has a serial number, a date, and at most a valid list of extensions.

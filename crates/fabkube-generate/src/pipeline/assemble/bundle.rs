@@ -125,15 +125,7 @@ impl BundleContent {
             certificates,
         };
 
-        let network_json = agent_bundle.network_json();
-        let payload = &agent_bundle.bundle.payload;
-        let configs = payload.configs.values().map(WantedConfig::to_bytes);
-        let genesis_artifacts = payload.genesis_artifacts.values().cloned();
-        let has_private_key = configs
-            .chain(genesis_artifacts)
-            .chain([network_json])
-            .any(|bytes| guard::contains_private_key(&bytes));
-        if has_private_key {
+        if contains_private_key(&agent_bundle) {
             return Err(Problem::key_in_public_text("the files of the operator").into());
         }
         Ok(agent_bundle.into_text())
@@ -159,6 +151,17 @@ fn pack_chaincodes(
         }
     }
     Ok(packages)
+}
+
+fn contains_private_key(agent_bundle: &AgentBundle) -> bool {
+    let network_json = agent_bundle.network_json();
+    let payload = &agent_bundle.bundle.payload;
+    let configs = payload.configs.values().map(WantedConfig::to_bytes);
+    let genesis_artifacts = payload.genesis_artifacts.values().cloned();
+    configs
+        .chain(genesis_artifacts)
+        .chain([network_json])
+        .any(|bytes| guard::contains_private_key(&bytes))
 }
 
 fn build_desired(generated: &Generated, wallets: &[Wallet]) -> Desired {
@@ -213,8 +216,10 @@ fn add_key_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts
     for node in network.nodes() {
         let workload_key = Key::from(&node.workload);
         let node_certs = generated.material.public().node(node.id);
-        let signing_key = node_certs.certificate.key_fingerprint.clone();
-        facts.signing_keys.insert(workload_key.clone(), signing_key);
+        let key_fingerprint = node_certs.certificate.key_fingerprint.clone();
+        facts
+            .signing_keys
+            .insert(workload_key.clone(), key_fingerprint);
 
         let org_certs = generated.material.public().org(node.id.org());
         if org_certs.revoked_nodes.contains(&node.common_name) {
@@ -242,14 +247,14 @@ fn add_key_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts
             .iter()
             .map(RetiredCa::revocations)
             .collect();
-        let revoked_names = retired_ca_revocations
+        let revoked_certificates = retired_ca_revocations
             .iter()
             .chain([&org_certs.revocations])
             .flat_map(Revocations::names)
             .collect();
         facts
             .revocations
-            .insert(desired_org.name.clone(), revoked_names);
+            .insert(desired_org.name.clone(), revoked_certificates);
 
         let is_admin_revoked = org_certs
             .admin(org)
@@ -292,9 +297,9 @@ fn encode_configs(
 ) -> Result<BTreeMap<String, WantedConfig>, Stop> {
     let running_config = None;
     let channels = network.channels_with_anchor_peers();
-    let local_parts = channel::local_parts(channels, running_config, problems)?;
+    let local_channels = channel::local_parts(channels, running_config, problems)?;
     let encoding = Encoding::new(network, material.public(), AddressForm::Deployed);
-    let mut configs = channel::wanted_configs(encoding, local_parts, problems)?;
+    let mut configs = channel::wanted_configs(encoding, local_channels, problems)?;
 
     // The configs are in the order of the channels.
     let system_index = network
@@ -356,17 +361,15 @@ fn add_package_facts(
             installs.push(package.id.clone());
         }
 
+        let msp_id = &network.org(*org).msp_id;
         for channel in &desired.channels {
-            for desired_chaincode in &channel.chaincodes {
-                if desired_chaincode.name == *chaincode
-                    && desired_chaincode.definition.version == *version
-                {
-                    let channel_packages = facts.packages.entry(channel.name.clone()).or_default();
-                    let package_ids = channel_packages
-                        .entry(desired_chaincode.name.clone())
-                        .or_default();
-                    package_ids.insert(network.org(*org).msp_id.clone(), package.id.clone());
-                }
+            let uses_package = channel.chaincodes.iter().any(|defined| {
+                defined.name == *chaincode && defined.definition.version == *version
+            });
+            if uses_package {
+                let ids_by_chaincode = facts.packages.entry(channel.name.clone()).or_default();
+                let ids_by_org = ids_by_chaincode.entry(chaincode.clone()).or_default();
+                ids_by_org.insert(msp_id.clone(), package.id.clone());
             }
         }
     }

@@ -40,6 +40,7 @@ impl BundleContent {
             if let Some(block) = block {
                 let genesis = read_genesis_block(&block.bytes).map_err(Stop::Internal)?;
                 match &block.newest_block {
+                    // Only followed channels have a newest block, so the files define this one.
                     None => {
                         let wanted_config = &self.public_bundle.payload.configs[name];
                         config_description.extend(genesis.rights_differing_from(wanted_config));
@@ -101,7 +102,7 @@ impl BundleContent {
         block: Option<&ChannelBlock>,
     ) -> Mapping {
         // All peers of an org join together, so a new one changes nothing here.
-        let mut members: Vec<_> = self
+        let mut joined_by: Vec<_> = self
             .public_bundle
             .desired
             .nodes_of(channel)
@@ -110,13 +111,13 @@ impl BundleContent {
                 Role::Peer => format!("the peers of {}", node.msp_id),
             })
             .collect();
-        members.dedup();
+        joined_by.dedup();
 
-        let first_block = block.map_or("created by the orderers", |block| &block.sha256);
+        let genesis_description = block.map_or("created by the orderers", |block| &block.sha256);
         let config = &self.public_bundle.payload.configs[&channel.name];
         let mut content = yaml_mapping([
-            ("FirstBlock", first_block.into()),
-            ("JoinedBy", members.into()),
+            ("FirstBlock", genesis_description.into()),
+            ("JoinedBy", joined_by.into()),
             ("Channel", config.describe().into()),
         ]);
 
@@ -138,13 +139,14 @@ impl BundleContent {
             .installed_chaincodes()
             .filter(|chaincode| chaincode.name == name)
             .collect();
-        let channel_filter = None;
-        let channels: Mapping = chaincodes_in_channels(&versions, channel_filter)
+        let any_channel = None;
+        let definitions: Mapping = chaincodes_in_channels(&versions, any_channel)
             .into_iter()
-            .map(|channel_definition| {
+            .map(|entry| {
+                let channel_name = entry.channel.name.as_str();
                 (
-                    channel_definition.channel.name.as_str().into(),
-                    describe_definition(network, channel_definition).into(),
+                    channel_name.into(),
+                    describe_definition(network, entry).into(),
                 )
             })
             .collect();
@@ -161,7 +163,7 @@ impl BundleContent {
                 )
             });
         yaml_mapping([
-            ("channels", channels.into()),
+            ("channels", definitions.into()),
             ("packages", packages.collect()),
         ])
     }
@@ -216,50 +218,35 @@ fn describe_definition(
         Some(Endorsement::Signature(policy)) => policy.to_string(),
         Some(Endorsement::Channel(path)) => path.clone(),
     };
-    let plugins = &chaincode.plugins;
+    let sequence = chaincode
+        .sequence
+        .map_or("counted by fabkube".into(), Value::from);
+    let running_orgs = channel
+        .orgs
+        .iter()
+        .map(|org| network.org(*org).msp_id.as_str());
+    let upgrade_arguments = chaincode
+        .upgrade_arguments
+        .clone()
+        .map_or(Value::Null, Value::from);
+    let endorsement_plugin = chaincode.plugins.endorsement.as_deref().unwrap_or("escc");
+    let validation_plugin = chaincode.plugins.validation.as_deref().unwrap_or("vscc");
+    let collections = chaincode
+        .collections
+        .iter()
+        .map(|collection| collection.definition.clone());
 
     yaml_mapping([
         ("version", chaincode.version.as_str().into()),
-        (
-            "sequence",
-            chaincode
-                .sequence
-                .map_or("counted by fabkube".into(), Value::from),
-        ),
+        ("sequence", sequence),
         ("endorsementPolicy", policy.into()),
-        (
-            "runBy",
-            channel
-                .orgs
-                .iter()
-                .map(|org| network.org(*org).msp_id.as_str())
-                .collect(),
-        ),
+        ("runBy", running_orgs.collect()),
         ("initRequired", chaincode.init_required.into()),
         ("initArguments", chaincode.init_arguments.clone().into()),
-        (
-            "upgradeArguments",
-            chaincode
-                .upgrade_arguments
-                .clone()
-                .map_or(Value::Null, Value::from),
-        ),
-        (
-            "endorsementPlugin",
-            plugins.endorsement.as_deref().unwrap_or("escc").into(),
-        ),
-        (
-            "validationPlugin",
-            plugins.validation.as_deref().unwrap_or("vscc").into(),
-        ),
-        (
-            "collections",
-            chaincode
-                .collections
-                .iter()
-                .map(|collection| collection.definition.clone())
-                .collect(),
-        ),
+        ("upgradeArguments", upgrade_arguments),
+        ("endorsementPlugin", endorsement_plugin.into()),
+        ("validationPlugin", validation_plugin.into()),
+        ("collections", collections.collect()),
     ])
 }
 

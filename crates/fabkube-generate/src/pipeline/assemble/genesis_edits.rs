@@ -45,20 +45,9 @@ pub(crate) fn find(
             continue;
         }
 
-        let refused_edits = prepared_channel.refused_edits();
-        let mut edits = ChannelEdits::new();
-        for (subject, value) in &refused_edits {
-            let group_path = subject.split(' ').next().unwrap_or_default();
-            // The settings of a removed org are not edits of their own.
-            let is_in_edited_group =
-                *subject != group_path && refused_edits.contains_key(group_path);
-            if !is_in_edited_group {
-                let combined_digest = edits.entry(part_name(subject)).or_default();
-                *combined_digest =
-                    digest(format!("{combined_digest} {subject} {value}").as_bytes());
-            }
-        }
-        if prepared_channel.faults.genesis_fault.is_some() {
+        let mut edits = combine_by_part(&prepared_channel.refused_edits());
+        let has_corrected_fault = prepared_channel.faults.genesis_fault.is_some();
+        if has_corrected_fault {
             edits.insert(CORRECTED_FAULT.to_owned(), "corrected".to_owned());
         }
         if !edits.is_empty() {
@@ -66,6 +55,22 @@ pub(crate) fn find(
         }
     }
     edits_by_channel
+}
+
+/// Combines the digests of all edited subjects that have the same [`part_name`].
+fn combine_by_part(digests_by_subject: &BTreeMap<&str, &str>) -> ChannelEdits {
+    let mut edits = ChannelEdits::new();
+    for (subject, subject_digest) in digests_by_subject {
+        // The settings of a removed org are not edits of their own.
+        let is_in_edited_group = subject
+            .split_once(' ')
+            .is_some_and(|(group_path, _setting)| digests_by_subject.contains_key(group_path));
+        if !is_in_edited_group {
+            let part_digest = edits.entry(part_name(subject)).or_default();
+            *part_digest = digest(format!("{part_digest} {subject} {subject_digest}").as_bytes());
+        }
+    }
+    edits
 }
 
 /// The name of a setting for users. They do not know consenters by their keys, so all consenters
@@ -170,11 +175,7 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
     for (name, edits) in &stores.new_lock.edits_since_genesis {
         let channel = network.channel(name)?;
         let old_edits = stores.old_lock.edits_since_genesis.get(name);
-        let mut new_edits = edits.clone();
-        new_edits.remove(CORRECTED_FAULT);
-        if let Some(old_edits) = old_edits {
-            new_edits.retain(|part, digest| old_edits.get(part) != Some(digest));
-        }
+        let mut new_edits = unreported_edits(edits, old_edits);
         if new_edits.is_empty() {
             continue;
         }
@@ -191,8 +192,9 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
 
         let channel_remedy = Remedy::from_comparison(comparison.as_ref());
         // A channel that has migrated long ago still has the old type in its block.
-        // Remedies are ordered from the mildest to the most drastic.
-        if channel_remedy == Remedy::Undo || new_edits.contains_key(CONSENSUS_TYPE) {
+        let is_consensus_edit_new = new_edits.contains_key(CONSENSUS_TYPE);
+        if channel_remedy == Remedy::Undo || is_consensus_edit_new {
+            // Remedies are ordered from the mildest to the most drastic.
             remedy = remedy.max(channel_remedy);
         }
         edited_channels.push(channel);
@@ -214,6 +216,16 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
     );
     let help = edit_help(network, &edited_channels, remedy.advice());
     Some(Problem::new(Code::BlockDiffers, message).help(help))
+}
+
+/// The edits that the old lock file lacks, except for a corrected fault, which has its own note.
+fn unreported_edits(edits: &ChannelEdits, old_edits: Option<&ChannelEdits>) -> ChannelEdits {
+    let mut new_edits = edits.clone();
+    new_edits.remove(CORRECTED_FAULT);
+    if let Some(old_edits) = old_edits {
+        new_edits.retain(|part, digest| old_edits.get(part) != Some(digest));
+    }
+    new_edits
 }
 
 fn edit_help(network: &Network, edited_channels: &[&Channel], remedy: Advice) -> Advice {

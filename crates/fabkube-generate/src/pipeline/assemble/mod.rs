@@ -109,8 +109,8 @@ pub fn build_despite_faults(
                 .scopes
                 .fork()
                 .descriptions_scope(&content.descriptions(&generated)?);
-            let descriptions = renderer.render_scope(&descriptions_scope, problems);
-            Ok::<_, Stop>((content, faults, descriptions))
+            let description_objects = renderer.render_scope(&descriptions_scope, problems);
+            Ok::<_, Stop>((content, faults, description_objects))
         },
         || {
             renderer.render_network(
@@ -121,24 +121,26 @@ pub fn build_despite_faults(
         },
     );
     problems.append(template_problems);
-    let (content, faults, descriptions) = content_result?;
+    let (content, faults, description_objects) = content_result?;
     problems.stop_on_errors()?;
     mark_secrets_for_jobs(network, &mut objects);
-    objects.extend(descriptions);
+    objects.extend(description_objects);
 
     let mut agents = network.operator_agents();
     if let Some(backup_agent) = network.scheduled_backup_agent() {
         agents.push(backup_agent);
     }
     let jobs_run_fabkube = network.agents.has_jobs && network.agents.image.is_some();
-    let bundle = if !agents.is_empty() || jobs_run_fabkube {
+    let bundle_text = if !agents.is_empty() || jobs_run_fabkube {
         content.bundle_text(&generated, &objects, problems)?
     } else {
         String::new()
     };
-    let checksum = digest(bundle.as_bytes());
+    let bundle_checksum = digest(bundle_text.as_bytes());
     for agent in &agents {
-        let agent_scope = renderer.scopes.agent_scope(agent, &bundle, &checksum);
+        let agent_scope = renderer
+            .scopes
+            .agent_scope(agent, &bundle_text, &bundle_checksum);
         objects.extend(renderer.render_scope(&agent_scope, problems));
     }
 
@@ -151,7 +153,7 @@ pub fn build_despite_faults(
             templates,
             channels: &channels,
         };
-        objects.extend(job_renderer.render_all(&content, &bundle, problems)?);
+        objects.extend(job_renderer.render_all(&content, &bundle_text, problems)?);
     }
 
     renderer.finish(&mut objects, problems);

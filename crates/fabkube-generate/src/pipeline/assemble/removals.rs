@@ -50,7 +50,9 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
 pub(super) fn note(network: &Network, stores: &Stores) -> Option<Problem> {
     let old_lock = &stores.old_lock;
     let is_first_render = old_lock.deployed.is_empty();
-    let removed_parts = &rendered_parts(old_lock) - &rendered_parts(&stores.new_lock);
+    let old_parts = rendered_parts(old_lock);
+    let new_parts = rendered_parts(&stores.new_lock);
+    let removed_parts: BTreeSet<_> = old_parts.difference(&new_parts).cloned().collect();
     if is_first_render || removed_parts.is_empty() {
         return None;
     }
@@ -84,7 +86,9 @@ fn removal_help(removed_parts: &BTreeSet<String>, network: &Network, old_lock: &
     if removes_peer_channel && network.system_channel().is_some() {
         help += "; orderers with a system channel keep all their channels";
     }
-    if serverless_chaincode_parts(old_lock).any(|name| removed_parts.contains(&name)) {
+    let removes_serverless_chaincode =
+        serverless_chaincode_parts(old_lock).any(|part| removed_parts.contains(&part));
+    if removes_serverless_chaincode {
         help += "; clients can still call a chaincode for which fabkube runs no server, because \
                  Fabric keeps its definition and its package";
     }
@@ -98,16 +102,13 @@ fn rendered_parts(lock: &Lock) -> BTreeSet<String> {
         .values()
         .flat_map(|org| org.nodes.keys())
         .map(|common_name| format!("the node `{common_name}`"));
+    let channels = rendered_channels(lock).map(|name| channel_part(name));
     let servers = lock
         .chaincodes
         .values()
         .map(|server| chaincode_part(&server.org_dir, &server.chaincode));
     nodes
-        .chain(
-            rendered_channels(lock)
-                .map(String::as_str)
-                .map(channel_part),
-        )
+        .chain(channels)
         .chain(servers)
         .chain(serverless_chaincode_parts(lock))
         .collect()

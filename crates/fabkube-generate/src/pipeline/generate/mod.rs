@@ -83,24 +83,24 @@ pub(crate) fn provision_keys_and_blocks(
         options.project.address_form,
         problems,
     )?;
-    let history =
+    let stored_channels =
         channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
     channel::check_migration(
         network,
-        &history,
+        &stored_channels,
         &stores.blocks,
         &stores.old_lock,
         problems,
     )?;
     if options.mode == BuildMode::Frozen {
-        history.require_all_blocks(network, &stores.blocks, problems);
+        stored_channels.require_all_blocks(network, &stores.blocks, problems);
     }
 
     // The user must fix missing certificates of other members before the founders are checked.
     let is_missing_member =
         |problem: &Problem| matches!(problem.code, Code::MissingMsp | Code::MissingCertificate);
     if !options.creates_shared_channels && !problems.iter().any(is_missing_member) {
-        channel::check_founders(network, &history, problems);
+        channel::check_founders(network, &stored_channels, problems);
     }
 
     let request = ProvisionRequest {
@@ -108,12 +108,12 @@ pub(crate) fn provision_keys_and_blocks(
         network,
         stage: Stage::Channels,
     };
-    let material = provision_material(request, &history, stores, problems)?;
-    let blockless_channels: Vec<_> = history.channels_without_block(network).collect();
+    let material = provision_material(request, &stored_channels, stores, problems)?;
+    let blockless_channels: Vec<_> = stored_channels.channels_without_block(network).collect();
     let artifacts = channel::ensure_genesis_blocks(
         network,
         material.public(),
-        history,
+        stored_channels,
         &stores.blocks,
         problems,
     )?;
@@ -153,7 +153,8 @@ pub(crate) fn provision_keys(
     let mut stores = Stores::open(options, problems)?;
     new_network::prepare(options, network, stage, &mut stores)?;
     // Keys can be generated before the other members of a channel have sent their certificates.
-    if stage > Stage::Keys {
+    let needs_channels = stage > Stage::Keys;
+    if needs_channels {
         channel::preflight(
             network,
             &stores.keys,
@@ -161,7 +162,7 @@ pub(crate) fn provision_keys(
             problems,
         )?;
     }
-    let history =
+    let stored_channels =
         channel::read_stored_channels(network, &stores.blocks, &stores.old_lock, problems)?;
 
     let request = ProvisionRequest {
@@ -169,8 +170,8 @@ pub(crate) fn provision_keys(
         network,
         stage,
     };
-    let material = provision_material(request, &history, &mut stores, problems)?;
-    history.record_in_lock(network, &mut stores.new_lock);
+    let material = provision_material(request, &stored_channels, &mut stores, problems)?;
+    stored_channels.record_in_lock(network, &mut stores.new_lock);
     Ok((material, stores))
 }
 
@@ -185,7 +186,7 @@ struct ProvisionRequest<'a> {
 /// Generates missing keys, unless the lock file or a stored block shows that they exist elsewhere.
 fn provision_material(
     request: ProvisionRequest<'_>,
-    history: &StoredChannels,
+    stored_channels: &StoredChannels,
     stores: &mut Stores,
     problems: &mut Problems,
 ) -> Result<Material, Stop> {
@@ -194,8 +195,9 @@ fn provision_material(
         network,
         stage,
     } = request;
+    let needs_channels = stage > Stage::Keys;
     let uses_deployed_addresses =
-        stage > Stage::Keys && options.project.address_form == AddressForm::Deployed;
+        needs_channels && options.project.address_form == AddressForm::Deployed;
     if let Some(problem) = lock_file::lost_ports_problem(options, network, stores)? {
         problems.push(problem);
     } else if uses_deployed_addresses {
@@ -205,16 +207,18 @@ fn provision_material(
     // An export describes the new CAs, even while the network still runs with the old ones.
     let mut lock = stores.old_lock.clone();
     if stage == Stage::Keys {
-        lock.ca_rotations
-            .retain(|_, rotation| !rotation.unfinished_ca_keys.is_empty());
+        lock.ca_rotations.retain(|_, rotation| {
+            let are_new_cas_written = rotation.unfinished_ca_keys.is_empty();
+            !are_new_cas_written
+        });
     }
 
     let key_request = crypto::KeyRequest {
         network,
         store: &stores.keys,
         lock: &lock,
-        consenter_keys: &history.consenter_keys,
-        orgs_in_blocks: &history.orgs_in_blocks,
+        consenter_keys: &stored_channels.consenter_keys,
+        orgs_in_blocks: &stored_channels.orgs_in_blocks,
         is_frozen: options.mode == BuildMode::Frozen,
         private_keys: options.private_keys,
         checks_hosts: uses_deployed_addresses,

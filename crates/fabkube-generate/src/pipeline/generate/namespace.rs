@@ -91,14 +91,15 @@ fn find_moved_orderer<'a>(
     block_addresses: &[HostPort],
 ) -> Option<MovedOrderer<'a>> {
     // An orderer that serves only our own channels can have the name of another company's.
-    let serves_channel = |node: &Node| {
-        first_external_participant(channel).is_none()
-            || channel
-                .config
-                .orderer_orgs()
-                .iter()
-                .any(|member| member.local_org_id() == Some(node.id.org()))
+    let is_shared = first_external_participant(channel).is_some();
+    let is_in_orderer_org = |node: &Node| {
+        channel
+            .config
+            .orderer_orgs()
+            .iter()
+            .any(|member| member.local_org_id() == Some(node.id.org()))
     };
+    let serves_channel = |node: &Node| !is_shared || is_in_orderer_org(node);
     let orderers = network
         .nodes()
         .filter(|node| node.role == Role::Orderer && serves_channel(node));
@@ -106,8 +107,9 @@ fn find_moved_orderer<'a>(
     let mut moved_orderer = None;
     for node in orderers {
         for HostPort { host, .. } in block_addresses {
+            let service_name = host.split('.').next();
             let is_service_of_node =
-                host.split('.').next() == Some(&node.name) && addresses::is_service_fqdn(host);
+                service_name == Some(&node.name) && addresses::is_service_fqdn(host);
             if !is_service_of_node {
                 continue;
             }

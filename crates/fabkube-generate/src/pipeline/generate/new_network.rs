@@ -21,7 +21,8 @@ pub(crate) fn prepare(
     stage: Stage,
     stores: &mut Stores,
 ) -> Result<(), Stop> {
-    if options.lock_policy() != LockPolicy::Replace {
+    let starts_new_network = options.lock_policy() == LockPolicy::Replace;
+    if !starts_new_network {
         return Ok(());
     }
     let lock_file = options.project.lock_file();
@@ -41,7 +42,8 @@ pub(crate) fn prepare(
 
     for org in &network.orgs {
         let org_key = lock::folder_key(&org.dir());
-        if stores.keys.is_hidden(&org.dir()) {
+        let is_ca_replaced = stores.keys.is_hidden(&org.dir());
+        if is_ca_replaced {
             stores.additions.replaced_cas.push(org.domain.clone());
         } else if let Some(previous_entry) = previous_lock.orgs.get(&org_key)
             && !previous_entry.holders.is_empty()
@@ -73,12 +75,13 @@ fn discard_old_blocks(
             continue;
         }
 
-        let shared_name = if stage > Stage::Keys {
+        let keeps_shared_blocks = stage > Stage::Keys;
+        let shared_channel = if keeps_shared_blocks {
             shared_channel_name(&bytes, network, previous_lock)
         } else {
             None
         };
-        let Some(name) = shared_name else {
+        let Some(name) = shared_channel else {
             stores.blocks.remove(&file)?;
             continue;
         };
@@ -104,7 +107,8 @@ fn keys_belong_to_other_network(
     // namespace, so both are checked.
     for org in &network.orgs {
         let org_key = lock::folder_key(&org.dir());
-        let namespace_prefix = Lock::deployed_key(&org.namespace, "");
+        let any_org_name = "";
+        let namespace_prefix = Lock::deployed_key(&org.namespace, any_org_name);
         let is_deployed_elsewhere = previous_lock
             .deployed
             .iter()
@@ -121,14 +125,15 @@ fn keys_belong_to_other_network(
     }
 
     let ignored_problems = &mut Problems::new();
-    let isolation = check_isolation(
+    let clashes_with_other_environment = check_isolation(
         project,
         network,
         previous_lock,
         LockPolicy::Use,
         ignored_problems,
-    );
-    Ok(isolation.is_err())
+    )
+    .is_err();
+    Ok(clashes_with_other_environment)
 }
 
 /// The channel name in a genesis block, if other companies may have the same block.
@@ -152,7 +157,8 @@ pub(crate) fn correct_shared_block_help(
     mut stop: Stop,
     problems: &mut Problems,
 ) -> Stop {
-    if options.lock_policy() != LockPolicy::Replace {
+    let starts_new_network = options.lock_policy() == LockPolicy::Replace;
+    if !starts_new_network {
         return stop;
     }
 

@@ -42,11 +42,12 @@ pub(crate) fn check_isolation(
             ..Project::in_dir(&project.dir)
         });
 
-        // Each of these conflicts causes the next, so only the first is reported.
+        // A new network replaces the keys that it shares with another.
         let key_conflict = match policy {
             LockPolicy::Replace => None,
             _ => footprint.key_conflict(&other_footprint),
         };
+        // Each of these conflicts causes the next, so only the first is reported.
         let first_conflict = key_conflict
             .or_else(|| footprint.namespace_conflict(&other_footprint))
             .or_else(|| footprint.secret_namespace_conflict(&other_footprint))
@@ -82,14 +83,15 @@ impl RenderedObjects {
                 ..
             } = manifest;
             let key = (kind.clone(), namespace.clone(), name.clone());
-            let Some(owner) = self.owners.insert(key, environment.to_owned()) else {
+            let Some(previous_owner) = self.owners.insert(key, environment.to_owned()) else {
                 continue;
             };
 
             let is_first_for_template = reported_templates.insert(&manifest.template);
             if is_first_for_template {
                 let mut message = format!(
-                    "the environments `{owner}` and `{environment}` both render the {kind} `{name}`"
+                    "the environments `{previous_owner}` and `{environment}` both render the \
+                     {kind} `{name}`"
                 );
                 if let Some(namespace) = namespace {
                     message += &format!(" in `{namespace}`");
@@ -148,22 +150,22 @@ impl Footprint {
             }
         }
 
-        let mut keys = Dir::from_user_path(&project.crypto_store())
+        let mut key_fingerprints = Dir::from_user_path(&project.crypto_store())
             .map(|dir| crypto::public_keys(&dir, &org_dirs))
             .unwrap_or_default();
         for org in lock.orgs.values() {
-            keys.extend([
+            key_fingerprints.extend([
                 org.ca_key.clone(),
                 org.tlsca_key.clone(),
                 org.admin_key.clone(),
             ]);
         }
-        keys.retain(|key| !key.is_empty());
+        key_fingerprints.retain(|fingerprint| !fingerprint.is_empty());
 
         Self {
             name: project.environment.clone().unwrap_or_default(),
             project: project.clone(),
-            key_fingerprints: keys,
+            key_fingerprints,
             namespaces,
             secret_namespaces,
             addresses: network.map(external_addresses).unwrap_or_default(),
@@ -227,11 +229,16 @@ impl Footprint {
     /// belongs to `other`; `None` if there is no such address.
     fn address_conflict(&self, network: &Network, other: &Self) -> Option<Problem> {
         if let Some(address) = self.addresses.intersection(&other.addresses).next() {
-            let what = format!("address `{address}`");
+            let shared_item = format!("address `{address}`");
             let help = "give the new one its own host or port, in its values.yaml";
             return Some(
-                self.conflict_problem(other, Code::OtherEnvironmentAddress, &what, "values.yaml")
-                    .help(help),
+                self.conflict_problem(
+                    other,
+                    Code::OtherEnvironmentAddress,
+                    &shared_item,
+                    "values.yaml",
+                )
+                .help(help),
             );
         }
 
@@ -294,9 +301,9 @@ impl Footprint {
 
 /// The addresses of a network's exposed nodes and external databases.
 fn external_addresses(network: &Network) -> BTreeSet<HostPort> {
-    let mut endpoints = BTreeSet::new();
+    let mut global_addresses = BTreeSet::new();
     for exposure in network.exposures() {
-        endpoints.extend(
+        global_addresses.extend(
             exposure
                 .ports
                 .iter()
@@ -307,16 +314,16 @@ fn external_addresses(network: &Network) -> BTreeSet<HostPort> {
         if let Some(StateDatabase::External(database)) = &node.state_database
             && let Ok(address) = database.address.parse::<HostPort>()
         {
-            endpoints.insert(address);
+            global_addresses.insert(address);
         }
     }
 
     // Short names and loopback addresses mean something else in each namespace or on each machine.
-    endpoints.retain(|address| {
+    global_addresses.retain(|address| {
         let is_short_name = !address.host.contains(['.', ':']);
         !is_short_name && !addresses::is_loopback(&address.host)
     });
-    endpoints
+    global_addresses
 }
 
 /// The URL or absolute path of a network's backups, with `/` at its end. `None` for a volume claim,

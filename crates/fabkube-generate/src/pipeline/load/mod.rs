@@ -99,10 +99,11 @@ pub(crate) fn resolve(
     let block_store = Store::open(&project.artifacts_store())?;
     lock.system_channel = channel::stored_system_channel(&block_store)?.unwrap_or_default();
     let mut first_attempt_problems = Problems::new();
-    let network = fabkube_model::network::resolve(inputs, lock, stage, &mut first_attempt_problems);
+    let first_attempt =
+        fabkube_model::network::resolve(inputs, lock, stage, &mut first_attempt_problems);
 
     let key_store = Store::open(&project.crypto_store())?;
-    if let Ok(network) = &network
+    if let Ok(network) = &first_attempt
         && network.addressing == Addressing::Service
         && crypto::lacks_service_sans(network, &key_store)?
     {
@@ -112,7 +113,7 @@ pub(crate) fn resolve(
     }
 
     problems.append(first_attempt_problems);
-    network
+    first_attempt
 }
 
 /// Gives a new revision to the chaincode servers in `lock` whose package has changed, and returns
@@ -123,7 +124,8 @@ fn revise_chaincode_servers(
     stage: Stage,
     lock: &mut Lock,
 ) -> Result<bool, Stop> {
-    if lock.deployed.is_empty() || network.chaincodes.is_empty() {
+    let is_first_render = lock.deployed.is_empty();
+    if is_first_render || network.chaincodes.is_empty() {
         return Ok(false);
     }
 

@@ -24,31 +24,32 @@ pub fn commit_advice(
     saved: &Saved,
     problems: &mut Problems,
 ) -> Result<Option<Advice>, Stop> {
-    let dir = Dir::from_user_path(&project.user_path(&project.dir))?;
+    let project_dir = Dir::from_user_path(&project.user_path(&project.dir))?;
     let key_store = Store::with_keys(&project.crypto_store())?;
     let mut key_problems = Problems::new();
-    let committable_files = key_store.dir().committable_files_after_init(&dir);
+    let committable_files = key_store.dir().committable_files_after_init(&project_dir);
     crypto::warn_of_keys_among(committable_files, &key_store, &mut key_problems);
     let git_ignores_keys = key_problems.is_empty();
     problems.append(key_problems);
 
     let lock_file = project.lock_file().to_path_buf();
-    let git_ignores_lock_file = dir
+    let git_ignores_lock_file = project_dir
         .ignored_files_among(&BTreeSet::from([lock_file.clone()]))
         .is_ok_and(|files| !files.is_empty());
     if git_ignores_lock_file {
         return Ok(None);
     }
 
-    let other_files = if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
-        ""
-    } else if git_ignores_keys {
-        " and the new files; git ignores private keys (`fabkube explain sealing`)"
-    } else {
-        " and the new files, but no private key"
-    };
+    let advice_on_new_files =
+        if saved.additions.keys.is_empty() && saved.additions.blocks.is_empty() {
+            ""
+        } else if git_ignores_keys {
+            " and the new files; git ignores private keys (`fabkube explain sealing`)"
+        } else {
+            " and the new files, but no private key"
+        };
     Ok(Some(advice!(
-        "commit `{}`{other_files}",
+        "commit `{}`{advice_on_new_files}",
         lock_file.display()
     )))
 }
@@ -63,9 +64,9 @@ pub fn warn_of_ignored(
 ) -> Result<(), Stop> {
     // This check replaces the results of any earlier one.
     problems.retain(|problem| problem.code != Code::MissingInClone);
-    let dir = Dir::from_user_path(&project.user_path(&project.dir))?;
-    let mut ignored_paths =
-        ignored_files(&dir, project, network, templates).unwrap_or_else(|error| {
+    let project_dir = Dir::from_user_path(&project.user_path(&project.dir))?;
+    let mut ignored_paths = ignored_files(&project_dir, project, network, templates)
+        .unwrap_or_else(|error| {
             problems.push(error.into());
             Vec::new()
         });
@@ -80,7 +81,7 @@ pub fn warn_of_ignored(
         count(ignored_paths.len(), "file")
     );
     let places = ignored_paths.iter().map(|file| {
-        let relative_path = file.strip_prefix(dir.real_path()).unwrap_or(file);
+        let relative_path = file.strip_prefix(project_dir.real_path()).unwrap_or(file);
         Place::file(&project.shared_path(relative_path))
     });
     let help = "find the rule with `git check-ignore -v FILE`, and remove or narrow it; private keys \
@@ -101,8 +102,12 @@ fn ignored_files(
     templates: &Templates,
 ) -> Result<Vec<PathBuf>, fs::GitError> {
     let is_outside_git = |folder: &Path| {
-        Dir::from_user_path(&project.user_path(folder))
-            .is_ok_and(|dir| dir.committable_files().is_ok_and(|files| files.is_empty()))
+        let Ok(folder) = Dir::from_user_path(&project.user_path(folder)) else {
+            return false;
+        };
+        folder
+            .committable_files()
+            .is_ok_and(|files| files.is_empty())
     };
 
     let mut ignored_generated_paths =
@@ -140,8 +145,8 @@ fn user_files(project: &Project, network: &Network, templates: &Templates) -> BT
         }
     }
     for build in network.image_builds() {
-        let marker = build.sources.context.marker_file();
-        files.extend([marker.with_file_name(sources::DOCKERIGNORE), marker]);
+        let build_file = build.sources.context.marker_file();
+        files.extend([build_file.with_file_name(sources::DOCKERIGNORE), build_file]);
     }
     files
 }
@@ -173,8 +178,6 @@ fn generated_paths(project: &Project, network: &Network) -> BTreeSet<PathBuf> {
 fn is_public(file: &Path) -> bool {
     let path = fs::to_slash_path(file);
     let folder = fs::to_slash_path(fs::parent(file));
-    let ends_with_any =
-        |text: &str, suffixes: &[&str]| suffixes.iter().any(|suffix| text.ends_with(suffix));
     let public_suffixes = [
         "/fabkube.lock",
         "/backup.pub",
@@ -183,6 +186,10 @@ fn is_public(file: &Path) -> bool {
         ".crt",
         "-cert.pem",
     ];
-    let is_msp_pem = ends_with_any(&folder, &["certs", "/crls"]) && ends_with_any(&path, &[".pem"]);
-    (is_msp_pem || ends_with_any(&path, &public_suffixes)) && !fs::is_key_file(file)
+    let has_suffix = |suffix: &str| path.ends_with(suffix);
+    let has_public_suffix = public_suffixes.into_iter().any(has_suffix);
+    // The first suffix matches `cacerts`, `signcerts` and the like.
+    let is_in_msp_folder = folder.ends_with("certs") || folder.ends_with("/crls");
+    let is_msp_pem = is_in_msp_folder && has_suffix(".pem");
+    (is_msp_pem || has_public_suffix) && !fs::is_key_file(file)
 }

@@ -44,7 +44,8 @@ pub(crate) fn warn_of_missing(
     let dir = Dir::from_user_path(&project.user_path(&project.dir))?;
     for name in &lock.files {
         // A path that leaves the project is refused, and so reveals nothing about other files.
-        if matches!(dir.exists(Path::new(name)), Ok(false)) {
+        let is_missing = matches!(dir.exists(Path::new(name)), Ok(false));
+        if is_missing {
             let file = project.shared_path(name);
             let message = format!(
                 "`{}` is missing, but the last render used it",

@@ -114,6 +114,7 @@ pub(crate) fn lost_ports_problem(
     if !is_lock_lost || network.new_port_allocations.is_empty() {
         return Ok(None);
     }
+    // A certificate from fabkube shows that an earlier run has already chosen ports.
     let Some(certificate_file) = crypto::find_fabkube_tls_certificate(network, &stores.keys)?
     else {
         return Ok(None);
@@ -138,7 +139,8 @@ pub(crate) fn allot_ports(
     problems: &mut Problems,
 ) {
     if options.mode == BuildMode::Frozen {
-        return network.refuse_new_ports(problems);
+        network.refuse_new_ports(problems);
+        return;
     }
 
     let recorded_ports = &stores.old_lock.node_ports;

@@ -118,6 +118,7 @@ impl Stores {
     /// Undoes all changes of the new lock file except new keys, blocks and node ports, because a
     /// preview is not deployed.
     pub fn treat_as_preview(&mut self) {
+        // The lock file goes back to its old state, except for what new keys and blocks depend on.
         let preview_lock = std::mem::replace(&mut self.new_lock, self.old_lock.clone());
         let lock = &mut self.new_lock;
 
@@ -176,17 +177,9 @@ impl Stores {
         };
         let has_new_lock = self.new_lock != self.old_lock;
         if has_new_lock {
-            fs::named::check_writable(&self.lock_file)?;
-            Dir::from_user_path(&self.lock_file.parent_dir())?.check_can_create_files()?;
-            if fs::named::read(&self.lock_file)? != self.lock_bytes_at_open {
-                return Err(concurrent_change_error(&self.lock_file));
-            }
+            self.check_lock_file_can_be_replaced()?;
         }
-        let key_conflict = self.keys.find_conflict()?;
-        let block_conflict = self.blocks.find_conflict()?;
-        if let Some(path) = key_conflict.or(block_conflict) {
-            return Err(concurrent_change_error(&path));
-        }
+        self.check_no_concurrent_store_changes()?;
         self.prepare_saving(problems)?;
 
         // A replaced network keeps its lock file to the end, so that the run can be repeated.
@@ -225,6 +218,24 @@ impl Stores {
             replaced_network_dir: replaced_network
                 .map(|replaced_network| replaced_network.dir_name),
         })
+    }
+
+    fn check_lock_file_can_be_replaced(&self) -> Result<(), Stop> {
+        fs::named::check_writable(&self.lock_file)?;
+        Dir::from_user_path(&self.lock_file.parent_dir())?.check_can_create_files()?;
+        if fs::named::read(&self.lock_file)? != self.lock_bytes_at_open {
+            return Err(concurrent_change_error(&self.lock_file));
+        }
+        Ok(())
+    }
+
+    fn check_no_concurrent_store_changes(&self) -> Result<(), Stop> {
+        let key_conflict = self.keys.find_conflict()?;
+        let block_conflict = self.blocks.find_conflict()?;
+        match key_conflict.or(block_conflict) {
+            Some(path) => Err(concurrent_change_error(&path)),
+            None => Ok(()),
+        }
     }
 
     /// Sets aside the keys, blocks and lock file that `--new-network` replaces. `None` without that

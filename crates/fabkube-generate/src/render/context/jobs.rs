@@ -74,10 +74,10 @@ pub(crate) fn config_map_parts(mut text: &str) -> Vec<&str> {
 impl ScopeBuilder<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
     pub fn agent_scope(&self, agent: &Agent, bundle: &str, checksum: &str) -> Scope {
-        let mut parts = Vec::new();
+        let mut bundle_parts = Vec::new();
         for (index, text) in config_map_parts(bundle).into_iter().enumerate() {
             let name = names::bundle_part(&agent.account, index);
-            parts.push(json!({"name": name, "text": text}));
+            bundle_parts.push(json!({"name": name, "text": text}));
             self.supplied().add_public_entry("files.json", text);
         }
         self.supplied().redundant_values.add_digest(checksum);
@@ -94,7 +94,7 @@ impl ScopeBuilder<'_> {
             .collect();
         let bundle_json = json!({
             "checksum": checksum,
-            "parts": parts,
+            "parts": bundle_parts,
             "allowed": self.network.agents.allowed_changes,
         });
         let variables = vec![
@@ -123,9 +123,9 @@ impl ScopeBuilder<'_> {
         let certificate_sources: Vec<_> = scripts
             .certificates
             .iter()
-            .map(|(name, key)| {
-                let items = json!([{"key": key, "path": name}]);
-                json!({"secret": {"name": name, "items": items}})
+            .map(|(secret_name, data_key)| {
+                let items = json!([{"key": data_key, "path": secret_name}]);
+                json!({"secret": {"name": secret_name, "items": items}})
             })
             .collect();
 

@@ -159,49 +159,49 @@ impl<'a> ScopeBuilder<'a> {
         map: impl Fn(Scope) -> T + Sync,
     ) -> Vec<T> {
         let network = self.network;
-        let mut scopes: Vec<LazyScope<'_>> = Vec::new();
+        let mut lazy_scopes: Vec<LazyScope<'_>> = Vec::new();
         for namespace in &network.namespaces {
-            scopes.push(Box::new(move |builder| {
+            lazy_scopes.push(Box::new(move |builder| {
                 builder.namespace_scope(namespace, artifacts)
             }));
         }
         for org in &network.orgs {
-            scopes.push(Box::new(move |builder| builder.org_scope(org, artifacts)));
+            lazy_scopes.push(Box::new(move |builder| builder.org_scope(org, artifacts)));
         }
 
         for scope in network.orgs.iter().filter_map(|org| self.ca_scope(org)) {
-            scopes.push(Box::new(|_| scope));
+            lazy_scopes.push(Box::new(|_| scope));
         }
         for org in &network.orgs {
             if let Some(cli) = &org.cli {
-                scopes.push(Box::new(move |builder| {
+                lazy_scopes.push(Box::new(move |builder| {
                     builder.cli_scope(org, cli, artifacts)
                 }));
             }
         }
         for org in &network.orgs {
             for scope in self.chaincode_scopes(org, package_ids) {
-                scopes.push(Box::new(|_| scope));
+                lazy_scopes.push(Box::new(|_| scope));
             }
         }
         for scope in network.orgs.iter().filter_map(|org| self.docker_scope(org)) {
-            scopes.push(Box::new(|_| scope));
+            lazy_scopes.push(Box::new(|_| scope));
         }
 
         for node in network.nodes() {
-            scopes.push(Box::new(move |builder| builder.node_scope(node, artifacts)));
+            lazy_scopes.push(Box::new(move |builder| builder.node_scope(node, artifacts)));
         }
         if let Some(kafka) = &network.kafka {
-            scopes.push(Box::new(move |builder| builder.zookeeper_scope(kafka)));
-            scopes.push(Box::new(move |builder| builder.kafka_scope(kafka)));
+            lazy_scopes.push(Box::new(move |builder| builder.zookeeper_scope(kafka)));
+            lazy_scopes.push(Box::new(move |builder| builder.kafka_scope(kafka)));
         }
         #[expect(
             clippy::redundant_closure_for_method_calls,
             reason = "it must accept any lifetime"
         )]
-        scopes.push(Box::new(|builder| builder.network_scope()));
+        lazy_scopes.push(Box::new(|builder| builder.network_scope()));
 
-        scopes
+        lazy_scopes
             .into_par_iter()
             // By default, one thread can end up with a quarter of the scopes while the others wait.
             .with_max_len(4)
@@ -390,35 +390,13 @@ impl<'a> ScopeBuilder<'a> {
         ];
 
         if let Some(StateDatabase::CouchDb(couchdb)) = &node.state_database {
-            // A peer without a stored identity key still has a TLS key.
-            let (certificate, key) = match &keys.identity {
-                Some(key) => (&node_certs.certificate, key),
-                None => (&node_certs.tls.certificate, &keys.tls),
-            };
-            let password =
-                crypto::derive_password(certificate, key, &format!("couchdb {}", node.name));
-            identity.checksum = self.checksum([
-                identity.checksum.as_bytes(),
-                couchdb.user.as_bytes(),
-                password.digest().as_bytes(),
-            ]);
-            let data = BTreeMap::from([
-                (
-                    "username",
-                    self.encode_public_text("username", &couchdb.user),
-                ),
-                ("password", self.secret_placeholder(&password)),
-            ]);
-            variables.push(("couchdb", variable(json!({ "data": data }))));
+            let secret = self.couchdb_secret(node, &couchdb.user, &mut identity);
+            variables.push(("couchdb", variable(secret)));
         }
 
-        if node.role == Role::Orderer
-            && self
-                .network
-                .fabric_version
-                .features()
-                .has_channel_participation
-        {
+        let features = self.network.fabric_version.features();
+        let has_admin_endpoint = node.role == Role::Orderer && features.has_channel_participation;
+        if has_admin_endpoint {
             let admin_tls_certs = self.material.public().org(org.id).admin_tls_pem_bundle(org);
             identity.checksum = self.checksum([identity.checksum.as_bytes(), &admin_tls_certs]);
             identity.tls.data.insert(
@@ -435,6 +413,29 @@ impl<'a> ScopeBuilder<'a> {
 
         variables.push(("identity", variable(identity)));
         self.workload_scope(kind, node, variables)
+    }
+
+    /// The Secret with the login of a peer's CouchDB. Adds the login to the checksum of `identity`.
+    fn couchdb_secret(&self, peer: &Node, user: &str, identity: &mut secrets::Identity) -> Value {
+        let peer_certs = self.material.public().node(peer.id);
+        let keys = self.material.node_keys(peer.id);
+        // A peer without a stored identity key still has a TLS key.
+        let (certificate, key) = match &keys.identity {
+            Some(key) => (&peer_certs.certificate, key),
+            None => (&peer_certs.tls.certificate, &keys.tls),
+        };
+        let password = crypto::derive_password(certificate, key, &format!("couchdb {}", peer.name));
+
+        identity.checksum = self.checksum([
+            identity.checksum.as_bytes(),
+            user.as_bytes(),
+            password.digest().as_bytes(),
+        ]);
+        let data = BTreeMap::from([
+            ("username", self.encode_public_text("username", user)),
+            ("password", self.secret_placeholder(&password)),
+        ]);
+        json!({ "data": data })
     }
 
     /// The variable `config_map`, which names the ConfigMap with a peer's core.yaml. The first peer
@@ -478,19 +479,25 @@ impl<'a> ScopeBuilder<'a> {
                 continue;
             }
 
-            let pem = &*redirect.roots.pem;
+            let tls_roots = &*redirect.roots.pem;
             let mut entry = json!({ "from": redirect.from, "to": redirect.to });
-            if !pem.is_empty() {
+            if !tls_roots.is_empty() {
                 let file = format!("orderer-{}.crt", redirect.roots.id);
                 entry["caCertsFile"] = format!("{}/{file}", peer.paths.tls).into();
-                identity.tls.data.insert(file, self.encode_public_file(pem));
+                identity
+                    .tls
+                    .data
+                    .insert(file, self.encode_public_file(tls_roots));
             }
 
             // Peers read overrides only when they start. An outdated one for a current address
             // would cut them off, but a running peer no longer dials the former addresses.
             if is_current_address {
-                identity.checksum =
-                    self.checksum([identity.checksum.as_bytes(), redirect.to.as_bytes(), pem]);
+                identity.checksum = self.checksum([
+                    identity.checksum.as_bytes(),
+                    redirect.to.as_bytes(),
+                    tls_roots,
+                ]);
             }
             entries.push(entry);
         }

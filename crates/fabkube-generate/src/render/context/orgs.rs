@@ -50,7 +50,7 @@ impl ScopeBuilder<'_> {
             tls_roots.insert(root.file.clone(), pem);
         }
 
-        // A project without orderers uses one of the first channel that it follows.
+        // A project without orderers uses an orderer of the first channel that it follows.
         let has_orderer = cli
             .env
             .iter()
@@ -105,15 +105,17 @@ impl ScopeBuilder<'_> {
     /// The scope of an org's Fabric CA, with its keys, certificates and settings; `None` if the org
     /// has none. The bootstrap user has the same password for the identity CA and the TLS CA.
     pub(super) fn ca_scope(&self, org: &Org) -> Option<Scope> {
-        let ca = org.fabric_ca.as_ref()?;
+        let fabric_ca = org.fabric_ca.as_ref()?;
         let org_certs = self.material.public().org(org.id);
         let keys = self.material.fabric_ca_keys(org.id)?;
-        let tls = org_certs.fabric_ca.as_ref()?;
-        let password = match &ca.password {
-            Some(text) => crypto::Secret::from_user_value(text, &ca.name),
-            None => {
-                crypto::derive_password(&org_certs.ca, &keys.ca, &format!("fabric-ca {}", ca.name))
-            }
+        let server_tls = org_certs.fabric_ca.as_ref()?;
+        let password = match &fabric_ca.password {
+            Some(text) => crypto::Secret::from_user_value(text, &fabric_ca.name),
+            None => crypto::derive_password(
+                &org_certs.ca,
+                &keys.ca,
+                &format!("fabric-ca {}", fabric_ca.name),
+            ),
         };
 
         let authorities = [
@@ -122,7 +124,7 @@ impl ScopeBuilder<'_> {
         ];
         let mut ca_files = BTreeMap::new();
         let mut checksum_inputs = vec![
-            ca.user.clone().into_bytes(),
+            fabric_ca.user.clone().into_bytes(),
             password.digest().as_bytes().to_vec(),
         ];
         for (name, chain, key) in authorities {
@@ -140,27 +142,33 @@ impl ScopeBuilder<'_> {
             checksum_inputs.extend([chain_pem.into_bytes(), key.digest().as_bytes().to_vec()]);
         }
         checksum_inputs.extend([
-            tls.certificate.pem.clone(),
-            tls.ca.clone(),
+            server_tls.certificate.pem.clone(),
+            server_tls.ca.clone(),
             keys.tls.digest().as_bytes().to_vec(),
         ]);
 
         let login = BTreeMap::from([
-            ("username", self.encode_public_text("username", &ca.user)),
+            (
+                "username",
+                self.encode_public_text("username", &fabric_ca.user),
+            ),
             ("password", self.secret_placeholder(&password)),
         ]);
         let bootstrap = json!({ "data": login, "password": self.secret_placeholder(&password) });
 
         let variables = vec![
             ("org", self.org_variable(org)),
-            ("ca", variable(ca)),
+            ("ca", variable(fabric_ca)),
             ("database", variable(ca_database_file(org_certs, &keys.ca))),
             ("keys", variable(json!({ "data": ca_files }))),
-            ("tls", variable(self.server_tls_volume(tls, &keys.tls))),
+            (
+                "tls",
+                variable(self.server_tls_volume(server_tls, &keys.tls)),
+            ),
             ("bootstrap", variable(bootstrap)),
             ("checksum", variable(self.checksum(checksum_inputs))),
         ];
-        Some(self.workload_scope(ScopeKind::Ca, ca, variables))
+        Some(self.workload_scope(ScopeKind::Ca, fabric_ca, variables))
     }
 
     /// A scope for each chaincode server of an org, with the server's package ID and TLS files.

@@ -154,7 +154,8 @@ impl ScopeBuilder<'_> {
         let mut volume = SecretVolume::default();
         for (folder, pem_files) in msp.folders() {
             let is_org_signcerts = folder == "signcerts" && matches!(owner, MspOwner::Org);
-            if is_org_signcerts || folder == "crls" {
+            let is_added_below = folder == "crls";
+            if is_org_signcerts || is_added_below {
                 continue;
             }
             for (index, PemFile { name, bytes, .. }) in pem_files.iter().enumerate() {
@@ -178,9 +179,9 @@ impl ScopeBuilder<'_> {
 
         // CRLs come last and are numbered, so that a revocation only appends an item.
         for (index, file) in msp.crls.iter().enumerate() {
-            let name = secret_data_key("crls", index);
-            let path = format!("crls/{name}");
-            volume.add(name, path, self.encode_public_file(&file.bytes));
+            let data_key = secret_data_key("crls", index);
+            let path = format!("crls/{data_key}");
+            volume.add(data_key, path, self.encode_public_file(&file.bytes));
         }
         volume
     }

@@ -162,7 +162,7 @@ impl<'a> Engine<'a> {
 fn invalid_yaml_problem(
     template: &Template,
     scope: &Scope,
-    text: &str,
+    rendered_text: &str,
     line: u32,
     reason: &str,
 ) -> Problem {
@@ -178,8 +178,12 @@ fn invalid_yaml_problem(
             .help(help);
     }
 
-    let index = line.saturating_sub(1) as usize;
-    let line_text = text.lines().nth(index).unwrap_or_default().trim();
+    let line_index = line.saturating_sub(1) as usize;
+    let line_text = rendered_text
+        .lines()
+        .nth(line_index)
+        .unwrap_or_default()
+        .trim();
     let help = format!(
         "line {line} of the output is `{line_text}`; values already have quotes, so do not add \
          any. To add text to a value, write `{{{{ org.name ~ \"-x\" }}}}`"
@@ -199,6 +203,8 @@ fn not_an_object_problem(template: &Template, scope: &Scope, reason: &str) -> Pr
 
 /// Reports an error at its line, which may be in an included template.
 fn template_problem(error: &Error, template: &Template, templates: &Templates) -> Problem {
+    const UNKNOWN_LINE: u32 = 0;
+
     let failed_template = error
         .name()
         .and_then(|name| templates.get(name))
@@ -209,7 +215,7 @@ fn template_problem(error: &Error, template: &Template, templates: &Templates) -
     let line = error
         .line()
         .and_then(|line| u32::try_from(line).ok())
-        .unwrap_or(0);
+        .unwrap_or(UNKNOWN_LINE);
 
     let message = match error.kind() {
         ErrorKind::UndefinedError if error.detail().is_some() => format!(
@@ -219,11 +225,12 @@ fn template_problem(error: &Error, template: &Template, templates: &Templates) -
         _ => format!("the template `{}` failed: {reason}", failed_template.name),
     };
     let columns = error_columns(error, &failed_template.text).unwrap_or_default();
+    let place = failed_template
+        .place()
+        .with_line(line)
+        .with_columns(columns);
     let problem = Problem::new(Code::TemplateFailed, message)
-        .at(&failed_template
-            .place()
-            .with_line(line)
-            .with_columns(columns))
+        .at(&place)
         .help(template_error_help(error, &reason));
     // A link can lead to a file outside the project, whose lines must not be shown.
     match SourceText::new(&failed_template.text) {

@@ -9,7 +9,7 @@ use crate::reconcile::action::LifecycleCall;
 use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
 use fabric_client::deliver::Commit;
 use fabric_client::peer::PeerClient;
-use fabric_client::proposal::Invocation;
+use fabric_client::proposal::{EndorsedTransaction, Invocation};
 use fabric_proto::block::ValidationCode;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::time::Duration;
@@ -51,11 +51,13 @@ impl Executor<'_> {
         let chaincode = self
             .live
             .desired
-            .channels
-            .iter()
-            .filter(|desired_channel| desired_channel.name == channel)
-            .flat_map(|desired_channel| &desired_channel.chaincodes)
-            .find(|chaincode| chaincode.name == definition.name);
+            .channel(channel)
+            .and_then(|desired_channel| {
+                desired_channel
+                    .chaincodes
+                    .iter()
+                    .find(|chaincode| chaincode.name == definition.name)
+            });
         let (Some(chaincode), Some(&first_endorser)) = (chaincode, endorsers.first()) else {
             return Err(Error::Outdated(format!(
                 "no peer runs `{}`",
@@ -99,21 +101,34 @@ impl Executor<'_> {
             peer.endorse(proposal).await.map_err(at_node(node))
         });
         let mut endorsements = run_concurrently(requests).await;
-        // A peer may still lack the private data of earlier approvals.
-        let endorsement_count = endorsements.iter().filter(|result| result.is_ok()).count();
-        if call == LifecycleCall::Approve
+
+        // A peer may still lack the private data of earlier approvals, so an approval ignores
+        // failures if enough other peers have endorsed it.
+        let success_count = endorsements.iter().filter(|result| result.is_ok()).count();
+        let may_ignore_failures = call == LifecycleCall::Approve
             && self.has_enough_approval_endorsements(
                 channel,
                 &first_endorser.msp_id,
-                endorsement_count,
-            )
-        {
+                success_count,
+            );
+        if may_ignore_failures {
             endorsements.retain(Result::is_ok);
         }
         let endorsements = endorsements.into_iter().collect::<Result<Vec<_>, _>>()?;
         let transaction = &proposal
             .assemble_transaction(admin.as_ref(), &endorsements)
             .map_err(at_node(first_endorser))?;
+        self.submit_and_wait_for_commit(channel, transaction, first_endorser)
+            .await
+    }
+
+    /// Submits a transaction, and waits until the peer `node` has committed it as valid.
+    async fn submit_and_wait_for_commit(
+        &self,
+        channel: &str,
+        transaction: &EndorsedTransaction,
+        node: &DesiredNode,
+    ) -> Result<(), Error> {
         self.submit(transaction).await?;
 
         let height_before_submit = self
@@ -121,12 +136,12 @@ impl Executor<'_> {
             .channels
             .get(channel)
             .map_or(0, |observed_channel| observed_channel.height);
-        let peer = self.peer_client(first_endorser, CALL_DEADLINE)?;
+        let peer = self.peer_client(node, CALL_DEADLINE)?;
         let commit = peer
             .wait_for_commit(transaction, height_before_submit)
             .await
-            .map_err(at_node(first_endorser))?;
-        Ok(check_valid(first_endorser, commit)?)
+            .map_err(at_node(node))?;
+        Ok(check_valid(node, commit)?)
     }
 
     /// Whether the endorsements of this many of an org's peers make its approval valid.
@@ -169,7 +184,7 @@ fn lifecycle_invocation(
         }
         _ => &chaincode.init_arguments,
     };
-    let arguments = arguments.iter().cloned().map(Vec::from).collect();
+    let arguments = arguments.iter().cloned().map(String::into_bytes).collect();
 
     match call {
         LifecycleCall::Approve => Invocation::approve(channel, definition),

@@ -17,27 +17,27 @@ use tokio::time::sleep;
 const TIME_TO_DELETE_LOG: Duration = Duration::from_secs(3);
 
 impl Executor<'_> {
-    /// Joins a peer or an orderer to a channel, with the block or snapshot that `from` names.
+    /// Joins a peer or an orderer to a channel, with the block or snapshot of `join_source`.
     /// Succeeds if the node has already joined.
     pub(super) async fn join(
         &self,
         node: &DesiredNode,
         channel: &str,
-        from: &JoinSource,
+        join_source: &JoinSource,
     ) -> Result<(), Error> {
-        let block = match from {
+        let block = match join_source {
             JoinSource::Genesis => self.genesis_artifact(channel)?.to_vec(),
-            JoinSource::GenesisFromNode(source) => {
-                self.fetch_block(source, channel, BlockPosition::Number(0))
+            JoinSource::GenesisFromNode(source_node) => {
+                self.fetch_block(source_node, channel, BlockPosition::Number(0))
                     .await?
             }
-            JoinSource::ConfigBlock(source) => {
-                self.fetch_block(source, channel, BlockPosition::Config)
+            JoinSource::ConfigBlock(source_node) => {
+                self.fetch_block(source_node, channel, BlockPosition::Config)
                     .await?
             }
-            JoinSource::Snapshot(source) => {
-                let source = self.node(source)?;
-                return self.join_by_snapshot(node, source, channel).await;
+            JoinSource::Snapshot(source_node) => {
+                let source_node = self.node(source_node)?;
+                return self.join_by_snapshot(node, source_node, channel).await;
             }
         };
 
@@ -46,7 +46,7 @@ impl Executor<'_> {
                 ok_if_exists(node, self.participation_client(node)?.join(&block).await)?;
             }
             Role::Peer => {
-                // A new ledger creates several databases.
+                // Joining is slow, because a new ledger creates several databases.
                 let peer = self.peer_client(node, REQUEST_DEADLINE * 3)?;
                 ok_if_exists(node, peer.join(&block).await)?;
             }
@@ -70,9 +70,12 @@ impl Executor<'_> {
         }
 
         // The orderer deletes the ledger in the background.
-        while let channels = client.channels().await.map_err(at_node(orderer))?
-            && channels.iter().any(|name| name == channel)
-        {
+        loop {
+            let channels = client.channels().await.map_err(at_node(orderer))?;
+            let is_still_listed = channels.iter().any(|name| name == channel);
+            if !is_still_listed {
+                break;
+            }
             sleep(POLL_PERIOD).await;
         }
         sleep(TIME_TO_DELETE_LOG).await;

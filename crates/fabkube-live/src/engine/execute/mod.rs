@@ -96,7 +96,8 @@ impl Executor<'_> {
                 mark,
                 wrong_blocks,
             } => {
-                // The notes come first: they count only while a mark or the files have their blocks.
+                // Correct the records first: once the mark is replaced, those with wrong genesis
+                // blocks no longer count as this network's.
                 cluster
                     .correct_notes(&self.live.desired, &claim.namespace, wrong_blocks)
                     .await?;
@@ -202,6 +203,7 @@ impl Executor<'_> {
             return Ok(cluster.delete_pod(pod, pod_uid).await?);
         }
 
+        // A running peer cannot leave a channel, so a marker tells it to leave at its next start.
         let unjoin_marker_path = Paths::STANDARD.unjoin;
         let mut arguments = vec![unjoin_marker_path];
         arguments.extend(channels_to_leave.iter().map(String::as_str));
@@ -230,9 +232,9 @@ impl Executor<'_> {
             })
             .cloned()
             .collect();
-        // Agents may not delete the helper, but it soon ends without its backup.
-        let is_agent = scope.agent_bundle().is_some();
-        if !is_agent {
+        // A backup's helper pod may still mount the volumes. Agents may not delete it, but it soon
+        // ends once its backup is gone.
+        if !scope.is_agent() {
             cluster
                 .delete_helper_pods(&desired.name, &claims, STOP_TIMEOUT)
                 .await?;
@@ -251,6 +253,7 @@ impl Executor<'_> {
             .filter_map(|node| Some((node, self.observed.ledger(node, channel)?)))
             .filter(|(node, ledger)| node.role == role && !ledger.is_passive)
             .collect();
+        // The leader comes first, and then the highest ledgers.
         nodes_with_ledgers
             .sort_by_key(|(_, ledger)| std::cmp::Reverse((ledger.is_leader, ledger.height)));
         nodes_with_ledgers
@@ -279,15 +282,15 @@ impl Executor<'_> {
                     Role::Peer => self.live.peer_as_admin(node)?.submit(transaction).await,
                 }
             };
-            match send_transaction.await {
-                Ok(()) => return Ok(node),
-                Err(error)
-                    if error.is_transient()
-                        || matches!(error, fabric_client::Error::NotFound(_)) =>
-                {
-                    last_failure = NodeFailure::new(node, error).into();
-                }
-                Err(error) => return Err(NodeFailure::new(node, error).into()),
+            let Err(error) = send_transaction.await else {
+                return Ok(node);
+            };
+
+            let may_try_next_node =
+                error.is_transient() || matches!(error, fabric_client::Error::NotFound(_));
+            last_failure = NodeFailure::new(node, error).into();
+            if !may_try_next_node {
+                break;
             }
         }
         Err(last_failure)

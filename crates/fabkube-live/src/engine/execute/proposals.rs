@@ -53,12 +53,13 @@ impl<'a> Proposals<'a> {
         };
 
         let source = self.executor.node(source)?;
-        let update = self
+        let update_bytes = self
             .executor
             .compute_update(source, channel, *sequence, edit)
             .await?;
         let mut ignored_problems = Problems::new();
-        Ok(SignableUpdate::from_bytes(&update, Place::option(channel), &mut ignored_problems).ok())
+        let place = Place::option(channel);
+        Ok(SignableUpdate::from_bytes(&update_bytes, place, &mut ignored_problems).ok())
     }
 
     /// Compares a proposal with the running channel and with the files.
@@ -97,8 +98,9 @@ impl<'a> Proposals<'a> {
             let ProposalState::Open(review) = &state else {
                 break;
             };
+            let may_sign_in_this_run = live.limits.signers.contains(msp_id);
             if review.needs_signature_of(msp_id, certificate)
-                && live.limits.signers.contains(msp_id)
+                && may_sign_in_this_run
                 && running_config.accepts_admin(msp_id, certificate)
             {
                 proposal
@@ -120,8 +122,8 @@ impl<'a> Proposals<'a> {
     ) -> Result<(), Error> {
         let Executor { live, observed, .. } = self.executor;
         // A Lease needs its namespace, and new ones are not created yet.
-        let mut namespaces = live.scope().managed_namespaces();
-        namespaces.retain(|namespace| {
+        let mut existing_namespaces = live.scope().managed_namespaces();
+        existing_namespaces.retain(|namespace| {
             observed
                 .workloads
                 .keys()
@@ -139,7 +141,7 @@ impl<'a> Proposals<'a> {
             Ok(())
         };
         live.cluster
-            .with_leases(&namespaces, LEASE_TIMEOUT, on_wait, work)
+            .with_leases(&existing_namespaces, LEASE_TIMEOUT, on_wait, work)
             .await?
     }
 

@@ -65,12 +65,14 @@ impl Executor<'_> {
         ok_if_exists(source, peer.request_snapshot(channel, NEWEST_BLOCK).await)?;
         // Users can request snapshots of future blocks, so don't wait for those.
         let height = peer.height(channel).await.map_err(at_node(source))?;
-        while let pending_blocks = peer
-            .pending_snapshots(channel)
-            .await
-            .map_err(at_node(source))?
-            && pending_blocks.iter().any(|block| *block <= height)
-        {
+        loop {
+            let pending_blocks = peer
+                .pending_snapshots(channel)
+                .await
+                .map_err(at_node(source))?;
+            if pending_blocks.iter().all(|block| *block > height) {
+                break;
+            }
             tokio::time::sleep(POLL_PERIOD).await;
         }
 
@@ -84,7 +86,7 @@ impl Executor<'_> {
             .await?;
         let newest_block = listing
             .lines()
-            .filter_map(|name| name.parse::<u64>().ok())
+            .filter_map(|dir_name| dir_name.parse::<u64>().ok())
             .max()
             .ok_or_else(|| {
                 fabric_client::Error::NotFound(format!("`{snapshots_dir}` has no snapshot"))

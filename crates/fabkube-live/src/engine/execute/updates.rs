@@ -86,13 +86,13 @@ impl Executor<'_> {
     pub(super) async fn create_channel(
         &self,
         channel: &str,
-        msp_ids: &[String],
+        signer_msp_ids: &[String],
     ) -> Result<(), Error> {
         let orderers = match self.live.desired.system_channel() {
             Some(system_channel) => self.serving_nodes(Role::Orderer, &system_channel.name),
             None => Vec::new(),
         };
-        let signers = self.signers(msp_ids);
+        let signers = self.signers(signer_msp_ids);
         let (Some(&node), Some(&sender)) = (orderers.first(), signers.first()) else {
             return Err(Error::Outdated(
                 "no orderer serves the system channel".to_owned(),
@@ -110,8 +110,9 @@ impl Executor<'_> {
         broadcast_creation.await.map_err(at_node(node))?;
 
         // A denial also shows that the channel exists.
-        self.wait_for_config(node, channel, |answer| {
-            answer.is_ok() || answer.is_err_and(|failure| is_denied(&failure))
+        self.wait_for_config(node, channel, |answer| match answer {
+            Ok(_) => true,
+            Err(failure) => is_denied(&failure),
         })
         .await
     }
@@ -126,9 +127,9 @@ impl Executor<'_> {
         sequence: u64,
         edit: &Edit,
     ) -> Result<Vec<u8>, Error> {
-        let config = self.fetch_config(source, channel).await?;
+        let current_config = self.fetch_config(source, channel).await?;
         let wanted_config = match self.deployment.payload.configs.get(channel) {
-            Some(wanted_config) if config.sequence == sequence => wanted_config,
+            Some(wanted_config) if current_config.sequence == sequence => wanted_config,
             _ => {
                 return Err(Error::Outdated(format!(
                     "`{channel}` has changed meanwhile"
@@ -137,8 +138,11 @@ impl Executor<'_> {
         };
 
         let mut problems = Problems::new();
-        let update =
-            RunningConfig::new(channel, config).encode_update(wanted_config, edit, &mut problems);
+        let update = RunningConfig::new(channel, current_config).encode_update(
+            wanted_config,
+            edit,
+            &mut problems,
+        );
         if let Ok(Some(bytes)) = update {
             return Ok(bytes);
         }
@@ -201,9 +205,10 @@ impl Executor<'_> {
         let signers = self.signers(update.signers);
         let mut signatures = sign_update(&update.bytes, &signers)
             .map_err(|error| channel_failure(update.channel, error))?;
-        let partner_signatures = self.published_signatures(update).filter(|signature| {
-            signature.edit == *update.edit && !update.signers.contains(&signature.msp_id)
-        });
+        let partner_signatures = self
+            .published_signatures(update)
+            .filter(|signature| signature.edit == *update.edit)
+            .filter(|signature| !update.signers.contains(&signature.msp_id));
         signatures.extend(partner_signatures.map(PublishedSignature::decoded));
 
         let envelope = ConfigUpdateEnvelope {
@@ -219,27 +224,28 @@ impl Executor<'_> {
     pub(super) async fn submit_update(
         &self,
         channel: &str,
-        update: &ConfigUpdateEnvelope,
+        envelope: &ConfigUpdateEnvelope,
         preferred_msp_ids: &[String],
     ) -> Result<(), Error> {
         let sent_update = SignableUpdate::from_bytes(
-            &update.config_update,
+            &envelope.config_update,
             Place::option(channel),
             &mut Problems::new(),
         )
         .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;
 
-        // In maintenance mode, only orderers may send. Policies can also exclude administrators.
+        // Any signer may have to be the sender: in maintenance mode only orderers may send, and
+        // policies can exclude administrators.
         let all_msp_ids: Vec<_> = self.live.limits.signers.iter().cloned().collect();
         let senders = self
             .signers(preferred_msp_ids)
             .into_iter()
             .chain(self.signers(&all_msp_ids));
-        let submit = async |sender| {
-            let signatures = update.signatures.clone();
+        let submit_as = async |sender| {
+            let signatures = envelope.signatures.clone();
             let transaction = EndorsedTransaction::config_update(
                 channel,
-                &update.config_update,
+                &envelope.config_update,
                 signatures,
                 sender,
             )
@@ -247,7 +253,7 @@ impl Executor<'_> {
             self.submit(&transaction).await
         };
 
-        let node = send_until_admitted(senders, submit).await?;
+        let node = send_until_admitted(senders, submit_as).await?;
         self.wait_for_config(node, channel, |answer| shows_update(answer, &sent_update))
             .await
     }
@@ -262,7 +268,8 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let backoff = Backoff::new(REQUEST_DEADLINE);
         while !has_update(self.fetch_config(node, channel).await) {
-            if !backoff.wait_for_retry().await {
+            let may_retry = backoff.wait_for_retry().await;
+            if !may_retry {
                 return Err(Error::Outdated(format!(
                     "`{}` does not have the update yet",
                     node.key
@@ -291,7 +298,7 @@ impl Executor<'_> {
                 .iter()
                 .filter(|id| *id == msp_id)
                 .count();
-            // The first mention stands for `Admin`.
+            // The first mention stands for the org's main administrator, who is added below.
             let admin_index = earlier_mentions.checked_sub(1)?;
             self.deployment
                 .additional_admins

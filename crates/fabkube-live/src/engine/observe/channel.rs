@@ -40,15 +40,15 @@ pub(super) async fn observe(
     height: u64,
 ) -> ObservedChannel {
     let channel = &desired.name;
-    let mut members: Vec<_> = probes
+    let mut joined_nodes: Vec<_> = probes
         .iter()
         .filter(|probe| probe.height(channel).is_some())
         .collect();
     // At the same height, peers come first, because they are already connected.
-    members.sort_by_key(|probe| Reverse((probe.height(channel), probe.node.role)));
+    joined_nodes.sort_by_key(|probe| Reverse((probe.height(channel), probe.node.role)));
 
-    let config = fetch_config(&members, channel).await;
-    let comparison = match (&config, wanted_config) {
+    let config_answer = fetch_config(&joined_nodes, channel).await;
+    let comparison = match (&config_answer, wanted_config) {
         (Some(Ok(config)), Some(wanted_config)) => {
             let current = RunningConfig::new(channel, config.clone());
             Some(
@@ -64,22 +64,22 @@ pub(super) async fn observe(
         _ => None,
     };
 
-    let foreign_rights = match (&config, members.first()) {
+    let foreign_rights = match (&config_answer, joined_nodes.first()) {
         (Some(Ok(config)), Some(probe)) => {
             foreign_rights(probe.live, desired, wanted_config, config)
         }
         _ => Vec::new(),
     };
 
-    let chaincodes = observe_chaincodes(&members, desired, height).await;
+    let chaincodes = observe_chaincodes(&joined_nodes, desired, height).await;
     ObservedChannel {
         height,
-        config: config.map(|answer| answer.map(|config| Membership::from_config(&config))),
+        config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
         comparison,
         foreign_rights,
         chaincodes,
-        // These only lead to a note, so a failed question is not reported.
-        unlisted_chaincodes: unlisted_chaincodes(&members, desired)
+        // These only lead to a note, so a failed query is not reported.
+        unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired)
             .await
             .unwrap_or_default(),
     }
@@ -93,8 +93,9 @@ async fn unlisted_chaincodes(
     let mut unlisted = BTreeMap::new();
     let highest_peer = members_highest_first
         .iter()
+        .filter(|probe| !probe.live.is_for_plans())
         .find_map(|probe| match &probe.client {
-            Ok(Client::Peer(peer)) if probe.live.plan_input.is_none() => Some(peer),
+            Ok(Client::Peer(peer)) => Some(peer),
             _ => None,
         });
     let Some(peer) = highest_peer else {
@@ -102,7 +103,11 @@ async fn unlisted_chaincodes(
     };
 
     for name in peer.committed_chaincodes(&desired.name).await? {
-        if desired.chaincodes.iter().all(|listed| listed.name != name) {
+        let is_in_files = desired
+            .chaincodes
+            .iter()
+            .any(|chaincode| chaincode.name == name);
+        if !is_in_files {
             let committed = peer.committed_definition(&desired.name, &name).await?;
             unlisted.insert(name, committed.approvals);
         }
@@ -129,13 +134,13 @@ async fn observe_chaincodes(
     };
 
     let live = highest_probe.live;
-    let mut queried = QueriedPeers {
+    let has_external_members = !desired.external_msp_ids.is_empty();
+    let mut queried_peers = QueriedPeers {
         channel,
         highest_peer,
         peers_by_org: BTreeMap::new(),
         facts: live.plan_input.as_ref().map(|input| &input.facts),
-        has_partners: !desired.external_msp_ids.is_empty()
-            || live.scope().partners().next().is_some(),
+        has_partners: has_external_members || live.scope().has_partners(),
         lists_instantiated: live.desired.version.features().lists_instantiated,
     };
     for (probe, peer) in peers {
@@ -144,12 +149,16 @@ async fn observe_chaincodes(
             .is_some_and(|height| height >= channel_height);
         if has_caught_up {
             let msp_id = &probe.node.msp_id;
-            queried.peers_by_org.entry(msp_id).or_default().push(peer);
+            queried_peers
+                .peers_by_org
+                .entry(msp_id)
+                .or_default()
+                .push(peer);
         }
     }
 
     let requests = desired.chaincodes.iter().map(|chaincode| async {
-        let observed = observe_chaincode(&queried, chaincode).await;
+        let observed = observe_chaincode(&queried_peers, chaincode).await;
         (chaincode.name.clone(), observed)
     });
     run_concurrently(requests).await.into_iter().collect()
@@ -170,12 +179,13 @@ fn foreign_rights(
     let running_config = RunningConfig::new(&desired.name, config.clone());
     match live.project.own_orgs.get(&desired.name) {
         Some(own_orgs) => running_config.foreign_rights(own_orgs),
-        // An agent has no project.
-        None => running_config.foreign_rights(
-            &wanted_config
+        // An agent has no project, so it takes its orgs from the wanted configuration.
+        None => {
+            let own_orgs = wanted_config
                 .map(WantedConfig::own_orgs)
-                .unwrap_or_default(),
-        ),
+                .unwrap_or_default();
+            running_config.foreign_rights(&own_orgs)
+        }
     }
 }
 
@@ -184,15 +194,17 @@ fn foreign_rights(
 async fn fetch_config(members: &[&NodeProbe<'_>], channel: &str) -> Option<Fact<Config>> {
     let mut last_answer = None;
     for probe in members {
-        if !matches!(probe.client, Ok(Client::Peer(_) | Client::Orderer { .. })) {
+        let can_fetch_blocks = matches!(probe.client, Ok(Client::Peer(_) | Client::Orderer { .. }));
+        if !can_fetch_blocks {
             continue;
         }
         last_answer = Some(probe.live.fetch_config(probe.node, channel).await);
         // Followers deliver no blocks, and the peer of a new or a former member denies access.
-        if !matches!(
+        let should_ask_next_node = matches!(
             last_answer,
             Some(Err(Error::Denied(_) | Error::NotFound(_)))
-        ) {
+        );
+        if !should_ask_next_node {
             break;
         }
     }
@@ -209,12 +221,14 @@ async fn instantiated_definition(
     let desired_definition = &desired.definition;
     let mut instantiated = match peer.instantiated_definition(channel, &desired.name).await {
         Err(Error::NotFound(_)) => return Ok(None),
-        instantiated => instantiated?,
+        answer => answer?,
     };
 
-    // Fabric 1.4 always calls `Init`, and its default policy names the members of that day.
+    // Hide two harmless differences: Fabric 1.4 always calls `Init`, and its default
+    // policy names the orgs that were members at instantiation.
     instantiated.init_required = desired_definition.init_required;
-    let default_policy = fabkube_generate::channel::encode_endorsement(None);
+    let no_explicit_policy = None;
+    let default_policy = fabkube_generate::channel::encode_endorsement(no_explicit_policy);
     if desired_definition.validation_parameter == default_policy {
         instantiated.validation_parameter = default_policy;
     }
@@ -245,30 +259,30 @@ async fn observe_chaincode(
         Err(error) => return Err(error),
     }
 
-    let is_at_most_first_definition = next_sequence <= 2;
-    if desired.definition.init_required && is_at_most_first_definition && queried.lists_instantiated
-    {
+    let committed_sequence = next_sequence - 1;
+    let may_come_from_fabric_1_4 = committed_sequence <= 1 && queried.lists_instantiated;
+    if desired.definition.init_required && may_come_from_fabric_1_4 {
         let instantiated = peer.instantiated_chaincodes(channel).await?;
         observed.is_instantiated = instantiated.iter().any(|info| info.name == desired.name);
     }
 
     let committed = observed.committed.as_ref();
-    let is_committed = committed.is_some_and(|committed| committed.matches(desired));
+    let is_desired_committed = committed.is_some_and(|committed| committed.matches(desired));
     let has_desired_content = committed.is_some_and(|committed| committed.has_content_of(desired));
     // Only a plan knows the packages.
     let has_packages = queried
         .facts
         .is_some_and(|facts| !facts.packages_of(channel, &desired.name).is_empty());
-    if is_committed && !has_packages {
+    if is_desired_committed && !has_packages {
         return Ok(observed);
     }
 
-    let committed_sequence = next_sequence - 1;
     // A new definition replaces the current approvals too, so a plan must know whose they are.
-    let needs_current = has_desired_content || (committed.is_some() && queried.facts.is_some());
+    let is_for_plan = queried.facts.is_some();
+    let needs_current_approvals = has_desired_content || (is_for_plan && committed.is_some());
     let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
         let mut approvals = OrgApprovals::default();
-        if needs_current {
+        if needs_current_approvals {
             match fetch_approved_definition(peers, channel, &desired.name, committed_sequence).await
             {
                 Err(Error::NoPrivateData(_)) => approvals.is_lost = true,
@@ -296,7 +310,7 @@ async fn observe_chaincode(
         {
             observed.is_initialized = Some(peers[0].is_initialized(channel, &desired.name).await);
         }
-        if is_committed && !queried.has_partners {
+        if is_desired_committed && !queried.has_partners {
             return Ok(observed);
         }
     }
@@ -329,11 +343,12 @@ async fn add_pending_approvals(
         sequence: next_sequence,
         ..desired.definition.clone()
     };
-    // If this question fails, the chaincode is still reported as not committed.
-    if let Ok(approvals) = queried
+    // If this query fails, the chaincode is still reported as not committed.
+    let readiness = queried
         .highest_peer
         .commit_readiness(channel, &next_definition)
-        .await
+        .await;
+    if let Ok(approvals) = readiness
         && approvals.values().any(|has_approved| *has_approved)
     {
         observed.pending = Some(Definition::new(next_definition, approvals));
@@ -351,7 +366,7 @@ async fn fetch_approved_definition(
     for peer in peers {
         answer = match peer.approved_definition(channel, name, sequence).await {
             Err(Error::NotFound(_)) => Ok(None),
-            answer => answer.map(Some),
+            result => result.map(Some),
         };
         // An approval is private data, which another peer of the org may still have.
         if !matches!(answer, Err(Error::NoPrivateData(_))) {

@@ -6,6 +6,7 @@ use crate::engine::is_unanswered;
 use fabkube_model::network::Role;
 use fabric_client::Error;
 use fabric_client::deliver::BlockStream;
+use fabric_proto::block::BlockHashes;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Block numbers, by channel name.
@@ -83,22 +84,8 @@ async fn fetch_hashes(probe: &mut NodeProbe<'_>, numbers_by_channel: &BlockNumbe
         let blocks = probe.block_stream(channel)?;
         let channel = channel.clone();
         Some(async move {
-            let mut hashes_by_block = BTreeMap::new();
-            let mut refusal = None;
-            for &number in numbers {
-                match blocks.hashes(number).await {
-                    Ok(hashes) => {
-                        hashes_by_block.insert(number, hashes);
-                    }
-                    Err(error) if is_unanswered(&error) || error.symptom().is_some() => {
-                        return (channel, Err(error));
-                    }
-                    Err(error @ Error::Refused(_)) => refusal = Some(error),
-                    // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
-                    Err(_) => {}
-                }
-            }
-            (channel, Ok((hashes_by_block, refusal)))
+            let answer = fetch_channel_hashes(&blocks, numbers.copied()).await;
+            (channel, answer)
         })
     });
 
@@ -110,11 +97,11 @@ async fn fetch_hashes(probe: &mut NodeProbe<'_>, numbers_by_channel: &BlockNumbe
             continue;
         };
         match answer {
-            Ok((hashes_by_block, refusal)) => {
+            Ok(fetched) => {
                 if let Ok(ledger) = ledger_or_error {
-                    ledger.block_hashes.extend(hashes_by_block);
-                    if refusal.is_some() {
-                        ledger.deliver_error = refusal;
+                    ledger.block_hashes.extend(fetched.hashes_by_block);
+                    if let Some(refusal) = fetched.last_refusal {
+                        ledger.deliver_error = Some(refusal);
                     }
                 }
             }
@@ -123,12 +110,39 @@ async fn fetch_hashes(probe: &mut NodeProbe<'_>, numbers_by_channel: &BlockNumbe
     }
 }
 
-/// The block stream of one peer for each distinct commit hash of block `number`. More than one
+/// The hashes that a node has delivered for one channel.
+#[derive(Default)]
+struct FetchedHashes {
+    hashes_by_block: BTreeMap<u64, BlockHashes>,
+    last_refusal: Option<Error>,
+}
+
+/// Fails only if the node does not answer, or its database is damaged.
+async fn fetch_channel_hashes(
+    blocks: &BlockStream,
+    numbers: impl Iterator<Item = u64>,
+) -> Result<FetchedHashes, Error> {
+    let mut fetched = FetchedHashes::default();
+    for number in numbers {
+        match blocks.hashes(number).await {
+            Ok(hashes) => {
+                fetched.hashes_by_block.insert(number, hashes);
+            }
+            Err(error) if is_unanswered(&error) || error.symptom().is_some() => return Err(error),
+            Err(error @ Error::Refused(_)) => fetched.last_refusal = Some(error),
+            // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
+            Err(_) => {}
+        }
+    }
+    Ok(fetched)
+}
+
+/// The block stream of one peer for each distinct commit hash of a block. More than one
 /// stream means that peers disagree.
 fn one_stream_per_commit_hash(
     probes: &[NodeProbe<'_>],
     channel: &str,
-    number: u64,
+    block_number: u64,
 ) -> Vec<BlockStream> {
     let one_peer_per_hash: BTreeMap<_, _> = probes
         .iter()
@@ -137,7 +151,7 @@ fn one_stream_per_commit_hash(
             let hash = &probe
                 .ledger(channel)?
                 .block_hashes
-                .get(&number)?
+                .get(&block_number)?
                 .commit_hash;
             (!hash.is_empty()).then_some((hash, probe))
         })

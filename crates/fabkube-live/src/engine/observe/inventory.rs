@@ -52,12 +52,11 @@ impl Live {
                 .get(&signature.channel)
                 .and_then(ObservedChannel::compared_config);
             let wanted_config = deployment.payload.configs.get(&signature.channel);
-            compared
-                .zip(wanted_config)
-                .is_some_and(|(compared, wanted_config)| {
-                    compared.sequence == signature.sequence
-                        && signature.is_genuine(&compared.current, wanted_config)
-                })
+            let (Some(compared), Some(wanted_config)) = (compared, wanted_config) else {
+                return false;
+            };
+            compared.sequence == signature.sequence
+                && signature.is_genuine(&compared.current, wanted_config)
         });
         Ok(Observed {
             inventory,
@@ -73,15 +72,15 @@ impl Live {
     ) -> Result<ObjectStates, cluster::Error> {
         let desired = &self.desired;
         let scope = self.scope();
-        let mut namespaces = scope.project_namespaces();
+        let mut searched = scope.project_namespaces();
         for namespace in inventory.former_namespaces(scope) {
             if self.may_have_own_objects(namespace, deployment).await? {
-                namespaces.insert(namespace);
+                searched.insert(namespace);
             }
         }
 
         let namespaces = cluster::SearchedNamespaces {
-            searched: namespaces,
+            searched,
             required: scope.managed_namespaces(),
         };
         let mut objects = self
@@ -102,7 +101,7 @@ impl Live {
         let network = &self.desired.name;
         let files = match self.cluster.secret_files(network, namespace).await {
             Err(cluster::Error::Forbidden(_)) => return Ok(false),
-            files => files?,
+            result => result?,
         };
 
         let fingerprints: BTreeSet<_> = files
@@ -110,7 +109,8 @@ impl Live {
             .filter_map(|file| key_fingerprint(file))
             .collect();
         let has_own_ca = !fingerprints.is_disjoint(&deployment.ca_fingerprints);
-        Ok(fingerprints.is_empty() || has_own_ca)
+        let is_owner_unknown = fingerprints.is_empty();
+        Ok(has_own_ca || is_owner_unknown)
     }
 
     /// Observes the workloads, volume claims and records, without any call to a node. Fails if a
@@ -130,7 +130,7 @@ impl Live {
         let desired = &self.desired;
         let scope = self.scope();
         let managed_namespaces = &scope.managed_namespaces();
-        let volumes = if scope.applies_manifests() {
+        let volumes_to_resize = if scope.applies_manifests() {
             &self.project.volumes[..]
         } else {
             &[]
@@ -141,24 +141,22 @@ impl Live {
                 if scope.is_partner_namespace(namespace) {
                     Ok(BTreeMap::new())
                 } else {
-                    self.cluster.claims(namespace, volumes).await
+                    self.cluster.claims(namespace, volumes_to_resize).await
                 }
             };
-            match tokio::try_join!(claims, self.cluster.read_notes(namespace)) {
-                // An agent must know what its partners have recorded.
-                Err(cluster::Error::Forbidden(_))
-                    if !managed_namespaces.contains(namespace) && !scope.is_agent() =>
-                {
-                    Ok((namespace, Default::default()))
-                }
-                answer => answer.map(|claims_and_notes| (namespace, claims_and_notes)),
-            }
+            // An agent must also know what its partners have recorded.
+            let must_be_readable = managed_namespaces.contains(namespace) || scope.is_agent();
+            let answer = match tokio::try_join!(claims, self.cluster.read_notes(namespace)) {
+                Err(cluster::Error::Forbidden(_)) if !must_be_readable => Ok(Default::default()),
+                answer => answer,
+            };
+            (namespace, answer)
         });
 
         let mut inventory = Inventory::default();
         let mut records = Vec::new();
-        for answer in run_concurrently(requests).await {
-            let (namespace, (claims, notes)) = answer?;
+        for (namespace, answer) in run_concurrently(requests).await {
+            let (claims, notes) = answer?;
             let notes = notes.without_abandoned(desired, &claims);
             inventory.claims.extend(claims);
             if notes.networks.contains(&desired.name) {
@@ -209,11 +207,12 @@ impl Live {
             .collect();
 
         let requests = bundle_keys.into_iter().map(|key| async move {
-            let is_needed =
+            let must_be_readable =
                 scope.is_agent() || scope.managed_namespaces().contains(key.namespace.as_str());
             match self.cluster.bundle_checksum(&key).await {
-                Err(cluster::Error::Forbidden(_)) if !is_needed => Ok(None),
-                checksum => Ok(checksum?.map(|checksum| (key, checksum))),
+                Err(cluster::Error::Forbidden(_)) if !must_be_readable => Ok(None),
+                Err(error) => Err(error),
+                Ok(checksum) => Ok(checksum.map(|checksum| (key, checksum))),
             }
         });
         run_concurrently(requests)
@@ -249,14 +248,15 @@ fn newest_records(
     project: &ProjectFacts,
     mut records: Vec<(&str, Record)>,
 ) -> BTreeMap<String, Record> {
-    // Each agent counts the revisions of its own record.
+    // Each agent counts its own revisions, so those of different namespaces are not comparable.
     let is_agent = scope.is_agent();
     let has_operator = !scope.desired.operator_namespaces().is_empty();
     let prefers_own_namespace = is_agent || project.jobs_run_fabkube || has_operator;
     let own_namespace = scope.record_namespace();
     records.sort_by_key(|(namespace, record)| {
         let is_preferred = prefers_own_namespace && *namespace == own_namespace;
-        // Another agent may update a new channel before this one has seen it work.
+        // Provisional records come last: another agent may update a new channel before this one has
+        // seen it work.
         Reverse((!record.is_provisional, is_preferred, record.revision))
     });
 

@@ -39,10 +39,10 @@ impl Live {
 }
 
 /// Asks all running nodes and the partners' orderers, and adds the nodes and channels to
-/// `observed`. Channels with an entry in `configs` are also compared with that configuration.
+/// `observed`. Channels are also compared with their entry in `wanted_configs`.
 pub(super) async fn ask_nodes(
     live: &Live,
-    configs: &BTreeMap<String, WantedConfig>,
+    wanted_configs: &BTreeMap<String, WantedConfig>,
     observed: &mut Observed,
 ) {
     let desired = &live.desired;
@@ -68,9 +68,10 @@ pub(super) async fn ask_nodes(
     );
 
     let mut heights = channel_heights(probes.iter().chain(&partner_probes));
-    if live.plan_input.is_some() {
+    if live.is_for_plans() {
         raise_to_announced_heights(live, &probes, &mut heights).await;
     }
+
     let heights = &heights;
     let deadline = Instant::now() + TIME_TO_CATCH_UP;
     let cluster_state = &*observed;
@@ -85,13 +86,14 @@ pub(super) async fn ask_nodes(
         probe.query_chaincodes().await;
     }))
     .await;
+
     probes.extend(partner_probes);
     hashes::fetch_for_comparison(&mut probes, heights).await;
 
     let channel_requests = desired.channels.iter().filter_map(|desired_channel| {
         let height = *heights.get(&desired_channel.name)?;
-        let config = configs.get(&desired_channel.name);
-        let observation = channel::observe(&probes, desired_channel, config, height);
+        let wanted_config = wanted_configs.get(&desired_channel.name);
+        let observation = channel::observe(&probes, desired_channel, wanted_config, height);
         Some(async { (desired_channel.name.clone(), observation.await) })
     });
     observed
@@ -124,7 +126,8 @@ async fn raise_to_announced_heights(
     heights: &mut BTreeMap<String, u64>,
 ) {
     for channel in &live.desired.channels {
-        if live.desired.orderers_of(channel).next().is_some() {
+        let has_own_orderers = live.desired.orderers_of(channel).next().is_some();
+        if has_own_orderers {
             continue;
         }
         let Some(height) = heights.get_mut(&channel.name) else {
@@ -141,7 +144,7 @@ async fn raise_to_announced_heights(
         *height = run_concurrently(requests)
             .await
             .into_iter()
-            .filter_map(|answer| answer.ok()?)
+            .filter_map(|answer| answer.ok().flatten())
             .fold(*height, u64::max);
     }
 }
@@ -170,14 +173,14 @@ pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Er
         .into_iter()
         .map(|namespace| async move { (namespace, live.cluster.workloads(namespace).await) });
     let mut answers = stream::iter(requests).buffer_unordered(CONCURRENCY);
-    while let Some((namespace, workloads)) = answers.next().await {
-        match workloads {
+    while let Some((namespace, answer)) = answers.next().await {
+        match answer {
             Err(cluster::Error::Forbidden(reason)) => {
                 observed
                     .hidden_namespaces
                     .insert(namespace.to_owned(), reason);
             }
-            workloads => observed.workloads.extend(workloads?),
+            answer => observed.workloads.extend(answer?),
         }
     }
 
@@ -199,11 +202,11 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
         .iter()
         .filter(|org| !scope.is_partner_namespace(&org.secret.namespace))
         .map(|org| async move { (org, live.cluster.read_secret(&org.secret).await) });
-    for (org, files) in run_concurrently(requests).await {
-        let files = match files {
+    for (org, answer) in run_concurrently(requests).await {
+        let files = match answer {
             // Without the Secret, the nodes' TLS certificates still reveal another network.
             Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
-            files => files?,
+            answer => answer?,
         };
         let fingerprints = files
             .values()
@@ -237,16 +240,16 @@ async fn find_outdated_secrets(
             let secret = Key::new(&node.key.namespace, secret_name);
             let files = match live.cluster.read_secret(&secret).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => BTreeMap::new(),
-                files => files?,
+                answer => answer?,
             };
-            // A revocation changes no certificate, but the next pod cannot start without its list.
-            let has_mounted_files = observed.workloads[&node.key]
+            // A revocation changes no digest, but the next pod cannot start without the CRL.
+            let has_all_mounted_files = observed.workloads[&node.key]
                 .secret_items
                 .iter()
                 .filter(|(item_secret, _)| item_secret == secret_name)
                 .all(|(_, file_name)| files.contains_key(file_name));
             let is_up_to_date =
-                has_mounted_files && files.values().any(|file| digest(file) == *desired_digest);
+                has_all_mounted_files && files.values().any(|file| digest(file) == *desired_digest);
             if is_up_to_date {
                 continue;
             }
@@ -254,7 +257,8 @@ async fn find_outdated_secrets(
             observed
                 .nodes_with_outdated_secrets
                 .insert(node.key.clone());
-            if !files.is_empty()
+            let is_readable = !files.is_empty();
+            if is_readable
                 && !live.scope().is_agent()
                 && let Some(controller) = live.cluster.secret_controller(&secret).await?
             {

@@ -66,6 +66,7 @@ impl<'a> NodeProbe<'a> {
             }
             session.version.clone()
         });
+
         let admin = live.admin(&node.org);
         let mut client = Client::new(live, node);
         let mut metrics = None;
@@ -92,7 +93,7 @@ impl<'a> NodeProbe<'a> {
                 Err(error) => Err(error.clone()),
             }
         };
-        let (ledgers, _, has_outdated_key) = tokio::join!(
+        let (ledgers, _operations_result, has_outdated_key) = tokio::join!(
             query_ledgers,
             query_operations,
             presents_outdated_key(live, node, pod)
@@ -149,7 +150,7 @@ impl<'a> NodeProbe<'a> {
             && !matches!(error, Error::Timeout(_))
             && let Ok(mut ledgers) = deliver_client.query_ledgers(channels).await
         {
-            // A follower delivers no blocks either.
+            // A missing channel may still exist, because a follower delivers no blocks.
             for channel in channels {
                 ledgers.entry(channel.clone()).or_insert(Err(error.clone()));
             }
@@ -284,15 +285,19 @@ impl<'a> NodeProbe<'a> {
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.observed.ledgers) else {
             return;
         };
-        if node.channels.iter().all(|name| ledgers.contains_key(name)) {
+        if node
+            .channels
+            .iter()
+            .all(|channel| ledgers.contains_key(channel))
+        {
             return;
         }
 
         let cluster = &self.live.cluster;
-        let lines = cluster
+        let log_lines = cluster
             .first_log_lines(&node.pod(), node.role.as_str())
             .await;
-        self.observed.unloaded_channels = unloaded_channels(&lines)
+        self.observed.unloaded_channels = unloaded_channels(&log_lines)
             .map(|(channel, line)| (channel.to_owned(), line.clone()))
             .filter(|(channel, _)| {
                 node.channels.contains(channel) && !ledgers.contains_key(channel)
@@ -301,10 +306,10 @@ impl<'a> NodeProbe<'a> {
     }
 
     /// Searches the node's log for a failed connection to an orderer, if the node is not ready,
-    /// knows no leader, or lags behind `heights`.
+    /// knows no leader, or lags behind `channel_heights`.
     pub(super) async fn find_failed_dial(
         &mut self,
-        heights: &BTreeMap<String, u64>,
+        channel_heights: &BTreeMap<String, u64>,
         observed_pod: Option<&ObservedPod>,
     ) {
         let is_unready =
@@ -313,7 +318,7 @@ impl<'a> NodeProbe<'a> {
             .ledgers()
             .any(|(_, ledger)| ledger.has_leader == Some(false));
         let has_channels = self.ledgers().next().is_some();
-        if (is_unready && has_channels) || lacks_leader || self.lags_behind(heights) {
+        if (is_unready && has_channels) || lacks_leader || self.lags_behind(channel_heights) {
             let pod = self.node.pod();
             let container = self.node.role.as_str();
             let lines = self.live.cluster.recent_log_lines(&pod, container).await;
@@ -327,25 +332,26 @@ impl<'a> NodeProbe<'a> {
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &mut self.observed.ledgers) else {
             return;
         };
-        let shared_channels: Vec<_> = self
+        let externally_ordered_channels: Vec<_> = self
             .live
             .desired
             .channels
             .iter()
             .filter(|channel| channel.has_other_consenters)
             .collect();
-        if shared_channels.is_empty() {
+        if externally_ordered_channels.is_empty() {
             return;
         }
 
         let cluster = &self.live.cluster;
         let pod = self.node.pod();
+        let container = "peer";
         let (first_lines, recent_lines) = tokio::join!(
-            cluster.first_log_lines(&pod, "peer"),
-            cluster.recent_log_lines(&pod, "peer")
+            cluster.first_log_lines(&pod, container),
+            cluster.recent_log_lines(&pod, container)
         );
 
-        for channel in shared_channels {
+        for channel in externally_ordered_channels {
             if let Some(Ok(ledger)) = ledgers.get_mut(&channel.name) {
                 ledger.is_refused_by_orderers =
                     is_refused_by_orderers(&recent_lines, &channel.name);
@@ -448,7 +454,8 @@ impl Client {
                 }
             }
             (Err(_), _) => {
-                let endpoint = live.endpoint(node, Listener::Operations, None)?;
+                let no_user = None;
+                let endpoint = live.endpoint(node, Listener::Operations, no_user)?;
                 Self::Anonymous(OperationsClient::new(endpoint))
             }
         })
@@ -489,7 +496,7 @@ impl Client {
                 for channel in desired_channels {
                     let height = match orderer.blocks(channel).get(BlockPosition::Newest).await {
                         Err(Error::NotFound(_)) => continue,
-                        block => block?.number().saturating_add(1),
+                        answer => answer?.number().saturating_add(1),
                     };
                     ledgers.insert(channel.clone(), Ok(ledger_with_height(height)));
                 }
@@ -527,8 +534,8 @@ async fn presents_outdated_key(
     let endpoint = [Listener::Grpc, Listener::Admin]
         .into_iter()
         .filter_map(|listener| {
-            live.endpoint(node, listener, live.admin(&node.org).ok())
-                .ok()
+            let admin = live.admin(&node.org).ok();
+            live.endpoint(node, listener, admin).ok()
         })
         .find(|endpoint| endpoint.tls.is_some());
     let Some(endpoint) = endpoint else {
@@ -540,7 +547,7 @@ async fn presents_outdated_key(
             let pem = fabric_proto::pem::write("CERTIFICATE", &der);
             key_fingerprint(pem.as_bytes()) != node.tls_key_fingerprint
         }
-        // All nodes get new keys with a new CA.
+        // If the org has replaced its CA, the node has a new key too.
         Err(Error::UnknownAuthority) => live
             .desired
             .orgs
@@ -575,7 +582,7 @@ async fn add_consensus_state(
     run_concurrently(ledgers.iter_mut().map(|(channel, ledger)| async move {
         let Ok(ledger) = ledger else { return };
         ledger.is_leader = leadership.get(channel.as_str()).copied();
-        // The leader tells the others this number, unless it runs Fabric 1.4.
+        // Only a leader announces this number (not in Fabric 1.4), so it proves that one exists.
         let active_consenters = active_by_channel
             .get(channel.as_str())
             .filter(|count| **count > 0);

@@ -11,7 +11,11 @@ pub(super) async fn installed_packages(peer: &PeerClient, desired: &Desired) -> 
         let legacy_packages = peer.installed_legacy_packages().await?;
         return Ok(legacy_packages
             .into_iter()
-            .map(|package| (format!("{}:{}", package.name, package.version), Vec::new()))
+            .map(|package| {
+                let package_id = format!("{}:{}", package.name, package.version);
+                let no_uses = Vec::new();
+                (package_id, no_uses)
+            })
             .collect());
     }
 

@@ -20,6 +20,7 @@ impl Live {
         let mut observed = self.observe(&no_wanted_configs).await?;
         let first_errors = errors_of_silent_nodes(&mut observed);
         if !first_errors.is_empty() || has_unanswered_channel(&observed) {
+            // Ask again over new connections, in case the old ones were at fault.
             self.sessions.borrow_mut().clear();
             observed = self.observe(&no_wanted_configs).await?;
         }
@@ -53,6 +54,7 @@ impl Live {
                 .is_some_and(|error| !matches!(error, Error::NoRoute(_)));
             let route_error = match self.check_route(node).await {
                 Err(error) => Some(error),
+                // The route works, so the node itself is at fault.
                 Ok(()) if has_failed_twice => None,
                 Ok(()) => Some(Error::NoRoute("the connection is unreliable".to_owned())),
             };
@@ -93,7 +95,7 @@ impl Live {
         for ((kind, namespace), names) in mounted_names {
             let existing_names = match self.cluster.object_names(kind, namespace).await {
                 Err(cluster::Error::Forbidden(_)) => continue,
-                existing_names => existing_names?,
+                answer => answer?,
             };
             for name in names {
                 if !existing_names.contains(name) {
@@ -152,21 +154,22 @@ impl Live {
         let network = &self.desired.name;
         let namespaces = self.desired.namespaces();
         let requests = namespaces.into_iter().map(async |namespace| {
+            let no_volumes_to_resize = &[];
             let answers = tokio::join!(
                 cluster.lease_holder(namespace),
                 cluster.history(network, namespace),
                 cluster.workloads_by_pod(network, namespace),
                 cluster.read_notes(namespace),
                 cluster.current_job(network, namespace),
-                cluster.claims(namespace, &[]),
+                cluster.claims(namespace, no_volumes_to_resize),
             );
             (namespace.to_owned(), answers)
         });
 
         for (namespace, answers) in run_concurrently(requests).await {
-            let (holder, history, pods, notes, job, claims) = answers;
+            let (lease_holder, history, pods, notes, job, claims) = answers;
             let activity = &mut observed.activity;
-            // A hidden namespace has a finding of its own.
+            // A forbidden namespace is reported separately.
             if let (Err(error), _) | (_, Err(error)) = (&notes, &claims)
                 && !observed.hidden_namespaces.contains_key(&namespace)
             {
@@ -176,8 +179,10 @@ impl Live {
                     .insert(namespace.clone(), reason_and_help);
             }
 
-            if let Some(holder) = default_if_unreadable(holder)? {
-                activity.lease_holders.insert(namespace.clone(), holder);
+            if let Some(lease_holder) = default_if_unreadable(lease_holder)? {
+                activity
+                    .lease_holders
+                    .insert(namespace.clone(), lease_holder);
             }
             if let Some(job) = default_if_unreadable(job)? {
                 activity.jobs.insert(namespace.clone(), job);
@@ -192,18 +197,13 @@ impl Live {
 
             let claims = default_if_unreadable(claims)?;
             let notes = default_if_unreadable(notes)?.without_abandoned(&self.desired, &claims);
-            observed.inventory.claims.extend(claims);
-            observed
-                .inventory
-                .stopped_by_backup
-                .extend(notes.stopped_by_backup);
-            observed.inventory.digests.extend(notes.digests);
+            let inventory = &mut observed.inventory;
+            inventory.claims.extend(claims);
+            inventory.stopped_by_backup.extend(notes.stopped_by_backup);
+            inventory.digests.extend(notes.digests);
             for (record_network, record) in notes.records {
                 if record_network == *network {
-                    observed
-                        .inventory
-                        .records
-                        .insert(record.channel.clone(), record);
+                    inventory.records.insert(record.channel.clone(), record);
                 }
             }
         }

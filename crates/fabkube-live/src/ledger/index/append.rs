@@ -47,7 +47,8 @@ impl LedgerIndex {
             if !continues_chain || !block.is_intact() {
                 return Err(Error::BrokenChain(block.number()));
             }
-            if block.number() >= indexed_blocks.end {
+            let is_new = block.number() >= indexed_blocks.end;
+            if is_new {
                 inserts.add_block(block)?;
                 last_hash = Some(block.hash());
             }
@@ -117,6 +118,7 @@ impl<'a> Inserts<'a> {
             ValueUpdate::Keep => {
                 previous_value = self.index.value_before(&write.key, height)?;
                 if previous_value.is_none() {
+                    // A change of metadata has no effect on a key that does not exist.
                     return Ok(());
                 }
                 previous_value.as_deref()
@@ -126,10 +128,11 @@ impl<'a> Inserts<'a> {
         let full_key = &write.key.key;
         let index_key = abbreviate_key(full_key);
         let key_if_abbreviated = (index_key != *full_key).then_some(full_key);
-        let policy = if value.is_some() {
-            write.policy.as_ref()
-        } else {
+        let is_deletion = value.is_none();
+        let policy = if is_deletion {
             None
+        } else {
+            write.policy.as_ref()
         };
         let keeps_value = write.update == ValueUpdate::Keep;
         self.insert_write.execute(params![

@@ -144,6 +144,7 @@ impl LedgerIndex {
                     .query_row(next_name_query, parameters, |row| row.get(0))?;
             match next_name {
                 Some(name) if name.as_str() > last_name => names.push(name),
+                // The query asks for a greater name, so any other answer could loop forever.
                 Some(_) => return Err(Error::DamagedIndex),
                 None => return Ok(names),
             }
@@ -160,13 +161,14 @@ impl LedgerIndex {
         limit: usize,
     ) -> Result<Vec<StateEntry>, Error> {
         let chaincode = &selection.chaincode;
+        // The public state is stored under the empty collection name.
         let mut collections = vec![selection.collection.clone().unwrap_or_default()];
         let selects_all_keys = selection.collection.is_none() && selection.text.is_empty();
         if selects_all_keys {
             collections.extend(self.collections(chaincode)?);
         }
-        let after = after.map(LedgerKey::to_state_key).unwrap_or_default();
-        collections.retain(|collection| *collection >= after.collection);
+        let cursor = after.map(LedgerKey::to_state_key).unwrap_or_default();
+        collections.retain(|collection| *collection >= cursor.collection);
         let definition = self.definition(chaincode, self.next_height())?;
 
         // With `max`, SQLite takes the other columns from the row that has the maximum.
@@ -180,9 +182,10 @@ impl LedgerIndex {
             for prefix in selection.prefixes() {
                 let mut start = abbreviate_key(&prefix);
                 let end = [&start[..], UPPER_BOUND_SUFFIX].concat();
-                if *collection == after.collection && !after.key.is_empty() {
-                    let successor = [&abbreviate_key(&after.key)[..], b"\0"].concat();
-                    start = start.max(successor);
+                let resumes_here = *collection == cursor.collection && !cursor.key.is_empty();
+                if resumes_here {
+                    let first_key_after_cursor = [&abbreviate_key(&cursor.key)[..], b"\0"].concat();
+                    start = start.max(first_key_after_cursor);
                 }
 
                 let mut rows = statement.query(params![
@@ -222,7 +225,7 @@ impl LedgerIndex {
     /// Finds the stored key that a user's text stands for: a plain, composite or private key.
     /// `None` if no valid transaction has written such a key.
     pub fn find_key(&self, selection: &KeySelection) -> Result<Option<LedgerKey>, Error> {
-        // A private key is found by a prefix of its hash, a public one only by its whole name.
+        // A key in a collection is found by a prefix of its hash, a public one by its whole name.
         let (candidates, end_suffix) = match selection.collection {
             Some(_) => (selection.prefixes(), UPPER_BOUND_SUFFIX),
             None => (Vec::from(selection.public_state_keys()), b"".as_slice()),
@@ -246,12 +249,12 @@ impl LedgerIndex {
                 .query_row(query, parameters, |row| row.get(0))
                 .optional()?;
             if let Some(key) = stored_key {
-                let chaincode = selection.chaincode.clone();
-                return Ok(Some(LedgerKey::new(&StateKey {
-                    chaincode,
+                let state_key = StateKey {
+                    chaincode: selection.chaincode.clone(),
                     collection,
                     key,
-                })));
+                };
+                return Ok(Some(LedgerKey::new(&state_key)));
             }
         }
         Ok(None)
@@ -266,9 +269,8 @@ impl LedgerIndex {
         limit: u32,
     ) -> Result<Vec<KeyChange>, Error> {
         let key = key.to_state_key();
-        let end_position = before
-            .map_or(i64::MAX, encode_height)
-            .min(self.end_position());
+        let end_position = self.end_position_before(before);
+        // `is_kept` marks the writes that change only the key's policy.
         let mut statement = self.database.prepare(&format!(
             "SELECT ifnull(long_key, key), position, value, checksum {FROM_KEY_WRITES}
              AND NOT is_kept
@@ -332,7 +334,8 @@ impl LedgerIndex {
             return Ok(None);
         };
 
-        if !key.collection.is_empty() {
+        let is_private = !key.collection.is_empty();
+        if is_private {
             let definition = self.definition(&key.chaincode, before)?;
             let age_in_blocks = before.block.saturating_sub(last_write.height.block);
             if has_expired(&definition, &key.collection, age_in_blocks) {

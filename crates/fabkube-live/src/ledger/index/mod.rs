@@ -70,36 +70,28 @@ fn decode_height(position: i64) -> Height {
 }
 
 /// Reads a list from `group_concat`, which is NULL if it is empty.
-fn read_list(row: &Row<'_>, column: usize) -> rusqlite::Result<String> {
+fn read_list(row: &Row<'_>, column: &str) -> rusqlite::Result<String> {
     let names: Option<String> = row.get(column)?;
     Ok(names.unwrap_or_default().replace(',', ", "))
 }
 
-/// Reads the counts in this column and the next.
-fn read_count(row: &Row<'_>, column: usize) -> rusqlite::Result<Count> {
-    Ok(Count {
-        valid: row.get::<_, u32>(column)?.into(),
-        invalid: row.get::<_, u32>(column + 1)?.into(),
-    })
-}
-
 fn read_summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
-    let height = decode_height(row.get(0)?);
-    let code = ValidationCode(row.get(5)?);
+    let height = decode_height(row.get("position")?);
+    let code = ValidationCode(row.get("code")?);
     Ok(Summary {
         height,
-        id: row.get(1)?,
-        time: format_rfc3339(row.get(2)?),
+        id: row.get("id")?,
+        time: format_rfc3339(row.get("time")?),
         sender: LedgerIdentity {
-            msp_id: row.get(3)?,
-            name: row.get(4)?,
+            msp_id: row.get("msp_id")?,
+            name: row.get("sender")?,
             signature: verdict_on_sender(code, height),
         },
         validity: code.to_string(),
-        is_config: row.get(6)?,
-        chaincode: row.get(7)?,
-        function: row.get(8)?,
-        is_unreadable: row.get(9)?,
+        is_config: row.get("is_config")?,
+        chaincode: row.get("chaincode")?,
+        function: row.get("function")?,
+        is_unreadable: row.get("is_unreadable")?,
     })
 }
 
@@ -146,6 +138,14 @@ impl LedgerIndex {
         to_sql_integer(self.height).saturating_mul(POSITIONS_PER_BLOCK)
     }
 
+    /// The position of `before`, but at most [`Self::end_position`].
+    fn end_position_before(&self, before: Option<Height>) -> i64 {
+        match before {
+            Some(before) => encode_height(before).min(self.end_position()),
+            None => self.end_position(),
+        }
+    }
+
     /// The summary of the transaction at this block and position. Fails if the index lacks it.
     pub(super) fn summary(&self, height: Height) -> Result<Summary, Error> {
         let query = format!("{SELECT_SUMMARIES} WHERE position = ?");
@@ -174,9 +174,7 @@ impl LedgerIndex {
             "{SELECT_SUMMARIES} WHERE code != 0 AND position < ? ORDER BY position DESC LIMIT ?"
         );
         let mut statement = self.database.prepare(&query)?;
-        let end_position = before
-            .map_or(i64::MAX, encode_height)
-            .min(self.end_position());
+        let end_position = self.end_position_before(before);
         let rows = statement.query_map(params![end_position, limit], read_summary)?;
         Ok(rows.collect::<Result<_, _>>()?)
     }
@@ -196,10 +194,11 @@ impl LedgerIndex {
             return Ok(None);
         }
 
+        let max_listed = 10;
         Ok(Some(format!(
             "keys and values may differ from those of the peers, because fabkube cannot read \
              these valid transactions: {}",
-            first_few(10, positions.iter())
+            first_few(max_listed, positions.iter())
         )))
     }
 
@@ -208,17 +207,22 @@ impl LedgerIndex {
         let end = before.min(self.height);
         let start = end.saturating_sub(limit);
         let mut statement = self.database.prepare(
-            "SELECT block, max(time), sum(valid), sum(invalid),
-             group_concat(DISTINCT nullif(chaincode, '')), group_concat(DISTINCT msp_id)
+            "SELECT block, max(time) AS last_time,
+             sum(valid) AS valid_count, sum(invalid) AS invalid_count,
+             group_concat(DISTINCT nullif(chaincode, '')) AS chaincodes,
+             group_concat(DISTINCT msp_id) AS orgs
              FROM counts WHERE block >= ? AND block < ? GROUP BY block ORDER BY block DESC",
         )?;
         let rows = statement.query_map([to_sql_integer(start), to_sql_integer(end)], |row| {
             Ok(BlockCount {
-                number: row.get::<_, i64>(0)?.unsigned_abs(),
-                time: format_rfc3339(row.get(1)?),
-                count: read_count(row, 2)?,
-                chaincodes: read_list(row, 4)?,
-                orgs: read_list(row, 5)?,
+                number: row.get::<_, i64>("block")?.unsigned_abs(),
+                time: format_rfc3339(row.get("last_time")?),
+                count: Count {
+                    valid: row.get::<_, u32>("valid_count")?.into(),
+                    invalid: row.get::<_, u32>("invalid_count")?.into(),
+                },
+                chaincodes: read_list(row, "chaincodes")?,
+                orgs: read_list(row, "orgs")?,
             })
         })?;
         Ok(rows.collect::<Result<_, _>>()?)
@@ -235,7 +239,10 @@ impl LedgerIndex {
                 time: row.get(0)?,
                 msp_id: row.get(1)?,
                 chaincode: row.get(2)?,
-                count: read_count(row, 3)?,
+                count: Count {
+                    valid: row.get::<_, u32>(3)?.into(),
+                    invalid: row.get::<_, u32>(4)?.into(),
+                },
             })
         })?;
         let groups = rows.collect::<Result<Vec<_>, _>>()?;

@@ -88,11 +88,22 @@ pub(crate) fn next_cures<'a>(
         cures.push(choose_node_cure(desired, observed, node, depth, last_cure)?);
     }
 
-    // The nodes come first: one of them may have more blocks than the survivor.
-    if !cures.is_empty() {
-        return Ok(cures);
+    // Nodes are cured before quorums, because a cured node may have the longest ledger.
+    if cures.is_empty() {
+        return next_quorum_recoveries(scope, observed, damages, applied_cures);
     }
+    Ok(cures)
+}
 
+/// A recovery for each channel that has lost its quorum, has a survivor, and has not had one yet.
+fn next_quorum_recoveries<'a>(
+    scope: RunScope<'a>,
+    observed: &Observed,
+    damages: &[Damage],
+    applied_cures: &[Cure<'_>],
+) -> Result<Vec<Cure<'a>>, Problem> {
+    let desired = scope.desired;
+    let mut cures = Vec::new();
     for channel in &desired.channels {
         let survivor_key = damages.iter().find_map(|damage| match damage {
             Damage::LostQuorum { survivor, .. } if damage.stops_ordering(&channel.name) => {
@@ -168,7 +179,7 @@ fn check_blocks_exist_elsewhere(
         let channel_height = observed
             .channels
             .get(name)
-            .map_or(0, |channel| channel.height);
+            .map_or(0, |observed_channel| observed_channel.height);
         let has_full_copy = height_elsewhere.is_some_and(|height| height >= channel_height);
         if !has_full_copy {
             let message = format!(
@@ -198,9 +209,10 @@ fn plan_quorum_recovery<'a>(
         .map(|node| &node.key.name)
         .collect();
     if !silent_nodes.is_empty() {
+        let max_listed = 5;
         let message = format!(
             "{} did not answer, and may have blocks of `{name}` that {} lacks",
-            first_few(5, silent_nodes.iter()),
+            first_few(max_listed, silent_nodes.iter()),
             survivor.key
         );
         let help = advice!(
@@ -266,7 +278,8 @@ impl<'a> Cure<'a> {
                     .iter()
                     .map(|node| node.key.name.as_str())
                     .collect();
-                let subject = first_few(recipient_names.len(), recipient_names.iter());
+                let no_limit = recipient_names.len();
+                let subject = first_few(no_limit, recipient_names.iter());
                 let mut step = Step::new(Action::OutsideLoop, Effect::Change, title, &subject);
                 step.interrupts = true;
                 step.with_reason(

@@ -66,7 +66,7 @@ fn compare_ledgers<'a>(
     for &block in &block_numbers {
         let channel = channel.name.clone();
         // Clients have been told what the peers have, so peers count more than orderers.
-        let rank_group = |_: &[u8], group: &[&DesiredNode]| {
+        let rank_group = |_hash: &[u8], group: &[&DesiredNode]| {
             (
                 has_role(group, Role::Peer),
                 has_role(group, Role::Orderer),
@@ -89,6 +89,7 @@ fn compare_ledgers<'a>(
         search.blame(&forked_nodes, &NodeFault::OtherBlocks { channel, block });
     }
 
+    // Only peers validate transactions, and have a state.
     search
         .trusted_ledgers
         .retain(|(node, _)| node.role == Role::Peer);
@@ -118,7 +119,7 @@ impl<'a> ForkSearch<'a> {
             |hashes| &hashes.codes,
             |codes, group| (group.len(), count_valid(codes)),
         );
-        let (most_accepting, _) = self.best_group_and_rest(
+        let (group_with_most_valid, _) = self.best_group_and_rest(
             block,
             |hashes| &hashes.codes,
             |codes, group| (count_valid(codes), group.len()),
@@ -126,9 +127,9 @@ impl<'a> ForkSearch<'a> {
 
         let channel = self.channel.to_owned();
         // The groups are disjoint, so their first nodes identify them.
-        let majority_accepts_most =
-            most_accepting.first().map(|node| &node.key) == majority.first().map(|node| &node.key);
-        if majority_accepts_most {
+        let majority_has_most_valid = group_with_most_valid.first().map(|node| &node.key)
+            == majority.first().map(|node| &node.key);
+        if majority_has_most_valid {
             self.blame(&minority, &NodeFault::OtherState { channel, block });
         } else {
             let disputing_nodes = [majority, minority].concat();
@@ -143,7 +144,7 @@ impl<'a> ForkSearch<'a> {
             return;
         }
 
-        // The previous block is known wherever the search for the first difference has ended.
+        // The hashes of the previous block were fetched too if the first difference is at this one.
         let previous_block = block.wrapping_sub(1);
         let is_first_difference = self
             .trusted_ledgers
@@ -175,20 +176,20 @@ impl<'a> ForkSearch<'a> {
     fn best_group_and_rest<R: Ord>(
         &self,
         block: u64,
-        select_part: impl Fn(&BlockHashes) -> &Vec<u8>,
+        select_field: impl Fn(&BlockHashes) -> &Vec<u8>,
         rank: impl Fn(&[u8], &[&DesiredNode]) -> R,
     ) -> (Vec<&'a DesiredNode>, Vec<&'a DesiredNode>) {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
         for (node, ledger) in &self.trusted_ledgers {
-            if let Some(part) = ledger.block_hashes.get(&block).map(&select_part)
-                && !part.is_empty()
+            if let Some(field) = ledger.block_hashes.get(&block).map(&select_field)
+                && !field.is_empty()
             {
-                groups.entry(part).or_default().push(*node);
+                groups.entry(field).or_default().push(*node);
             }
         }
 
         let mut worst_to_best: Vec<_> = groups.into_iter().collect();
-        worst_to_best.sort_by_key(|(part, group)| rank(part, group));
+        worst_to_best.sort_by_key(|(field, group)| rank(field, group));
         let best_group = worst_to_best
             .pop()
             .map(|(_, group)| group)

@@ -10,7 +10,7 @@ pub(crate) use cure::{Cure, QuorumRecovery, next_cures};
 pub(crate) use forks::first_differing_commit_hash;
 
 use super::Observed;
-use super::observed::PodState;
+use super::observed::{Fact, ObservedLedger, PodState};
 use super::quorum::Quorum;
 use crate::reconcile::RunScope;
 use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
@@ -20,6 +20,7 @@ use fabkube_model::network::Role;
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use fabric_client::symptom::Symptom;
+use std::collections::BTreeMap;
 
 /// Damage to one node or one channel.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,7 +103,7 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
         && container == node.role.as_str()
         && !pod.has_misplaced_ledgers()
     {
-        // Without a panic, the details are any last lines.
+        // The details end with the node's panic message, or else with its last log line.
         let last_line = pod.details.last()?;
         let fault = match Symptom::from_text(last_line)? {
             Symptom::Database => NodeFault::Database,
@@ -135,6 +136,16 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
         return Some(node_damage(NodeFault::Database, &[error.to_string()]));
     }
 
+    diagnose_stale_state(desired, observed, node, ledgers)
+}
+
+/// The damage of a peer that has lost one of its `ledgers`, while its CouchDB may have the state.
+fn diagnose_stale_state(
+    desired: &Desired,
+    observed: &Observed,
+    node: &DesiredNode,
+    ledgers: &BTreeMap<String, Fact<ObservedLedger>>,
+) -> Option<Damage> {
     let lost_channel = node
         .channels
         .iter()
@@ -147,7 +158,8 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
             had_ledger && !ledgers.contains_key(*channel)
         })
         .cloned()?;
-    // In all other cases, the peer has emptied its CouchDB at its start, or on leaving a channel.
+
+    // A peer usually empties its CouchDB when it starts without any ledger, or leaves a channel.
     let has_other_ledgers = !ledgers.is_empty();
     let channel_exists = observed.channels.contains_key(&lost_channel);
     let has_stale_state =
@@ -155,10 +167,13 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
     if !has_stale_state || observed.emptied_databases.contains(&node.key) {
         return None;
     }
-    let fault = NodeFault::StaleState {
-        channel: lost_channel,
-    };
-    Some(node_damage(fault, &[]))
+    Some(Damage::Node {
+        node: node.key.clone(),
+        fault: NodeFault::StaleState {
+            channel: lost_channel,
+        },
+        details: Vec::new(),
+    })
 }
 
 /// Whether it is certain that an orderer has no ledger of a channel.
@@ -210,7 +225,7 @@ fn diagnose_ordering(
             .all(|node| height_of(node).is_some() || has_no_ledger(node));
 
     // A block reaches a peer only after a consenter has stored it.
-    let peer_height = scope
+    let max_peer_height = scope
         .desired
         .nodes_of(channel)
         .filter(|node| node.role == Role::Peer)
@@ -218,12 +233,12 @@ fn diagnose_ordering(
         .max()
         .unwrap_or(0)
         .min(observed_channel.height);
-    let orderer_height = height_of(highest_orderer).unwrap_or(0);
-    if are_all_heights_known && orderer_height < peer_height {
+    let max_orderer_height = height_of(highest_orderer).unwrap_or(0);
+    if are_all_heights_known && max_orderer_height < max_peer_height {
         return Some(Damage::LostBlocks {
             channel: name.clone(),
-            first: orderer_height,
-            last: peer_height - 1,
+            first: max_orderer_height,
+            last: max_peer_height - 1,
             are_replaced: false,
         });
     }
@@ -236,13 +251,14 @@ fn diagnose_ordering(
         .collect();
     // Of two consenters, each has all blocks, so the other one simply joins again.
     let can_rejoin = quorum.size == 2 && empty_consenters.len() == 1;
-    let has_quorum = quorum.size - empty_consenters.len() >= quorum.needed_votes;
+    let intact_count = quorum.size - empty_consenters.len();
+    let has_quorum = intact_count >= quorum.needed_votes;
     if has_quorum || can_rejoin {
         return None;
     }
 
     let can_copy_ledger =
-        owns_all_consenters && !scope.desired.has_system_channel() && orderer_height > 0;
+        owns_all_consenters && !scope.desired.has_system_channel() && max_orderer_height > 0;
     Some(Damage::LostQuorum {
         channel: name.clone(),
         empty: empty_consenters,
@@ -337,10 +353,11 @@ impl Damage {
                      transactions will crash all peers"
                 )
             }
-            Self::LostQuorum { empty, .. } => format!(
-                "has lost its quorum with the ledgers of {}",
-                first_few(5, empty.iter().map(|node| &node.name))
-            ),
+            Self::LostQuorum { empty, .. } => {
+                let max_listed = 5;
+                let orderers = first_few(max_listed, empty.iter().map(|node| &node.name));
+                format!("has lost its quorum with the ledgers of {orderers}")
+            }
         }
     }
 

@@ -132,6 +132,7 @@ impl Definition {
         } else if actual.validation_plugin != expected.validation_plugin {
             Some("validationPlugin")
         } else if actual.sequence < expected.sequence {
+            // The sequence in the files is only a minimum.
             Some("sequence")
         } else {
             None

@@ -91,9 +91,8 @@ impl Inventory {
             .values()
             .flat_map(|record| &record.namespaces)
             .map(String::as_str)
-            .filter(|name| {
-                names::check_namespace(name).is_ok() && !current_namespaces.contains(name)
-            })
+            .filter(|namespace| names::check_namespace(namespace).is_ok())
+            .filter(|namespace| !current_namespaces.contains(namespace))
             .collect()
     }
 
@@ -454,12 +453,11 @@ impl ObservedNode {
         for ledger in ledgers.values_mut() {
             match ledger {
                 Ok(ledger) => {
-                    errors.extend(
-                        ledger
-                            .chaincodes
-                            .values_mut()
-                            .filter_map(|answer| answer.as_mut().err()),
-                    );
+                    let chaincode_errors = ledger
+                        .chaincodes
+                        .values_mut()
+                        .filter_map(|answer| answer.as_mut().err());
+                    errors.extend(chaincode_errors);
                 }
                 Err(error) => errors.push(error),
             }

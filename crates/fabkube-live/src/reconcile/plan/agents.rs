@@ -17,8 +17,8 @@ use std::collections::BTreeSet;
 pub(super) fn bundle_mismatch_problem(scope: RunScope<'_>, observed: &Observed) -> Option<Problem> {
     let checksums = &observed.inventory.bundle_checksums;
     let operator_name = names::operator(&scope.desired.name);
-    let operated_namespaces = scope.desired.operator_namespaces();
-    let operator_bundles = operated_namespaces
+    let operator_namespaces = scope.desired.operator_namespaces();
+    let operator_bundles = operator_namespaces
         .iter()
         .map(|namespace| Key::new(namespace, &operator_name));
     let missing_bundle = scope.agent_bundle().and_then(|agent_bundle| {
@@ -36,7 +36,7 @@ pub(super) fn bundle_mismatch_problem(scope: RunScope<'_>, observed: &Observed) 
         "`{}` was rendered from other files",
         wrong_bundle.qualified()
     );
-    let help = if wrong_bundle.name == operator_name && operated_namespaces.is_empty() {
+    let help = if wrong_bundle.name == operator_name && operator_namespaces.is_empty() {
         advice!(
             "your files have no operator, so remove it with {}",
             command::apply()
@@ -58,15 +58,18 @@ impl Planner<'_> {
         }
         let mut plan = self.restrict_until_manifests_are_applied(plan);
 
-        // The setting in the help replaces the present one, so it has to permit the whole plan.
-        let hazard_ids: BTreeSet<_> = plan
+        // The suggested `allow` list replaces the current one, so it must cover the whole plan.
+        let allowable_hazard_ids: BTreeSet<_> = plan
             .steps
             .iter()
             .filter(|step| step.effect != Effect::Remove)
             .flat_map(|step| &step.hazards)
             .map(|hazard| hazard.id.as_str())
             .collect();
-        let allow_list = hazard_ids.into_iter().collect::<Vec<_>>().join(", ");
+        let allow_list = allowable_hazard_ids
+            .into_iter()
+            .collect::<Vec<_>>()
+            .join(", ");
 
         let objections: Vec<_> = plan
             .steps
@@ -109,7 +112,7 @@ impl Planner<'_> {
             .map(|workload| &workload.key)
             .filter(|key| is_unapplied(key))
             .collect();
-        let Some(key) = awaited_workloads.first() else {
+        let Some(first_awaited) = awaited_workloads.first() else {
             return plan;
         };
 
@@ -118,15 +121,17 @@ impl Planner<'_> {
                 .unblocked_workload
                 .as_ref()
                 .is_some_and(|workload| !awaited_workloads.contains(&workload));
-            step.action.is_repair()
-                && step.action.kind() != ActionKind::Restart
-                && unblocks_applied_workload
+            let is_restart = step.action.kind() == ActionKind::Restart;
+            step.action.is_repair() && !is_restart && unblocks_applied_workload
         });
 
-        plan.add(Step::waiting(key, "its manifest has not been applied yet"));
+        plan.add(Step::waiting(
+            first_awaited,
+            "its manifest has not been applied yet",
+        ));
         let problem = Problem::new(
             Code::OperatorDiffers,
-            format!("`{key}` differs from its manifest"),
+            format!("`{first_awaited}` differs from its manifest"),
         );
         plan.obstacles.push(problem.help(advice!(
             "if kubectl cannot apply it, run {}",
@@ -142,8 +147,11 @@ impl Planner<'_> {
             let problem = Problem::new(Code::NoConsent, format!("{label}: this copies a snapshot"));
             return Some(problem.help(advice!("run {}", command::apply())));
         }
-        if matches!(step.action, Action::Update { .. })
-            && step.wait == Some(Wait::OtherOrgs)
+
+        let is_update_lacking_signatures =
+            matches!(step.action, Action::Update { .. }) && step.wait == Some(Wait::OtherOrgs);
+        // If the update awaits an org for which this agent signs, one administrator is not enough.
+        if is_update_lacking_signatures
             && let Some(msp_id) = step
                 .awaited_orgs
                 .iter()

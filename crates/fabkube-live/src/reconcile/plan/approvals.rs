@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 /// Who has made the approval with which an org runs a chaincode.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Approver {
-    /// fabkube has made it, or there is no package that a peer could run.
+    /// The approval comes from fabkube, or names no package that a peer could run.
     Fabkube,
     Foreign,
     /// fabkube has no record of it, and none of the org's peers has caught up to show it.
@@ -35,48 +35,49 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) {
         let name = &chaincode.name;
-        let record_predates_packages = view.stored_record.is_some_and(|record| {
+        let record_predates_package_tracking = view.stored_record.is_some_and(|record| {
             record.values.contains_key(&record_key(chaincode))
                 && !record.approvals.contains_key(name)
         });
 
         let approvals_by_org = draft.record.approvals.entry(name.clone()).or_default();
         for peer in &view.peers {
-            let org = &peer.msp_id;
+            let msp_id = &peer.msp_id;
             // Another agent changes this approval, so the entry would get outdated.
             if self.scope.is_agent() && !self.scope.manages(&peer.org) {
-                approvals_by_org.remove(org);
+                approvals_by_org.remove(msp_id);
                 continue;
             }
 
             let digests = self.digests_in_namespace_of(peer, view);
-            let own = approvals_by_org.entry(org.clone()).or_insert_with(|| {
-                let predates_packages = record_predates_packages
+            let own_approvals = approvals_by_org.entry(msp_id.clone()).or_insert_with(|| {
+                let predates_package_tracking = record_predates_package_tracking
                     || digests.is_some_and(|digests| digests.predates_packages(name));
                 OwnApprovals {
-                    is_adopted: predates_packages,
-                    has_unlisted_packages: predates_packages,
+                    is_adopted: predates_package_tracking,
+                    has_unlisted_packages: predates_package_tracking,
                     ..OwnApprovals::default()
                 }
             });
-            own.is_adopted |= digests.is_some_and(|digests| digests.has_approval(name, org));
-            own.add(self.desired_package(view, chaincode, org));
+            own_approvals.is_adopted |=
+                digests.is_some_and(|digests| digests.has_approval(name, msp_id));
+            own_approvals.add(self.desired_package(view, chaincode, msp_id));
         }
     }
 
     /// Forgets the earlier packages of each org whose only approval is that of the files.
     pub(super) fn record_approvals(&self, rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
-        let Some(recorded) = draft.record.approvals.get_mut(&rollout.chaincode.name) else {
+        let Some(recorded_by_org) = draft.record.approvals.get_mut(&rollout.chaincode.name) else {
             return;
         };
-        for (org, own) in recorded {
+        for (org, own_approvals) in recorded_by_org {
             let desired_package = self.desired_package(rollout.view, rollout.chaincode, org);
             let is_desired = |approval: &Definition| package_id(approval) == desired_package;
-            if let Some(approvals) = rollout.observed.approvals_by_org.get(org)
-                && approvals.current.as_ref().is_some_and(is_desired)
-                && approvals.next.as_ref().is_none_or(is_desired)
+            if let Some(observed_approvals) = rollout.observed.approvals_by_org.get(org)
+                && observed_approvals.current.as_ref().is_some_and(is_desired)
+                && observed_approvals.next.as_ref().is_none_or(is_desired)
             {
-                *own = OwnApprovals::only(desired_package);
+                *own_approvals = OwnApprovals::only(desired_package);
             }
         }
     }
@@ -87,18 +88,18 @@ impl<'a> Planner<'a> {
         rollout: &Rollout<'_, 'a>,
         draft: &Draft<'a>,
     ) -> BTreeMap<&'a str, Hazard> {
-        let Some(recorded) = draft.record.approvals.get(&rollout.chaincode.name) else {
+        let Some(recorded_by_org) = draft.record.approvals.get(&rollout.chaincode.name) else {
             return BTreeMap::new();
         };
         let approvers: BTreeMap<_, _> = self
             .managed_msp_ids(rollout)
             .into_iter()
-            .filter_map(|org| Some((org, self.approver(rollout, org, recorded.get(org)?))))
+            .filter_map(|org| Some((org, self.approver(rollout, org, recorded_by_org.get(org)?))))
             .collect();
-        if !approvers
+        let has_foreign_approver = approvers
             .values()
-            .any(|approver| *approver == Approver::Foreign)
-        {
+            .any(|approver| *approver == Approver::Foreign);
+        if !has_foreign_approver {
             return BTreeMap::new();
         }
 
@@ -130,31 +131,37 @@ impl<'a> Planner<'a> {
             .collect()
     }
 
-    fn approver(&self, rollout: &Rollout<'_, 'a>, org: &str, own: &OwnApprovals) -> Approver {
+    fn approver(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        org: &str,
+        own_approvals: &OwnApprovals,
+    ) -> Approver {
         let observed = rollout.observed;
         let Some(approvals) = observed.approvals_by_org.get(org) else {
             let has_approved = observed.is_committed_with_approval_of(org);
-            return if has_approved && !own.is_adopted {
+            return if has_approved && !own_approvals.is_adopted {
                 Approver::Unseen
             } else {
                 Approver::Fabkube
             };
         };
 
-        let digests = self.digests_in_namespace_of(rollout.peers_by_org[org][0], rollout.view);
+        let first_peer = rollout.peers_by_org[org][0];
+        let digests = self.digests_in_namespace_of(first_peer, rollout.view);
         let is_foreign = |approval: &Definition| {
             let package = package_id(approval);
             let is_from_job = digests
                 .is_some_and(|digests| digests.has_package(&rollout.chaincode.name, org, package));
-            package != NO_PACKAGE && !own.has(package) && !is_from_job
+            package != NO_PACKAGE && !own_approvals.has(package) && !is_from_job
         };
+
         // Once fabkube approves for an org, a lost approval is its own, and one for the next
         // sequence can be left from reverted files.
         let has_doubtful_approval =
             approvals.is_lost || approvals.next.as_ref().is_some_and(is_foreign);
-        if approvals.current.as_ref().is_some_and(is_foreign)
-            || (has_doubtful_approval && !own.is_adopted)
-        {
+        let is_current_foreign = approvals.current.as_ref().is_some_and(is_foreign);
+        if is_current_foreign || (has_doubtful_approval && !own_approvals.is_adopted) {
             Approver::Foreign
         } else {
             Approver::Fabkube

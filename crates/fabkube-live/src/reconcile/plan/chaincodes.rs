@@ -27,10 +27,10 @@ impl<'a> Planner<'a> {
                 .or_default()
                 .push(peer);
         }
-        let without_definitions = observed::ObservedChaincode::default();
+        let undefined_chaincode = observed::ObservedChaincode::default();
         let manages_peers = self.manages_any(&view.peers);
-        let has_synced_peer = self.has_synced_peer(view) && !self.is_moving_in(view);
-        let is_unused = view.is_unused();
+        let are_answers_current = self.has_synced_peer(view) && !self.is_moving_in(view);
+        let has_no_transactions = view.is_unused();
 
         for chaincode in &view.desired.chaincodes {
             self.record_packages(view, chaincode, draft);
@@ -51,8 +51,8 @@ impl<'a> Planner<'a> {
                 .observed
                 .and_then(|channel| channel.chaincodes.get(&chaincode.name));
             let observed = match answer {
-                Some(Ok(observed)) if has_synced_peer => observed,
-                _ if is_unused => &without_definitions,
+                Some(Ok(observed)) if are_answers_current => observed,
+                _ if has_no_transactions => &undefined_chaincode,
                 _ => {
                     draft
                         .record
@@ -104,11 +104,11 @@ impl<'a> Planner<'a> {
         // A first definition that needs several commits to reach its `sequence` gets its `Init`
         // after the first. Later, it would look like an upgrade.
         let awaits_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
-        let is_committed = committed.is_some_and(|committed| committed.matches(chaincode));
-        let is_in_effect = is_committed && !self.has_lost_approval(rollout);
+        let is_desired_committed = committed.is_some_and(|committed| committed.matches(chaincode));
+        let is_in_effect = is_desired_committed && !self.has_lost_approval(rollout);
         let foreign_approvals = self.foreign_approvals(rollout, draft);
         let mut steps = match chaincode.lifecycle {
-            Lifecycle::Instantiation if is_committed => Vec::new(),
+            Lifecycle::Instantiation if is_desired_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiation_step(rollout).into_iter().collect(),
             Lifecycle::Definition if is_in_effect || awaits_init => {
                 self.post_commit_steps(rollout, &foreign_approvals)
@@ -171,14 +171,13 @@ impl<'a> Planner<'a> {
             ..
         } = *rollout;
         let committed = observed.committed.as_ref();
-        let next_sequence = committed
-            .map_or(0, |committed| committed.content.sequence)
-            .saturating_add(1);
+        let next_sequence = observed.committed_sequence().saturating_add(1);
         let changed_field =
             committed.and_then(|committed| committed.first_differing_field(chaincode));
         let reason = match changed_field {
             Some(field) => format!("your files change `{field}`"),
             None if committed.is_none() => String::new(),
+            // The definition is unchanged, so only a lost approval can need a new one.
             None if !view.is_shared() => {
                 "the peers of an organization have lost its approval".to_owned()
             }
@@ -337,13 +336,13 @@ impl<'a> Planner<'a> {
     /// The step in which an org approves a definition. All of its peers endorse, so that each has
     /// the approval's private data without gossip.
     fn approval_step(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
-        let peers = self.ready_endorsers(rollout, org);
-        let mut step = rollout.lifecycle_step(LifecycleCall::Approve, definition, &peers);
-        let lacks_endorsers = !peers.is_empty()
+        let endorsers = self.ready_endorsers(rollout, org);
+        let mut step = rollout.lifecycle_step(LifecycleCall::Approve, definition, &endorsers);
+        let lacks_endorsers = !endorsers.is_empty()
             && rollout
                 .view
                 .comparison
-                .is_some_and(|comparison| !comparison.can_approve(org, peers.len()));
+                .is_some_and(|comparison| !comparison.can_approve(org, endorsers.len()));
         if lacks_endorsers {
             let reason = format!("{org}: too few peers are ready for its policy `Endorsement`");
             step.wait = Some(Wait::Network(reason));
@@ -364,39 +363,27 @@ impl<'a> Planner<'a> {
             peers_by_org,
             ..
         } = *rollout;
-        let counts_as_approved =
-            |org: &str| self.acts_for(rollout, org) || observed.is_approved_by(org);
         let policy = view.comparison.map(|comparison| &comparison.commit_policy);
 
-        let ready_peers_up_to = |limit_per_org: usize| -> Vec<_> {
-            peers_by_org
-                .keys()
-                .filter(|org| counts_as_approved(org))
-                .flat_map(|org| {
-                    self.ready_endorsers(rollout, org)
-                        .into_iter()
-                        .take(limit_per_org)
-                })
-                .collect()
-        };
+        // Use as few peers per org as the policy allows.
         let max_peers_per_org = peers_by_org.values().map(Vec::len).max().unwrap_or(0);
         let sufficient_endorsers = (1..=max_peers_per_org)
-            .map(ready_peers_up_to)
+            .map(|limit_per_org| self.commit_endorsers(rollout, limit_per_org))
             .find_map(|peers| choose_endorsers(policy, peers));
 
-        let one_peer_per_org = ready_peers_up_to(1);
+        let one_peer_per_org = self.commit_endorsers(rollout, 1);
         let ready_orgs: BTreeSet<_> = one_peer_per_org
             .iter()
             .map(|peer| peer.msp_id.as_str())
             .collect();
-        let peers_of_ready_orgs = ready_orgs
+        let all_peers_of_ready_orgs = ready_orgs
             .iter()
             .flat_map(|org| &peers_by_org[org])
             .copied()
             .collect();
-        let awaits_peers = sufficient_endorsers.is_none()
-            && choose_endorsers(policy, peers_of_ready_orgs).is_some();
-        let call = if sufficient_endorsers.is_some() || awaits_peers {
+        let awaits_unready_peers = sufficient_endorsers.is_none()
+            && choose_endorsers(policy, all_peers_of_ready_orgs).is_some();
+        let call = if sufficient_endorsers.is_some() || awaits_unready_peers {
             LifecycleCall::Commit
         } else {
             LifecycleCall::CommitWithOthers
@@ -422,13 +409,14 @@ impl<'a> Planner<'a> {
             .collect();
         let has_enough_approvals = policy.is_none_or(|rule| {
             rule.is_satisfiable_by(|principal| {
-                principal.role.is_satisfied_by_peers() && counts_as_approved(&principal.msp_id)
+                principal.role.is_satisfied_by_peers()
+                    && self.counts_as_approved(rollout, &principal.msp_id)
             })
         });
         if !has_enough_approvals && let Some(rule) = policy {
             missing_approvals.extend(rule.msp_ids());
         }
-        missing_approvals.retain(|org| !counts_as_approved(org));
+        missing_approvals.retain(|org| !self.counts_as_approved(rollout, org));
         let awaits_approvals = !missing_approvals.is_empty() || !has_enough_approvals;
         if awaits_approvals && !rollout.awaits_config_update {
             step.awaited_orgs = missing_approvals.into_iter().map(str::to_owned).collect();
@@ -439,7 +427,30 @@ impl<'a> Planner<'a> {
             .managed_msp_ids(rollout)
             .into_iter()
             .any(|org| !ready_orgs.contains(org) || self.awaits_package(rollout, org));
-        step.deferred_if(awaits_peers || awaits_managed_org)
+        step.deferred_if(awaits_unready_peers || awaits_managed_org)
+    }
+
+    /// Whether an org has approved the next definition, or this run approves it for the org.
+    fn counts_as_approved(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
+        self.acts_for(rollout, org) || rollout.observed.is_approved_by(org)
+    }
+
+    /// The ready peers of the orgs that count as approved.
+    fn commit_endorsers(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        limit_per_org: usize,
+    ) -> Vec<&'a DesiredNode> {
+        rollout
+            .peers_by_org
+            .keys()
+            .filter(|org| self.counts_as_approved(rollout, org))
+            .flat_map(|org| {
+                self.ready_endorsers(rollout, org)
+                    .into_iter()
+                    .take(limit_per_org)
+            })
+            .collect()
     }
 
     fn instantiation_step(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
@@ -512,8 +523,10 @@ fn remember_approvals<'a>(rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
     ) else {
         return;
     };
+
+    let last_committed_digest = old_digests.first();
     let is_committed_definition_unchanged =
-        old_digests.first() == Some(&definition_digest(&committed.content));
+        last_committed_digest == Some(&definition_digest(&committed.content));
     if is_committed_definition_unchanged {
         // The order stays, so that an unchanged record is not written again.
         let added_digests = new_digests
@@ -549,11 +562,12 @@ fn choose_endorsers<'a>(
     let endorser_sets = rule.endorser_sets(&msp_ids);
     let mut endorsers = Vec::new();
     // A set repeats an MSP ID for each peer that it needs from that org.
-    for repeated_id in endorser_sets.first()?.chunk_by(PartialEq::eq) {
+    for mentions in endorser_sets.first()?.chunk_by(PartialEq::eq) {
+        let needed_peers = mentions.len();
         let org_peers = peers
             .iter()
-            .filter(|peer| peer.msp_id == repeated_id[0])
-            .take(repeated_id.len());
+            .filter(|peer| peer.msp_id == mentions[0])
+            .take(needed_peers);
         endorsers.extend(org_peers);
     }
     Some(endorsers)

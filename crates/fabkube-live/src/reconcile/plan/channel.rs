@@ -53,29 +53,21 @@ impl<'a> Planner<'a> {
             }
             self.check_genesis(view, views, draft);
 
+            let creation_wait = is_system_channel_changing.then_some(Wait::EarlierSteps);
+            let snapshot_wait = has_ready_snapshot.then_some(Wait::EarlierSteps);
+            let migration_wait = may_have_old_consensus.then_some(&Wait::EarlierSteps);
             let lost_orderers = self.record_orderers_and_find_lost(view, draft);
-            self.plan_creation(
-                view,
-                is_system_channel_changing.then_some(Wait::EarlierSteps),
-                draft,
-            );
+            self.plan_creation(view, creation_wait, draft);
             self.plan_orderer_joins(view, &lost_orderers, draft);
-            self.plan_peer_joins(
-                view,
-                has_ready_snapshot.then_some(Wait::EarlierSteps),
-                draft,
-            );
+            self.plan_peer_joins(view, snapshot_wait, draft);
             self.set_goal_heights(view, draft);
             self.record_stale_gateways(view, draft);
             self.plan_config_updates(view, &lost_orderers, draft);
-            self.finish_migration(
-                view,
-                may_have_old_consensus.then_some(&Wait::EarlierSteps),
-                draft,
-            );
+            self.finish_migration(view, migration_wait, draft);
             self.plan_chaincodes(view, draft);
             self.plan_health_waits(view, draft);
 
+            // Each of these steps writes the record, so one is enough.
             let undo_step = view.undo_revocations_step(&draft.record);
             combined.undoes_revocations |= undo_step.is_some();
             let record_write = undo_step
@@ -87,8 +79,8 @@ impl<'a> Planner<'a> {
                 None => plan,
             };
 
-            is_system_channel_changing |=
-                view.desired.created_by == CreatedBy::SystemBlock && draft.awaits_config_update;
+            let is_system_channel = view.desired.created_by == CreatedBy::SystemBlock;
+            is_system_channel_changing |= is_system_channel && draft.awaits_config_update;
             has_ready_snapshot |= plan
                 .ready_steps()
                 .any(|step| step.action.kind() == ActionKind::Snapshot);
@@ -136,6 +128,8 @@ impl<'a> Planner<'a> {
             .collect();
         let mut node_names = old_record.nodes;
         node_names.extend(nodes.iter().map(|node| node.key.name.clone()));
+        let is_provisional = view.settled_record().is_none()
+            && (!view.accepts_transactions() || self.may_show_old_blocks(view));
 
         Record {
             channel: view.name().to_owned(),
@@ -148,8 +142,7 @@ impl<'a> Planner<'a> {
             namespaces,
             nodes: node_names,
             is_shared: view.is_shared(),
-            is_provisional: view.settled_record().is_none()
-                && (!view.accepts_transactions() || self.may_show_old_blocks(view)),
+            is_provisional,
             fabric_version: oldest_version
                 .map(|version| version.to_string())
                 .or(old_record.fabric_version),
@@ -165,7 +158,7 @@ impl<'a> Planner<'a> {
     /// The next [`Record::removed_chaincodes`]. A record is written only with consent to the whole
     /// plan, which marks the deletion of a server as destructive once a peer has answered.
     fn removed_chaincodes(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
-        let mut removed = view
+        let mut once_deployed = view
             .stored_record
             .map(|record| record.removed_chaincodes.clone())
             .unwrap_or_default();
@@ -173,22 +166,24 @@ impl<'a> Planner<'a> {
             if let Some(record) = view.stored_record {
                 // A chaincode that kept its foreign approvals was listed, but never deployed.
                 let was_deployed = |name: &&String| {
-                    record
-                        .approvals
-                        .get(*name)
-                        .is_none_or(|by_org| by_org.values().any(|own| own.is_adopted))
+                    record.approvals.get(*name).is_none_or(|by_org| {
+                        by_org
+                            .values()
+                            .any(|own_approvals| own_approvals.is_adopted)
+                    })
                 };
-                removed.extend(record.versions.keys().filter(was_deployed).cloned());
+                once_deployed.extend(record.versions.keys().filter(was_deployed).cloned());
             }
             for digests in &view.digests {
-                removed.extend(digests.deployed_chaincodes().map(str::to_owned));
+                once_deployed.extend(digests.deployed_chaincodes().map(str::to_owned));
             }
         }
 
+        // Those that the files still have are not removed.
         for chaincode in &view.desired.chaincodes {
-            removed.remove(&chaincode.name);
+            once_deployed.remove(&chaincode.name);
         }
-        removed
+        once_deployed
     }
 
     /// Whether a peer's CouchDB has the state of a channel. See `NodeFault::StaleState`.
@@ -231,21 +226,7 @@ impl<'a> Planner<'a> {
     fn plan_node_health_waits(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
         let name = view.name();
         let quorum = &view.quorum;
-        // Companies that the files no longer have may also be needed to admit a new member.
-        let project_msp_ids: BTreeSet<_> = self
-            .desired
-            .nodes
-            .iter()
-            .map(|node| node.msp_id.as_str())
-            .collect();
-        let mut external_msp_ids = view.desired.external_msp_ids.clone();
-        let external_members = view
-            .member_msp_ids()
-            .into_iter()
-            .flatten()
-            .filter(|id| !project_msp_ids.contains(id))
-            .map(str::to_owned);
-        external_msp_ids.extend(external_members);
+        let external_msp_ids = self.external_msp_ids(view);
 
         // Orderers that are not consenters are skipped: they fetch blocks only now and then.
         for node in self
@@ -290,6 +271,27 @@ impl<'a> Planner<'a> {
                 .plan
                 .add_for_node(node, Step::waiting(&node.key, reason));
         }
+    }
+
+    /// The orgs of other companies in a channel. Includes those that the files no longer have,
+    /// because they may also be needed to admit a new member.
+    fn external_msp_ids(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
+        let project_msp_ids: BTreeSet<_> = self
+            .desired
+            .nodes
+            .iter()
+            .map(|node| node.msp_id.as_str())
+            .collect();
+        let external_members = view
+            .member_msp_ids()
+            .into_iter()
+            .flatten()
+            .filter(|msp_id| !project_msp_ids.contains(msp_id))
+            .map(str::to_owned);
+
+        let mut msp_ids = view.desired.external_msp_ids.clone();
+        msp_ids.extend(external_members);
+        msp_ids
     }
 
     /// Adds a waiting step if the channel's configuration is unreadable, or it cannot order blocks.

@@ -8,13 +8,44 @@ use super::view::ChannelView;
 use crate::reconcile::action::{Effect, Step};
 use crate::reconcile::control::foreign_rights;
 use crate::reconcile::hazard::{Harm, Hazard};
-use crate::reconcile::record::DifferenceOrigin;
-use fabkube_generate::channel::{Comparison, ConsensusState, Edit, SettingPart, UpdateGroup};
+use crate::reconcile::record::{DifferenceOrigin, Record};
+use fabkube_generate::channel::{
+    Comparison, ConsensusState, Edit, SettingKey, SettingPart, UpdateGroup,
+};
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::words::first_few;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
+
+/// A setting that differs between a channel and the files. A digest is `None` if the setting does
+/// not exist on that side.
+#[derive(Clone, Copy)]
+struct ChangedSetting<'s> {
+    key: &'s SettingKey,
+    running_digest: Option<&'s str>,
+    wanted_digest: Option<&'s str>,
+}
+
+impl ChangedSetting<'_> {
+    /// Whether this is a consenter whose TLS key the files have replaced.
+    fn has_new_tls_key(self, comparison: &Comparison, old_record: Option<&Record>) -> bool {
+        let SettingPart::Consenter(tls_key) = &self.key.part else {
+            return false;
+        };
+        if comparison.new_tls_keys.contains(tls_key) {
+            return true;
+        }
+
+        // If the files drop a consenter before the channel has its new key, the record lists that
+        // consenter under the new key.
+        let is_dropped = self.wanted_digest.is_none();
+        match (old_record, self.running_digest) {
+            (Some(record), Some(running_digest)) => is_dropped && record.has_digest(running_digest),
+            _ => false,
+        }
+    }
+}
 
 impl<'a> Planner<'a> {
     /// Plans the updates of a channel, in the order of their groups. `lost_orderers` comes from
@@ -48,7 +79,9 @@ impl<'a> Planner<'a> {
         let groups = self.group_differences(view, &to_apply, lost_orderers);
         steps.extend(self.update_steps(view, groups, lost_orderers, draft));
 
-        if comparison.state == ConsensusState::Maintenance && draft.record.migration.is_none() {
+        let is_unplanned_maintenance =
+            comparison.state == ConsensusState::Maintenance && draft.record.migration.is_none();
+        if is_unplanned_maintenance {
             let name = view.name();
             let message = format!("`{name}` is in maintenance mode, and accepts no transactions");
             let help = advice!(
@@ -59,7 +92,7 @@ impl<'a> Planner<'a> {
             draft.plan.obstacles.push(problem);
         }
 
-        // A new BFT consenter that misses exactly one block does not notice it.
+        // Updates wait for a new BFT consenter, which would not notice that it lacks one block.
         let has_joining_consenter =
             !view.is_migrating()
                 && view.quorum.own_consenters.iter().any(|node| {
@@ -104,6 +137,8 @@ impl<'a> Planner<'a> {
             differences.retain(|difference| !grants_foreign_right(difference));
             return;
         }
+
+        // With this origin, the setting is overwritten after consent, instead of being kept.
         for difference in differences {
             if grants_foreign_right(difference) {
                 difference.origin = DifferenceOrigin::Both;
@@ -191,7 +226,7 @@ impl<'a> Planner<'a> {
             };
             let running_digest = running_setting.map(|setting| setting.digest.as_str());
             let wanted_digest = wanted_setting.map(|setting| setting.digest.as_str());
-            let Some(origin) = draft.record.compare_and_record(
+            let Some(recorded_origin) = draft.record.compare_and_record(
                 old_record,
                 key.to_string(),
                 running_digest,
@@ -199,41 +234,17 @@ impl<'a> Planner<'a> {
             ) else {
                 continue;
             };
-            let mut origin =
-                view.corrected_origin(origin, &key.to_string(), running_digest, wanted_digest);
-            if origin == DifferenceOrigin::Unknown {
-                origin = view.unrecorded_origin(key, running_digest, wanted_digest);
-            }
 
-            // A partner removes its lost consenter, and adds it again.
-            let is_added_again =
-                running_setting.is_none() && self.partner_consenter(view, key).is_some();
-            // If the files drop a consenter before the channel has its new key, the record lists
-            // that consenter under the new key.
-            let has_new_tls_key = match &key.part {
-                SettingPart::Consenter(tls_key) if comparison.new_tls_keys.contains(tls_key) => {
-                    true
-                }
-                SettingPart::Consenter(_) if wanted_setting.is_none() => old_record
-                    .zip(running_digest)
-                    .is_some_and(|(record, running_digest)| record.has_digest(running_digest)),
-                _ => false,
+            let origin = if view.is_new || is_lost_consenter {
+                DifferenceOrigin::Files
+            } else {
+                let setting = ChangedSetting {
+                    key,
+                    running_digest,
+                    wanted_digest,
+                };
+                self.actual_origin(view, comparison, setting, recorded_origin)
             };
-            // Other companies add a member without its anchor peers, also for a second time.
-            let lacks_anchors =
-                running_setting.is_none() && key.is_value("AnchorPeers") && view.is_shared();
-            // The Job cannot read a BFT channel, so its digests can have a key that was replaced.
-            let restores_old_key =
-                has_new_tls_key && old_record.is_none() && origin == DifferenceOrigin::Channel;
-            let is_own_consenter_change = (has_new_tls_key || is_added_again)
-                && view.has_record_or_digests()
-                && !restores_old_key;
-            if view.is_new || is_lost_consenter || is_own_consenter_change || lacks_anchors {
-                origin = DifferenceOrigin::Files;
-            } else if has_new_tls_key && origin == DifferenceOrigin::Channel {
-                // The channel cannot keep a key that the orderer does not have.
-                origin = DifferenceOrigin::Both;
-            }
             if origin == DifferenceOrigin::Files {
                 draft
                     .record
@@ -264,6 +275,55 @@ impl<'a> Planner<'a> {
             });
         }
         differences
+    }
+
+    /// Who has changed a setting of an existing channel, given what its record suggests.
+    fn actual_origin(
+        &self,
+        view: &ChannelView<'a>,
+        comparison: &Comparison,
+        setting: ChangedSetting<'a>,
+        recorded_origin: DifferenceOrigin,
+    ) -> DifferenceOrigin {
+        let ChangedSetting {
+            key,
+            running_digest,
+            wanted_digest,
+        } = setting;
+        let is_missing_from_channel = running_digest.is_none();
+        // Other companies always add a member without its anchor peers.
+        if is_missing_from_channel && key.is_value("AnchorPeers") && view.is_shared() {
+            return DifferenceOrigin::Files;
+        }
+
+        let mut origin = view.corrected_origin(
+            recorded_origin,
+            &key.to_string(),
+            running_digest,
+            wanted_digest,
+        );
+        if origin == DifferenceOrigin::Unknown {
+            origin = view.unrecorded_origin(key, running_digest, wanted_digest);
+        }
+
+        let old_record = view.settled_record();
+        let has_new_tls_key = setting.has_new_tls_key(comparison, old_record);
+        let was_key_changed_by_others = has_new_tls_key && origin == DifferenceOrigin::Channel;
+        // The Job cannot read a BFT channel, so its digests can have a key that was replaced.
+        let restores_old_key = was_key_changed_by_others && old_record.is_none();
+        // A partner removes its lost consenter, and adds it again.
+        let is_added_again = is_missing_from_channel && self.partner_consenter(view, key).is_some();
+        let is_own_consenter_change =
+            (has_new_tls_key || is_added_again) && view.has_record_or_digests();
+
+        if is_own_consenter_change && !restores_old_key {
+            DifferenceOrigin::Files
+        } else if was_key_changed_by_others {
+            // The channel cannot keep a key that the orderer does not have.
+            DifferenceOrigin::Both
+        } else {
+            origin
+        }
     }
 
     /// Whether a difference must wait until nodes have restarted. Nodes must have their new version
@@ -300,11 +360,11 @@ impl<'a> Planner<'a> {
         let revokes_more_users = serials
             .iter()
             .any(|serial| wanted_msp.revokes(serial) && !running_msp.revokes(serial));
-        let can_revoke_early = revokes_more_users
+        let can_revoke_before_restarts = revokes_more_users
             && difference.only_adds()
             && self.can_sign(difference.required_signers)
             && self.awaits_restarts(view, difference);
-        if !can_revoke_early {
+        if !can_revoke_before_restarts {
             return None;
         }
 
@@ -351,7 +411,9 @@ impl<'a> Planner<'a> {
         }
         for difference in differences {
             step.details.extend(difference.locked_out_users_line(orgs));
-            if difference.key.part == SettingPart::Group && difference.running.is_none() {
+            let adds_group =
+                difference.key.part == SettingPart::Group && difference.running.is_none();
+            if adds_group {
                 step.new_members.push(difference.key.clone());
             }
         }
@@ -365,9 +427,10 @@ impl<'a> Planner<'a> {
             .filter(|org| view.desired.orgs_without_anchors.contains(org))
             .collect();
         if !orgs_without_anchors.is_empty() {
+            let max_listed = 5;
             step.reason = format!(
                 "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-                first_few(5, orgs_without_anchors.iter())
+                first_few(max_listed, orgs_without_anchors.iter())
             );
         }
         step
@@ -377,7 +440,8 @@ impl<'a> Planner<'a> {
 /// The reasons why an update may break its channel. They concern all differences together, but a
 /// consenter or a revocation must not wait for consent to the others.
 fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Vec<Hazard> {
-    let changed_digests: String = differences
+    // The digests become part of each hazard's ID, so that consent covers only these changes.
+    let joined_digests: String = differences
         .iter()
         .filter(|difference| {
             !difference.key.is_consenter() && difference.revoking_msp_id().is_none()
@@ -389,7 +453,7 @@ fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> 
     let Some(comparison) = view.comparison else {
         return Vec::new();
     };
-    if changed_digests.is_empty() {
+    if joined_digests.is_empty() {
         return Vec::new();
     }
     comparison
@@ -399,7 +463,7 @@ fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> 
             let harm = Harm::MayBreakChannel {
                 reason: reason.clone(),
             };
-            harm.into_hazard(&[view.name(), reason_id, &changed_digests])
+            harm.into_hazard(&[view.name(), reason_id, &joined_digests])
         })
         .collect()
 }

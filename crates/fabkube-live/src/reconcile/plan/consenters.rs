@@ -70,7 +70,8 @@ impl<'a> Planner<'a> {
         let has_quorum = consenters_with_ledger >= quorum.needed_votes;
         let manages_all_members = self.unmanaged_msp_ids(view).is_empty();
         let has_transactions = view.height > 1;
-        let is_in_use = manages_all_members && (has_transactions || has_quorum);
+        let is_in_use = has_transactions || has_quorum;
+        let assume_all_have_voted = manages_all_members && is_in_use;
 
         draft.record.orderers.clear();
         if view.is_new {
@@ -80,7 +81,8 @@ impl<'a> Planner<'a> {
         let mut lost_orderers = Vec::new();
         for &node in &quorum.own_consenters {
             let has_voted = view.has_recorded_orderer(node);
-            let is_lost = self.lacks_ledger(node, view.name()) && (has_voted || is_in_use);
+            let is_lost =
+                self.lacks_ledger(node, view.name()) && (has_voted || assume_all_have_voted);
             if has_voted || is_lost || self.has_ledger(node, view) {
                 draft.record.orderers.insert(node.key.name.clone());
             }
@@ -146,7 +148,7 @@ impl<'a> Planner<'a> {
             return None;
         }
 
-        // One that does not answer may be empty too, or may be the only one with the blocks.
+        // An unreachable consenter may be empty too, or may be the only one with the blocks.
         if let Some(unreachable_node) = quorum
             .own_consenters
             .iter()
@@ -155,8 +157,9 @@ impl<'a> Planner<'a> {
             let reason = format!("{}: the pod does not answer", unreachable_node.key);
             return Some(Wait::Network(reason));
         }
-        // It has never voted, or the others keep the channel going. In the second case, it is among
-        // the `lost_orderers`, whose join waits for their removal anyway.
+
+        // Joining is safe if the node has never voted. If the others have a quorum, the node counts
+        // as lost, and its join already waits for its removal.
         let has_voted = draft.record.orderers.contains(&node.key.name);
         if !has_voted || has_quorum {
             return None;
@@ -172,17 +175,18 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
-        // Joining is still safe in two cases. Of two consenters, each has all blocks, because every
-        // block needs both.
+        // Of two consenters, each has all blocks, because every block needs both.
         let synced_ledgers: Vec<_> = quorum
             .own_consenters
             .iter()
             .filter_map(|node| self.synced_ledger(node, view))
             .collect();
         let survivor_has_all_blocks = quorum.size == 2 && synced_ledgers.len() == 1;
-        // And a channel with only its genesis block has nothing to lose. Peers of other companies
+
+        // A channel with only its genesis block has nothing to lose. But peers of other companies
         // and peers that do not answer may have more blocks.
-        let may_be_unused = view.height < 2 && !view.is_shared();
+        let has_transactions = view.height > 1;
+        let may_be_unused = !has_transactions && !view.is_shared();
         let is_unused = may_be_unused
             && !view
                 .peers
@@ -197,15 +201,18 @@ impl<'a> Planner<'a> {
             return has_old_leader.then_some(Wait::Network(reason));
         }
 
+        let max_listed = 5;
         let message = format!(
             "`{}` has lost its quorum with the ledgers of {}",
             view.name(),
-            first_few(5, empty_consenters.iter().map(|node| &node.key.name))
+            first_few(
+                max_listed,
+                empty_consenters.iter().map(|node| &node.key.name)
+            )
         );
         let problem = Problem::new(Code::Damage, message)
             .help("restore their volumes from a backup (`fabkube explain damage`)");
-        // If it may be unused, a peer is away. `readiness` waits for that, and then the case is
-        // clear.
+        // While an unreachable peer may yet show that the channel is unused, report no damage.
         if !may_be_unused && !view.is_damaged && !draft.plan.obstacles.contains(&problem) {
             draft.plan.obstacles.push(problem);
         }
@@ -230,7 +237,7 @@ impl<'a> Planner<'a> {
 
         let mut steps = Vec::new();
         for difference in differences {
-            // `None` if it belongs to another company, or if the files no longer have it.
+            // `None` if the consenter belongs to another company, or the files no longer have it.
             let node = view
                 .orderers
                 .iter()
@@ -246,7 +253,9 @@ impl<'a> Planner<'a> {
             step.details.clear();
             let verb = if change.operation == Operation::Add {
                 step.effect = Effect::Add;
-                step.interrupts = quorum.size == 1 && Some(difference.key) == first_added_key;
+                let adds_second_consenter =
+                    quorum.size == 1 && Some(difference.key) == first_added_key;
+                step.interrupts = adds_second_consenter;
                 step = step.with_wait(self.wait_to_add(node, view, draft));
                 "add"
             } else if change.operation == Operation::Remove {
@@ -257,10 +266,11 @@ impl<'a> Planner<'a> {
                     step.hazards.clear();
                     step = step.with_reason("it has lost its ledger, and is added again");
                 }
-                // One that works stays until its successors vote, peers know their addresses, and
-                // no peer sends the transactions of its clients there (see `gateways`).
+                // A working consenter stays until its successors vote, peers know their addresses,
+                // and no peer's gateway sends transactions to it.
+                let has_pending_additions = first_added_key.is_some();
                 let must_stay = change.is_working
-                    && (first_added_key.is_some()
+                    && (has_pending_additions
                         || view.replaces_all_endpoints()
                         || draft.has_stale_gateways);
                 step = step
@@ -274,7 +284,7 @@ impl<'a> Planner<'a> {
                 step.wait = self.wait_to_replace_key(node, view).or(step.wait);
                 "replace the key of"
             } else {
-                // With a new address, it is away for a moment.
+                // A consenter is briefly unreachable when its address changes.
                 step.details = difference.diff_lines();
                 step = step.deferred_if(quorum.available_votes < quorum.size);
                 "change"
@@ -313,21 +323,22 @@ impl<'a> Planner<'a> {
     /// What its pod and the record say about a consenter that the files lack, and that is therefore
     /// not asked. It has no vote if it is not ready, or last ran with another key than the channel's.
     fn apparent_vote(&self, entry: &SettingKey, address: &str, view: &ChannelView<'a>) -> Vote {
-        let key = workload_at(address);
-        let Some(workload) = self.observed.workloads.get(&key) else {
+        let workload_key = workload_at(address);
+        let Some(workload) = self.observed.workloads.get(&workload_key) else {
             return Vote::Unknown;
         };
         if !workload.is_ready() {
             return Vote::Missing;
         }
 
-        let record_with_key = view
+        let record_with_tls_key = view
             .stored_record
-            .filter(|record| record.keys.contains_key(&key.name));
-        let (Some(record), SettingPart::Consenter(tls_key)) = (record_with_key, &entry.part) else {
+            .filter(|record| record.keys.contains_key(&workload_key.name));
+        let (Some(record), SettingPart::Consenter(tls_key)) = (record_with_tls_key, &entry.part)
+        else {
             return Vote::Unknown;
         };
-        if record.has_other_key(&key.name, tls_key) {
+        if record.has_other_key(&workload_key.name, tls_key) {
             Vote::Missing
         } else {
             Vote::Doubtful
@@ -338,25 +349,26 @@ impl<'a> Planner<'a> {
     /// counts votes, so it must miss as many as there are such consenters without a sign of life.
     fn is_missed_by_leader(&self, difference: &Difference<'a>, view: &ChannelView<'a>) -> bool {
         let quorum = &view.quorum;
-        let is_own = |key: &SettingKey| {
+        let is_own_consenter = |key: &SettingKey| {
             quorum
                 .own_consenters
                 .iter()
                 .any(|node| is_consenter_entry_for(key, node))
         };
-        let suspects: Vec<_> = view
+        let silent_external_consenters: Vec<_> = view
             .comparison
             .into_iter()
             .flat_map(|comparison| &comparison.running)
             .filter_map(|(key, setting)| {
                 let vote = self.apparent_vote(key, setting.consenter_address()?, view);
-                (!is_own(key) && matches!(vote, Vote::Missing | Vote::Unknown)).then_some(key)
+                let is_silent = matches!(vote, Vote::Missing | Vote::Unknown);
+                (is_silent && !is_own_consenter(key)).then_some(key)
             })
             .collect();
 
         view.is_raft()
-            && suspects.contains(&difference.key)
-            && suspects.len() <= quorum.missing_external_votes()
+            && silent_external_consenters.contains(&difference.key)
+            && silent_external_consenters.len() <= quorum.missing_external_votes()
     }
 
     /// Why a consenter may not be added yet; `None` if it may. A new consenter raises the quorum at
@@ -387,11 +399,9 @@ impl<'a> Planner<'a> {
         }
 
         let quorum = &view.quorum;
-        // From one consenter to two, a pause cannot be avoided.
-        let needed_votes = view
-            .membership()?
-            .quorum_of(quorum.size + 1)?
-            .min(quorum.size);
+        let new_quorum = view.membership()?.quorum_of(quorum.size + 1)?;
+        // A single consenter can never supply the quorum of two, so that pause is accepted.
+        let needed_votes = new_quorum.min(quorum.size);
         (quorum.available_votes < needed_votes).then(|| view.quorum_wait())
     }
 
@@ -404,13 +414,13 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
-        let reliable_votes = quorum
+        let reliable_other_votes = quorum
             .consenters_with(Vote::Reliable)
             .filter(|consenter| node.is_none_or(|node| node.key != consenter.key))
             .count();
         let is_working = match node {
             Some(node) => self.ordering_ledger(node, view).is_some(),
-            // The signs can be out of date. Only Raft refuses a removal that costs the quorum
+            // This guess can be out of date. Only Raft refuses a removal that costs the quorum
             // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
             None if view.is_raft() => {
                 let vote = self.apparent_vote(difference.key, difference.consenter_address(), view);
@@ -419,12 +429,12 @@ impl<'a> Planner<'a> {
             None => true,
         };
         // The leader's count includes the consenters of others, but can be some seconds old.
-        let reported_votes = if is_working {
+        let reported_other_votes = if is_working {
             quorum.available_votes.saturating_sub(1)
         } else {
             quorum.available_votes
         };
-        let remaining_votes = reliable_votes.max(reported_votes);
+        let remaining_votes = reliable_other_votes.max(reported_other_votes);
         let needed_votes = view.membership()?.quorum_of(quorum.size - 1)?;
         (remaining_votes < needed_votes).then(|| view.quorum_wait())
     }

@@ -39,7 +39,7 @@ pub(super) fn check_definition(
     let definition = &chaincode.definition;
     let channel = view.name();
     let new_digest = definition_digest(definition);
-    // The first definition replaces an instantiation of Fabric 1.4, which is not visible.
+    // The first definition may replace an instantiation of Fabric 1.4, but that cannot be compared.
     let Some(committed) = committed else {
         let old_digest = None;
         draft
@@ -49,7 +49,7 @@ pub(super) fn check_definition(
     };
 
     let old_digest = definition_digest(&committed.content);
-    let origin = draft.record.compare_and_record(
+    let origin_if_changed = draft.record.compare_and_record(
         view.stored_record,
         record_key(chaincode),
         Some(&old_digest),
@@ -59,7 +59,7 @@ pub(super) fn check_definition(
     let past_versions = draft.record.versions.entry(name.clone()).or_default();
     past_versions.insert(committed.version.clone());
     let is_rollback = rolls_back(view, chaincode, committed, past_versions);
-    let Some(origin) = origin else {
+    let Some(origin) = origin_if_changed else {
         return Some(Replacement::default());
     };
     let mut origin = view.corrected_origin(
@@ -77,7 +77,8 @@ pub(super) fn check_definition(
 
     let next_sequence = committed.sequence.unwrap_or(0).saturating_add(1);
     let desired_sequence = definition.sequence.unsigned_abs();
-    if committed.sequence.is_some() && desired_sequence >= next_sequence {
+    let has_v2_lifecycle = committed.sequence.is_some();
+    if has_v2_lifecycle && desired_sequence >= next_sequence {
         // A user who writes the next sequence knows the committed definition.
         origin = DifferenceOrigin::Files;
     }
@@ -89,7 +90,7 @@ pub(super) fn check_definition(
         );
     }
 
-    let changed_key = committed
+    let changed_field = committed
         .first_differing_field(chaincode)
         .unwrap_or("version");
     if origin == DifferenceOrigin::Channel {
@@ -97,7 +98,7 @@ pub(super) fn check_definition(
             .record
             .forget_digest(&record_key(chaincode), Some(&old_digest));
         let message = format!(
-            "somebody else has changed `{changed_key}` of `{name}` in `{channel}`, and fabkube \
+            "somebody else has changed `{changed_field}` of `{name}` in `{channel}`, and fabkube \
              keeps that"
         );
         let help = format!(
@@ -110,7 +111,7 @@ pub(super) fn check_definition(
     }
 
     let earlier_refusal_count = draft.plan.refusals.len();
-    if let Some(problem) = sequence_or_version_problem(view, chaincode, committed, changed_key) {
+    if let Some(problem) = sequence_or_version_problem(view, chaincode, committed, changed_field) {
         draft.plan.refuse(problem.at(&chaincode.place));
     }
     let mut harms = check_collections(chaincode, committed, draft);
@@ -159,6 +160,7 @@ fn rolls_back(
             .digests
             .iter()
             .any(|digests| digests.has_version(&chaincode.name, version));
+    // Versions without an order, such as commit hashes, count as older if they have run before.
     committed.version != *version
         && is_older_version(version, &committed.version).unwrap_or(has_run_before)
 }
@@ -180,7 +182,7 @@ pub(super) fn missing_upgrade_arguments_problem(
     if !requires_init(chaincode) || chaincode.upgrade_arguments.is_some() {
         return None;
     }
-    let init_runs_on_data = match &observed.committed {
+    let init_runs_on_existing_data = match &observed.committed {
         None => observed.is_instantiated,
         Some(committed) => {
             let awaits_reinit =
@@ -190,7 +192,7 @@ pub(super) fn missing_upgrade_arguments_problem(
                 || awaits_reinit
         }
     };
-    if !init_runs_on_data {
+    if !init_runs_on_existing_data {
         return None;
     }
 
@@ -206,20 +208,21 @@ pub(super) fn missing_upgrade_arguments_problem(
 }
 
 /// Why the sequence or the version in the files cannot follow that of the committed definition,
-/// which differs in `changed_key`.
+/// which differs in `changed_field`.
 fn sequence_or_version_problem(
     view: &ChannelView<'_>,
     chaincode: &DesiredChaincode,
     committed: &Definition,
-    changed_key: &str,
+    changed_field: &str,
 ) -> Option<Problem> {
     let subject = format!("`{}` in `{}`", chaincode.name, view.name());
     let Some(sequence) = committed.sequence else {
         if committed.version != chaincode.definition.version {
             return None;
         }
-        let message =
-            format!("in Fabric 1.4, `{changed_key}` of {subject} changes only with a new version");
+        let message = format!(
+            "in Fabric 1.4, `{changed_field}` of {subject} changes only with a new version"
+        );
         let help = "raise its `version` in network.yaml";
         return Some(Problem::new(Code::ChangeNotPermitted, message).help(help));
     };
@@ -234,7 +237,7 @@ fn sequence_or_version_problem(
     }
 
     let message =
-        format!("{subject} has sequence {sequence}, and another `{changed_key}` than your files");
+        format!("{subject} has sequence {sequence}, and another `{changed_field}` than your files");
     let remedy = if is_shared {
         let how_to_accept = committed.how_to_accept(view.name());
         format!("write `sequence: {next_sequence}`, as the other companies must; {how_to_accept}")

@@ -160,9 +160,11 @@ impl<'a> Difference<'a> {
         if is_admission && self.origin == DifferenceOrigin::Unknown {
             harms.push(Harm::AdmitsUnknown { what: self.label() });
         }
-        let is_doubtful = self.origin == DifferenceOrigin::Unknown && self.may_undo_removal();
+        let may_undo_unrecorded_removal =
+            self.origin == DifferenceOrigin::Unknown && self.may_undo_removal();
+        let may_overwrite = may_undo_unrecorded_removal || !self.only_adds();
         if harms.is_empty()
-            && (is_doubtful || !self.only_adds())
+            && may_overwrite
             && let Some(harm) = overwrite_harm(self.origin, &self.label())
         {
             harms.push(harm);

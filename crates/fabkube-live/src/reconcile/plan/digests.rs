@@ -29,17 +29,20 @@ impl<'a> Planner<'a> {
             return plan;
         }
 
+        // Before the network changes, the outdated digests are marked as unfinished.
         let managed_namespaces = scope.managed_namespaces();
         let mut marking_steps = Vec::new();
         for (key, digests) in stored_digests {
-            let differs = match wanted_digests.get(key) {
+            let will_be_outdated = match wanted_digests.get(key) {
                 Some(new_digests) => digests != new_digests,
-                // Only a person removes a channel.
+                // The files no longer have this channel, but an agent never removes one.
                 None => !scope.is_agent(),
             };
             let unfinished_digests = digests.marked_unfinished();
             let is_already_marked = unfinished_digests == *digests;
-            if differs && !is_already_marked && managed_namespaces.contains(key.namespace.as_str())
+            if will_be_outdated
+                && !is_already_marked
+                && managed_namespaces.contains(key.namespace.as_str())
             {
                 marking_steps.push(write_digests_step(key.clone(), unfinished_digests));
             }

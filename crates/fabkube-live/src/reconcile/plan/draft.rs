@@ -49,6 +49,11 @@ impl Plan {
         self.steps.iter().filter(|step| step.wait.is_none())
     }
 
+    /// Whether any step can start now.
+    pub(crate) fn has_ready_steps(&self) -> bool {
+        self.ready_steps().next().is_some()
+    }
+
     /// The steps that change the network, without waits and bookkeeping.
     pub fn changes(&self) -> impl Iterator<Item = &Step> {
         self.steps.iter().filter(|step| step.is_change())
@@ -75,7 +80,7 @@ impl Plan {
     }
 
     /// A plan without steps, and with these refusals.
-    pub(super) fn refused(refusals: impl IntoIterator<Item = Problem>) -> Self {
+    pub(crate) fn refused(refusals: impl IntoIterator<Item = Problem>) -> Self {
         Self {
             refusals: refusals.into_iter().collect(),
             ..Self::default()

@@ -52,11 +52,11 @@ impl<'a> Planner<'a> {
         draft.record.endpoints = running_endpoints;
 
         for &peer in &view.peers {
-            let follows_updates = self
+            let gateway_follows_config_updates = self
                 .observed
                 .ledger(peer, view.name())
                 .is_some_and(|ledger| ledger.has_joined_since_start);
-            if follows_updates || self.lacks_ledger(peer, view.name()) {
+            if gateway_follows_config_updates || self.lacks_ledger(peer, view.name()) {
                 continue;
             }
             let Some(pod) = self.pod(peer) else {

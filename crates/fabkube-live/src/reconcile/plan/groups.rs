@@ -66,9 +66,9 @@ impl<'a> Planner<'a> {
         else {
             return;
         };
-        let is_replaced =
+        let changes_existing_consenter =
             only_consenter_change.running.is_some() && only_consenter_change.wanted.is_some();
-        if is_replaced || self.can_sign(only_consenter_change.required_signers) {
+        if changes_existing_consenter || self.can_sign(only_consenter_change.required_signers) {
             return;
         }
 

@@ -77,9 +77,9 @@ fn foreign_key_evidence(desired: &Desired, observed: &Observed) -> Option<String
         .nodes
         .iter()
         .find(|(_, node)| matches!(node.ledgers, Err(Error::UnknownAuthority)));
-    if !is_ownership_proven && let Some((key, _)) = untrusted_node {
+    if !is_ownership_proven && let Some((node, _)) = untrusted_node {
         return Some(format!(
-            "the TLS certificate of `{key}` is not from a CA in your `crypto-config`"
+            "the TLS certificate of `{node}` is not from a CA in your `crypto-config`"
         ));
     }
 
@@ -114,7 +114,7 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
     }
 
     // Two projects can have the same name, and no organization in common.
-    let (key, _) = observed
+    let (deployed_node, _) = observed
         .workloads
         .iter()
         .find(|(_, workload)| workload.is_node && workload.network == desired.name)?;
@@ -127,8 +127,9 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
         return None;
     }
     Some(format!(
-        "the namespace `{}` contains another project's network, with nodes such as `{key}`",
-        key.namespace
+        "the namespace `{}` contains another project's network, with nodes such as \
+         `{deployed_node}`",
+        deployed_node.namespace
     ))
 }
 
@@ -137,9 +138,9 @@ fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<Str
 fn other_genesis_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
     input.desired.channels.iter().find_map(|channel| {
         let expected_hash = &input.channels.genesis.get(&channel.name)?.data_hash;
-        let differing_node = input.desired.nodes_of(channel).find(|differing_node| {
+        let differing_node = input.desired.nodes_of(channel).find(|node| {
             observed
-                .ledger(differing_node, &channel.name)
+                .ledger(node, &channel.name)
                 .and_then(|ledger| ledger.genesis_data_hash.as_ref())
                 .is_some_and(|hash| hash != expected_hash)
         })?;

@@ -22,6 +22,14 @@ pub(super) struct Departures<'a> {
     pub channels_to_leave: BTreeMap<&'a Key, Vec<String>>,
 }
 
+impl Departures<'_> {
+    fn refuse_once(&mut self, problem: Problem) {
+        if !self.plan.refusals.contains(&problem) {
+            self.plan.refuse(problem);
+        }
+    }
+}
+
 impl<'a> Planner<'a> {
     /// Creates a channel through the system channel.
     pub(super) fn plan_creation(
@@ -87,11 +95,15 @@ impl<'a> Planner<'a> {
         views: &[ChannelView<'a>],
         draft: &mut Draft<'a>,
     ) {
-        let is_only_running_channel =
-            views.iter().filter(|view| view.observed.is_some()).count() == 1;
+        let running_channel_count = views
+            .iter()
+            .filter(|other_view| other_view.observed.is_some())
+            .count();
+        let is_only_running_channel = running_channel_count == 1;
+        let has_only_genesis_block = view.height == 1;
         // Orderers have a system channel as soon as they start, even if it can never get a leader.
         let is_unused_system_channel = view.desired.created_by == CreatedBy::SystemBlock
-            && view.height == 1
+            && has_only_genesis_block
             && view.stored_record.is_none()
             && view.digests.is_empty()
             && is_only_running_channel;
@@ -215,11 +227,13 @@ impl<'a> Planner<'a> {
             // Blocks that only an unreachable node has must not be created a second time.
             let is_channel_state_known = view.is_new || view.comparison.is_some();
             // A follower delivers no blocks, so nobody could read a channel that only it has.
-            let manages_consenter = self.manages_any(&quorum.own_consenters);
+            let awaits_first_consenter =
+                view.is_new && self.manages_any(&quorum.own_consenters) && !is_consenter;
+            let awaits_removal = lost_orderers.iter().any(|orderer| orderer.key == node.key);
             step = step
                 .deferred_if(!is_channel_state_known)
-                .deferred_if(view.is_new && manages_consenter && !is_consenter)
-                .deferred_if(lost_orderers.iter().any(|orderer| orderer.key == node.key));
+                .deferred_if(awaits_first_consenter)
+                .deferred_if(awaits_removal);
             if is_consenter {
                 step = step.with_wait(self.wait_to_rejoin(node, view, draft));
             }
@@ -277,7 +291,6 @@ impl<'a> Planner<'a> {
                 None
             };
             let mut step = match snapshot_source {
-                // A peer makes or imports one snapshot at a time.
                 Some(source) => self
                     .join_by_snapshot(peer, view, source)
                     .with_wait(snapshot_wait.clone()),
@@ -288,13 +301,15 @@ impl<'a> Planner<'a> {
             let awaits_source = wants_snapshot
                 && snapshot_source.is_none()
                 && orgs_with_possible_ledger.contains(&peer.org);
-            // In a shared channel, the peer's own blocks may be the only ones that show the update.
+            // In a shared channel, the peer may have to join before it can see its org's admission.
             let awaits_membership = !view.is_shared()
                 && members
                     .as_ref()
                     .is_some_and(|members| !members.contains(peer.msp_id.as_str()));
             step = step.deferred_if(awaits_first_orderer || awaits_membership || awaits_source);
-            if snapshot_source.is_some() && step.wait.is_none() {
+            // A peer makes or imports one snapshot at a time.
+            let starts_snapshot = snapshot_source.is_some() && step.wait.is_none();
+            if starts_snapshot {
                 snapshot_wait = Some(Wait::EarlierSteps);
             }
             draft.plan.add_for_node(peer, step);
@@ -328,7 +343,7 @@ impl<'a> Planner<'a> {
             channel: name.to_owned(),
             from,
         };
-        // An old version crashes on new capabilities.
+        // An older version of Fabric would crash on the channel's new capabilities.
         let must_restart_first = self.is_outdated(node)
             && (node.role == Role::Peer
                 || self.observed.version(node) != Some(self.desired.version));
@@ -350,49 +365,50 @@ impl<'a> Planner<'a> {
             let Some(ledgers) = self.observed.ledgers(node) else {
                 continue;
             };
-            for name in ledgers.keys().filter(|name| !node.channels.contains(name)) {
-                // The lock file is the record of a system channel.
-                let must_stay = is_unrecorded(name, self.desired, &self.observed.inventory)
-                    && self.facts.former_system_channel.as_ref() != Some(name);
-                let refusal = match node.role {
+            for channel in ledgers
+                .keys()
+                .filter(|channel| !node.channels.contains(channel))
+            {
+                // A former system channel needs no record, because the lock file names it.
+                let is_former_system_channel =
+                    self.facts.former_system_channel.as_ref() == Some(channel);
+                let must_stay = is_unrecorded(channel, self.desired, &self.observed.inventory)
+                    && !is_former_system_channel;
+                match node.role {
                     // Fabric lets orderers keep all channels that the system channel has created.
-                    Role::Orderer if self.desired.has_system_channel() => None,
+                    Role::Orderer if self.desired.has_system_channel() => {}
                     _ if must_stay => {
-                        unrecorded_channels.insert(name.as_str());
-                        None
+                        unrecorded_channels.insert(channel.as_str());
                     }
                     Role::Peer if version.features().can_unjoin => {
                         departures
                             .channels_to_leave
                             .entry(&node.key)
                             .or_default()
-                            .push(name.clone());
-                        None
+                            .push(channel.clone());
                     }
                     Role::Peer => {
-                        let message =
-                            format!("peers of Fabric {version} cannot leave the channel `{name}`");
+                        let message = format!(
+                            "peers of Fabric {version} cannot leave the channel `{channel}`"
+                        );
                         let help = "keep the channel and its `orgs` in network.yaml, or upgrade \
                                     to Fabric 2.5";
-                        Some(Problem::new(Code::ChangeNotPermitted, message).help(help))
+                        departures.refuse_once(
+                            Problem::new(Code::ChangeNotPermitted, message).help(help),
+                        );
                     }
                     Role::Orderer => {
-                        let view = views.iter().find(|view| view.name() == name);
+                        let view = views.iter().find(|view| view.name() == channel);
                         departures
                             .plan
-                            .add(orderer_departure_step(node, name, view));
+                            .add(orderer_departure_step(node, channel, view));
                         let is_dropped_from_files = view.is_none();
-                        if is_dropped_from_files {
-                            self.shared_consenter_problem(node, name)
-                        } else {
-                            None
+                        if is_dropped_from_files
+                            && let Some(problem) = self.shared_consenter_problem(node, channel)
+                        {
+                            departures.refuse_once(problem);
                         }
                     }
-                };
-                if let Some(refusal) = refusal
-                    && !departures.plan.refusals.contains(&refusal)
-                {
-                    departures.plan.refuse(refusal);
                 }
             }
         }

@@ -119,14 +119,14 @@ impl ChannelView<'_> {
 impl<'a> Planner<'a> {
     /// Chooses the consenter whose key changes now, and the nodes that must not restart meanwhile.
     pub(super) fn key_rotation(&self, views: &[ChannelView<'a>]) -> KeyRotation<'a> {
-        let (mut held_nodes, rotated_orderers): (Vec<_>, Vec<_>) = self
+        let (mut held_back_nodes, rotated_orderers): (Vec<_>, Vec<_>) = self
             .managed_nodes()
             .filter(|node| node.role == Role::Orderer)
             .partition(|node| channels_ordered_by(node, views).any(|view| view.has_old_key(node)));
 
         // A rotation that has begun goes on. Otherwise, a consenter with a new Secret comes first,
         // then one that is down anyway, then one that channels are waiting for, and a leader last.
-        let next_consenter = held_nodes.iter().copied().min_by_key(|node| {
+        let next_consenter = held_back_nodes.iter().copied().min_by_key(|node| {
             let waiting_channels = channels_ordered_by(node, views)
                 .filter(|view| !view.has_old_key(node))
                 .count();
@@ -145,26 +145,29 @@ impl<'a> Planner<'a> {
         });
         let has_begun = next_consenter
             .is_some_and(|node| self.has_begun_rotation(node, views) || !self.is_ready(node));
-        let current_consenter = if has_begun || !awaits_restart {
+        let rotating_consenter = if has_begun || !awaits_restart {
             next_consenter
         } else {
             None
         };
 
-        if let Some(node) = current_consenter
-            && channels_ordered_by(node, views)
+        let may_restart = |node: &DesiredNode| {
+            channels_ordered_by(node, views)
                 .all(|view| !view.has_old_key(node) || self.restarts_before_update(view))
+        };
+        if let Some(node) = rotating_consenter
+            && may_restart(node)
         {
-            held_nodes.retain(|orderer| orderer.key != node.key);
+            held_back_nodes.retain(|orderer| orderer.key != node.key);
         }
-        held_nodes.extend(
+        held_back_nodes.extend(
             self.managed_nodes()
                 .filter(|node| self.stays_stopped(node, views)),
         );
         KeyRotation {
-            rotating_consenter: current_consenter.map(|node| &node.key),
+            rotating_consenter: rotating_consenter.map(|node| &node.key),
             has_begun,
-            held_back_nodes: held_nodes,
+            held_back_nodes,
         }
     }
 
@@ -317,26 +320,22 @@ impl<'a> Planner<'a> {
                 draft.record.keys.insert(name.clone(), digest.clone());
             }
         }
+        self.record_revocations_and_retired_cas(&mut draft.record);
+    }
 
+    fn record_revocations_and_retired_cas(&self, record: &mut Record) {
         for org in self.scope.managed_orgs() {
-            draft
-                .record
+            record
                 .revoked
                 .insert(org.msp_id.clone(), self.facts.revocations_of(org).clone());
             for ca in org.retired_cas.keys() {
                 if let Some(retirement) = Retirement::for_ca(ca, org) {
-                    let recorded_retirement = draft
-                        .record
-                        .former_cas
-                        .entry(ca.clone())
-                        .or_insert(retirement);
+                    let recorded_retirement =
+                        record.former_cas.entry(ca.clone()).or_insert(retirement);
                     *recorded_retirement = retirement.max(*recorded_retirement);
                 }
             }
         }
-        draft
-            .record
-            .revoked
-            .retain(|_, revoked| !revoked.is_empty());
+        record.revoked.retain(|_, revoked| !revoked.is_empty());
     }
 }

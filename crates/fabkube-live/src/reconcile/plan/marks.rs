@@ -10,9 +10,9 @@ use std::collections::BTreeSet;
 impl Planner<'_> {
     /// Adds the steps that mark volume claims with their network, and makes joins wait for them.
     pub(super) fn with_volume_marks(&self, mut plan: Plan) -> Plan {
-        // A volume that was restored from a snapshot has ledgers but no mark, and may be of another
-        // network. If a node had shown another genesis block, the plan would have been refused. A
-        // node that lacks the genesis block is compared with the others by a later one.
+        // A volume restored from a snapshot has ledgers but no mark, and may be another network's.
+        // One matching genesis block is proof for all nodes, because their later blocks are
+        // compared with each other.
         let has_seen_genesis_block = self.desired.nodes.iter().any(|node| {
             self.observed
                 .matching_ledgers(self.input, node)
@@ -35,23 +35,26 @@ impl Planner<'_> {
                 Some(old_mark) if !has_matching_mark => old_mark.blocks.clone(),
                 _ => BTreeSet::new(),
             };
-            let mut mark = desired_mark.merged_with(old_mark);
-            mark.blocks.retain(|block| !wrong_blocks.contains(block));
+            let mut new_mark = desired_mark.merged_with(old_mark);
+            new_mark
+                .blocks
+                .retain(|block| !wrong_blocks.contains(block));
 
             let has_verified_blocks = has_seen_genesis_block && self.has_shown_blocks(node);
             let belongs_to_network =
                 has_matching_mark || has_verified_blocks || self.observed.has_no_ledgers(node);
-            if belongs_to_network && old_mark != Some(&mark) {
+            if belongs_to_network && old_mark != Some(&new_mark) {
                 nodes_to_mark.insert(&node.key);
                 let action = Action::MarkVolume {
                     claim,
-                    mark,
+                    mark: new_mark,
                     wrong_blocks,
                 };
                 plan.add(Step::new(action, Effect::None, "mark volume", &node.key));
             }
         }
 
+        // A volume gets its mark before its node joins a channel.
         for step in &mut plan.steps {
             if matches!(&step.action, Action::Join { node, .. } if nodes_to_mark.contains(node)) {
                 step.wait.get_or_insert(Wait::EarlierSteps);
@@ -63,7 +66,7 @@ impl Planner<'_> {
     /// Keeps only the steps that start nodes, as long as the marks have other genesis blocks and no
     /// ledger has shown whether they are right. Only a running node can show that.
     pub(super) fn restrict_until_ledgers_are_compared(&self, mut plan: Plan) -> Plan {
-        let LedgerVerdict::Pending(nodes) = self.observed.ledger_verdict(self.input) else {
+        let LedgerVerdict::Pending(pending_nodes) = self.observed.ledger_verdict(self.input) else {
             return plan;
         };
 
@@ -74,15 +77,15 @@ impl Planner<'_> {
                 .map(|channel| channel.name.clone()),
         );
 
-        let needs_start = nodes.iter().any(|node| self.pod(node).is_none());
+        let needs_start = pending_nodes.iter().any(|node| self.pod(node).is_none());
         plan.steps.retain(|step| {
-            needs_start
-                && matches!(
-                    step.action.kind(),
-                    ActionKind::Object | ActionKind::Volume | ActionKind::Start
-                )
+            let helps_start_pods = matches!(
+                step.action.kind(),
+                ActionKind::Object | ActionKind::Volume | ActionKind::Start
+            );
+            needs_start && helps_start_pods
         });
-        for node in nodes {
+        for node in pending_nodes {
             plan.add(Step::waiting(
                 &node.key,
                 "its volume may have another network (FK0920), so it must first show its genesis \

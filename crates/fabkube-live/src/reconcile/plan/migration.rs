@@ -136,11 +136,12 @@ impl<'a> Planner<'a> {
             .with_reason("all orderers restart, and transactions stop until the end")
             .with_hazard(hazard);
 
-        start_maintenance
-            .into_iter()
-            .chain([type_change])
-            .map(|step| step.deferred_if(awaits_orderers))
-            .collect()
+        let mut steps = Vec::new();
+        if let Some(step) = start_maintenance {
+            steps.push(step.deferred_if(awaits_orderers));
+        }
+        steps.push(type_change.deferred_if(awaits_orderers));
+        steps
     }
 
     /// Plans the rest of a migration after the configuration has the new consensus type: the
@@ -161,12 +162,12 @@ impl<'a> Planner<'a> {
         }
 
         let orderers: Vec<_> = self.managed_among(&view.orderers).collect();
-        let are_synced = orderers
+        let are_orderers_synced = orderers
             .iter()
             .all(|orderer| self.synced_ledger(orderer, view).is_some());
         let Some(end_maintenance) = self.state_change_step(view, ConsensusState::Normal) else {
-            // Peers get no blocks in maintenance mode, so only orderers know that it has ended.
-            if are_synced {
+            // Maintenance mode has ended. Peers get no blocks during it, so only orderers can tell.
+            if are_orderers_synced {
                 draft.record.migration = None;
             }
             return;
@@ -175,7 +176,7 @@ impl<'a> Planner<'a> {
 
         let Migration::Restarting(old_pod_uids) = migration else {
             let awaits_other_channels = wait.is_some();
-            if !awaits_other_channels && are_synced {
+            if !awaits_other_channels && are_orderers_synced {
                 let pod_uids: BTreeSet<_> = orderers
                     .iter()
                     .filter_map(|orderer| self.pod(orderer))
@@ -189,10 +190,10 @@ impl<'a> Planner<'a> {
 
         let mut is_restarting = false;
         for node in orderers {
-            if self
+            let has_old_pod = self
                 .pod(node)
-                .is_some_and(|pod| old_pod_uids.contains(&pod.uid))
-            {
+                .is_some_and(|pod| old_pod_uids.contains(&pod.uid));
+            if has_old_pod {
                 is_restarting = true;
                 draft.migrating_orderers.push(node);
             }

@@ -67,13 +67,13 @@ impl<'a> Planner<'a> {
             plan.refuse(problem);
         }
 
-        let is_rotating = self.rotation.rotating_consenter.is_some()
+        let is_rotating_orderer_keys = self.rotation.rotating_consenter.is_some()
             || self
                 .rotation
                 .held_back_nodes
                 .iter()
                 .any(|node| node.role == Role::Orderer);
-        let other_tool_help = if is_rotating {
+        let other_tool_help = if is_rotating_orderer_keys {
             take_over_help
         } else {
             skip_manifests_help
@@ -169,10 +169,10 @@ impl<'a> Planner<'a> {
                 ObjectState::Missing if kind == "StatefulSet" => has_claim(key, "couchdb"),
                 _ => continue,
             };
-            let exists = *state != ObjectState::Missing;
+            let workload_exists = *state != ObjectState::Missing;
             let wants_data_volume = desired_volumes.contains(&(key, "data"));
             let wants_couchdb = desired_volumes.contains(&(key, "couchdb"));
-            if exists && !wants_data_volume {
+            if workload_exists && !wants_data_volume {
                 let message = format!("the volumes of `{key}` cannot change");
                 refuse_volume_change_once(message, "restore its `storage`", plan);
             } else if has_claim(key, "data")
@@ -204,13 +204,15 @@ impl<'a> Planner<'a> {
 
             let old_size = &claim.size;
             let new_size = &storage.size;
+            let shrinks = parse_quantity(new_size) < parse_quantity(old_size);
+            let grows = parse_quantity(new_size) > parse_quantity(old_size);
             let size_remedy = format!("set its `storage.size` to {old_size} again");
             if let Some(class) = &storage.class
                 && claim.class != storage.class
             {
                 let message = format!("the volume `{key}` cannot move to the class `{class}`");
                 refuse_volume_change_once(message, "restore its `storage.className`", plan);
-            } else if parse_quantity(new_size) < parse_quantity(old_size) {
+            } else if shrinks {
                 let message =
                     format!("the volume `{key}` cannot shrink from {old_size} to {new_size}");
                 refuse_volume_change_once(message, &size_remedy, plan);
@@ -219,7 +221,7 @@ impl<'a> Planner<'a> {
                     "the volume `{key}` cannot grow from {old_size} to {new_size}: {reason}"
                 );
                 refuse_volume_change_once(message, &size_remedy, plan);
-            } else if parse_quantity(new_size) > parse_quantity(old_size) {
+            } else if grows {
                 let grow = Action::GrowVolume {
                     claim: key.clone(),
                     size: new_size.clone(),
@@ -258,7 +260,7 @@ impl<'a> Planner<'a> {
         let package_uses = self.package_uses();
         let project_namespaces = self.scope.project_namespaces();
         let mut must_wait = !earlier_plan.steps.is_empty() || !earlier_plan.obstacles.is_empty();
-        let mut steps = Vec::new();
+        let mut deferrable_steps = Vec::new();
         for (object, component) in extra_objects {
             let key = &object.key;
             let change_identity = [object.kind.as_str(), &key.qualified()];
@@ -293,11 +295,11 @@ impl<'a> Planner<'a> {
             match component.as_str() {
                 // An old operator goes at once, because it would undo the changes of this run.
                 names::OPERATOR => plan.add(step),
-                _ => steps.push(step),
+                _ => deferrable_steps.push(step),
             }
         }
 
-        for step in steps {
+        for step in deferrable_steps {
             plan.add(step.deferred_if(must_wait));
         }
         plan
@@ -372,6 +374,7 @@ fn apply_step(
         }
         step.last_writer.clone_from(&change.last_writer);
         if change.changed_claim_templates.is_some() {
+            // Kubernetes cannot update the claim templates of a StatefulSet.
             step.action = Action::Recreate(object.clone());
         }
         if change.is_unowned {

@@ -22,7 +22,7 @@ impl Planner<'_> {
                 }
             }
         }
-        let has_selection = self.scope.limits.chaincodes.is_some();
+        let is_limited_to_some_chaincodes = self.scope.limits.chaincodes.is_some();
 
         for peer in self.managed_nodes() {
             let desired_packages = self.facts.packages_to_install(peer);
@@ -46,7 +46,8 @@ impl Planner<'_> {
             };
 
             for package_id in desired_packages {
-                let is_selected = !has_selection || selected_packages.contains(package_id);
+                let is_selected =
+                    !is_limited_to_some_chaincodes || selected_packages.contains(package_id);
                 if !is_selected || self.has_package(peer, package_id) {
                     continue;
                 }

@@ -106,13 +106,13 @@ impl<'a> Planner<'a> {
         };
 
         for object in scope.objects() {
-            if let Some(ObjectState::Changed(ObjectChange { fields, .. })) =
-                observed.inventory.objects.get(object)
-                && object.is_workload()
-                && fields
+            let changes_pod_template = match observed.inventory.objects.get(object) {
+                Some(ObjectState::Changed(ObjectChange { fields, .. })) => fields
                     .iter()
-                    .any(|field| field.starts_with(POD_TEMPLATE_PREFIX))
-            {
+                    .any(|field| field.starts_with(POD_TEMPLATE_PREFIX)),
+                _ => false,
+            };
+            if object.is_workload() && changes_pod_template {
                 planner.changing_workloads.insert(&object.key);
             }
         }
@@ -207,8 +207,8 @@ impl<'a> Planner<'a> {
             .observed
             .nodes
             .get(&node.key)
-            .filter(|node| node.credentials_error.is_none())
-            .and_then(|node| node.ledgers.as_ref().ok());
+            .filter(|observed_node| observed_node.credentials_error.is_none())
+            .and_then(|observed_node| observed_node.ledgers.as_ref().ok());
         let ledger = ledgers.and_then(|ledgers| ledgers.get(channel));
         if let Some(Ok(ledger)) = ledger {
             return LedgerPresence::Present(ledger);

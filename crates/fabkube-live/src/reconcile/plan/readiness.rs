@@ -23,14 +23,14 @@ impl Planner<'_> {
                 workload: key.clone(),
                 pods: stateful_set.stateful_pods,
             };
-            let is_held = self
+            let is_held_back_peer = self
                 .rotation
                 .held_back_nodes
                 .iter()
                 .any(|node| node.key == *key && node.role == Role::Peer);
             let mut step = Step::new(action, Effect::Change, "start", key)
                 .with_reason("a backup, a restore or a repair has stopped it")
-                .deferred_if(is_held);
+                .deferred_if(is_held_back_peer);
             step.unblocked_workload = Some(key.clone());
             plan.add(step);
         }
@@ -41,7 +41,7 @@ impl Planner<'_> {
     pub(super) fn plan_readiness_waits(&self, earlier_plan: &Plan) -> Plan {
         let scope = self.scope;
         let observed = self.observed;
-        let mut explained_workloads: BTreeSet<_> = earlier_plan
+        let mut workloads_with_steps: BTreeSet<_> = earlier_plan
             .steps
             .iter()
             .filter_map(|step| step.unblocked_workload.as_ref())
@@ -53,9 +53,9 @@ impl Planner<'_> {
             };
             let ledgers_error = observed_node.ledgers.as_ref().err();
             if let Some(error) = ledgers_error.or(observed_node.admin_error.as_ref())
-                && !explained_workloads.contains(&node.key)
+                && !workloads_with_steps.contains(&node.key)
             {
-                explained_workloads.insert(&node.key);
+                workloads_with_steps.insert(&node.key);
                 plan.add(Step::waiting(&node.key, error.to_string()));
             }
         }
@@ -65,12 +65,12 @@ impl Planner<'_> {
             // Without all chaincodes, a peer or a server may never be ready.
             let is_unobserved_peer = workload.component == Role::Peer.as_str()
                 && !observed.nodes.contains_key(&workload.key);
-            let is_needed = deploys_all_chaincodes
+            let must_become_ready = deploys_all_chaincodes
                 || workload.component == Role::Orderer.as_str()
                 || is_unobserved_peer;
             if let Some(reason) = self.unready_reason(workload)
-                && is_needed
-                && !explained_workloads.contains(&workload.key)
+                && must_become_ready
+                && !workloads_with_steps.contains(&workload.key)
             {
                 plan.add(Step {
                     awaited_orgs: self.awaited_companies(&workload.key, earlier_plan),

@@ -36,7 +36,8 @@ impl<'a> Planner<'a> {
         let mut plan = Plan::default();
         let mut migrating_nodes = BTreeSet::new();
         for node in &reasons.migrating_orderers {
-            if migrating_nodes.insert(&node.key) {
+            let is_first_mention = migrating_nodes.insert(&node.key);
+            if is_first_mention {
                 let mut step = self.restart_step(node, reasons);
                 step.interrupts = true;
                 plan.add_for_node(node, step.with_reason("it gets the new consensus type"));
@@ -77,11 +78,11 @@ impl<'a> Planner<'a> {
                 .ready_steps()
                 .any(|step| step.action.kind().changes_membership());
         let orderers_wait = must_orderers_wait.then_some(Wait::EarlierSteps);
-        // The new settings may be why a node does not work.
-        let has_failed = |node| self.is_current(node) && self.refuses_blocks(node);
+        // If a restarted node fails, the new settings may be the cause, so no more peers get them.
+        let fails_with_new_settings = |node| self.is_current(node) && self.refuses_blocks(node);
         let must_peers_wait = !orderers.is_empty()
             || !roles_with_rejected_key.is_empty()
-            || self.managed_nodes().any(has_failed);
+            || self.managed_nodes().any(fails_with_new_settings);
         let peers_wait = must_peers_wait.then_some(Wait::EarlierSteps);
 
         plan.append(self.restart_orderers(orderers, orderers_wait, views, reasons));
@@ -163,7 +164,7 @@ impl<'a> Planner<'a> {
             .map(|node| Wait::Network(format!("{}: the pod is not ready", node.key)));
 
         let mut plan = Plan::default();
-        let mut has_chosen_peer = false;
+        let mut is_turn_taken = false;
         for node in peers {
             let org_peers = &peers_by_org[&node.org];
             let mut step = self.restart_step(node, reasons);
@@ -175,17 +176,18 @@ impl<'a> Planner<'a> {
                     .deferred_if(!can_restart);
             }
             if self.is_ready(node) {
-                step.interrupts = org_peers.len() == 1
-                    || org_peers.iter().all(|sibling| uses_revoked_key(sibling));
+                let is_only_peer = org_peers.len() == 1;
+                step.interrupts =
+                    is_only_peer || org_peers.iter().all(|sibling| uses_revoked_key(sibling));
                 step = step
                     .with_wait(wait.cloned())
-                    .deferred_if(has_chosen_peer)
+                    .deferred_if(is_turn_taken)
                     .with_wait(unready_peer_wait.clone());
                 if step.wait.is_none() {
                     step.wait = org_peers
                         .iter()
                         .find_map(|sibling| self.wait_for_peer(node, sibling, views));
-                    has_chosen_peer = true;
+                    is_turn_taken = true;
                 }
             }
             plan.add_for_node(node, step);
@@ -235,7 +237,8 @@ impl<'a> Planner<'a> {
         let is_stopping = pod.is_none_or(|pod| {
             matches!(pod.state, PodState::Stopping | PodState::MachineDown { .. })
         });
-        let restart_wait = Wait::Network(format!("{}: restarting", node.key));
+        let restart_wait = (is_changing || is_stopping)
+            .then(|| Wait::Network(format!("{}: restarting", node.key)));
         let has_outdated_secrets = self
             .observed
             .nodes_with_outdated_secrets
@@ -248,7 +251,7 @@ impl<'a> Planner<'a> {
         });
         step.deferred_if(reasons.awaits_objects || self.stale_secret_readers.contains(&node.key))
             .with_wait(secrets_wait)
-            .with_wait((is_changing || is_stopping).then_some(restart_wait))
+            .with_wait(restart_wait)
     }
 
     /// Whether an orderer leads any channel.
@@ -310,9 +313,9 @@ impl<'a> Planner<'a> {
             return misses_leader && !self.is_outdated(node);
         }
 
-        // Without a quorum, only the node whose turn it is counts. A missing leader alone proves
-        // little, because each restart of the leader is followed by an election. And a ready pod
-        // that does not answer this run may still vote.
+        // Without a quorum, only a pod that is running or restarting is worth the wait. A missing
+        // leader alone proves little, because each restart of the leader is followed by an
+        // election, and a ready pod that does not answer this run may still vote.
         let is_quorum_lost = quorum.is_lost()
             && quorum
                 .consenters_with(Vote::Missing)
@@ -346,10 +349,9 @@ impl<'a> Planner<'a> {
         sibling: &DesiredNode,
         views: &[ChannelView<'a>],
     ) -> Option<Wait> {
-        // An outdated peer joins nothing, so waiting for that would never end.
-        let can_serve = self.is_ready(sibling)
-            && (self.is_outdated(sibling)
-                || !views.iter().any(|view| self.is_behind(sibling, node, view)));
+        let has_caught_up = || !views.iter().any(|view| self.is_behind(sibling, node, view));
+        // An outdated peer joins no channels, so it would never catch up.
+        let can_serve = self.is_ready(sibling) && (self.is_outdated(sibling) || has_caught_up());
         if sibling.key == node.key || can_serve {
             return None;
         }

@@ -28,15 +28,13 @@ impl Rollout<'_, '_> {
         definition: Definition,
         peers: &[&DesiredNode],
     ) -> Step {
-        let definition_effect = match self.observed.committed {
+        let add_or_change = match self.observed.committed {
             Some(_) => Effect::Change,
             None => Effect::Add,
         };
         let (verb, effect) = match call {
-            LifecycleCall::Approve => ("approve", definition_effect),
-            LifecycleCall::Commit | LifecycleCall::CommitWithOthers => {
-                ("commit", definition_effect)
-            }
+            LifecycleCall::Approve => ("approve", add_or_change),
+            LifecycleCall::Commit | LifecycleCall::CommitWithOthers => ("commit", add_or_change),
             LifecycleCall::Init => ("initialize", Effect::Change),
             LifecycleCall::Reinit => ("send `upgradeArguments` to", Effect::Change),
             LifecycleCall::Instantiate => ("instantiate", Effect::Add),

@@ -39,9 +39,10 @@ impl Planner<'_> {
             plan.add(Step::waiting(secret, reason));
         }
 
+        let max_listed = 5;
         let message = format!(
             "another controller owns these Secrets, and their data differs from your files: {}",
-            first_few(5, due_secrets.keys().map(|secret| &secret.name))
+            first_few(max_listed, due_secrets.keys().map(|secret| &secret.name))
         );
         let mut help = Advice::default();
         let mut select_options = String::new();
@@ -73,15 +74,15 @@ impl Planner<'_> {
 /// them, or is empty if it may print all.
 fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, select_options: &str) -> Advice {
     let render_command =
-        |form| command::fabkube(format!("render --secrets {form}{select_options}"));
+        |secrets_mode| command::fabkube(format!("render --secrets {secrets_mode}{select_options}"));
     let mut external_secrets = BTreeMap::<_, Vec<_>>::new();
-    let mut other_kind = None;
+    let mut other_controller_kind = None;
     for (secret, controller) in secrets {
         if controller.kind == "ExternalSecret" {
             let names = external_secrets.entry(&secret.namespace).or_default();
             names.push(command::shell_quoted(&controller.name));
         } else {
-            other_kind = Some(&controller.kind);
+            other_controller_kind = Some(&controller.kind);
         }
     }
 
@@ -89,7 +90,7 @@ fn update_secrets_help(secrets: &BTreeMap<&Key, &Controller>, select_options: &s
         "write the output of {} to your store",
         render_command("store")
     );
-    if let Some(kind) = other_kind {
+    if let Some(kind) = other_controller_kind {
         help += advice!(
             ", or build each {kind} from that of {}",
             render_command("only")

@@ -65,11 +65,14 @@ impl<'a> Planner<'a> {
         let mut signers: Vec<_> = policy_orgs
             .iter()
             .copied()
-            .filter(|id| self.signs_for(id) && members.contains(id))
+            .filter(|msp_id| self.signs_for(msp_id) && members.contains(msp_id))
             .map(str::to_owned)
             .collect();
-        // Additional administrators, who come first, sign only if that makes a difference.
-        for index in (0..self.scope.limits.additional_admins.len()).rev() {
+
+        // `admins` begins with the additional administrators. Try without each of them, and let it
+        // sign only if more signatures would then be missing.
+        let additional_admin_count = self.scope.limits.additional_admins.len();
+        for index in (0..additional_admin_count).rev() {
             let msp_id = admins.remove(index);
             let is_needed = missing_admins(&admins) != missing_signers;
             if is_needed {
@@ -94,9 +97,9 @@ impl<'a> Planner<'a> {
             .chain(published_signers.iter().copied());
         let has_unpublished_signer = signers
             .iter()
-            .any(|id| !published_signers.contains(id.as_str()));
+            .any(|msp_id| !published_signers.contains(msp_id.as_str()));
         let lacks_signatures = missing_signers.is_some();
-        let asks_partners = lacks_signatures
+        let should_ask_partners = lacks_signatures
             && are_enough(&self.admins_with(signers_with_partners))
             && has_unpublished_signer;
 
@@ -108,7 +111,7 @@ impl<'a> Planner<'a> {
                 .block_source
                 .map(|source| source.key.clone())
                 .unwrap_or_default(),
-            delivery: if asks_partners {
+            delivery: if should_ask_partners {
                 UpdateDelivery::Publish
             } else {
                 UpdateDelivery::Submit
@@ -117,7 +120,7 @@ impl<'a> Planner<'a> {
 
         Step {
             signers,
-            wait: (lacks_signatures && !asks_partners).then_some(Wait::OtherOrgs),
+            wait: (lacks_signatures && !should_ask_partners).then_some(Wait::OtherOrgs),
             awaited_orgs: missing_signers
                 .into_iter()
                 .flatten()
@@ -160,6 +163,7 @@ impl<'a> Planner<'a> {
         differences: &[Difference<'a>],
         draft: &mut Draft<'a>,
     ) {
+        // A published signature is also a request for the missing ones.
         for request in self.published_signatures(view) {
             let has_signed = self.published_signatures(view).any(|signature| {
                 signature.edit == request.edit && self.signs_for(&signature.msp_id)
@@ -201,9 +205,8 @@ impl<'a> Planner<'a> {
                     let difference = differences
                         .iter()
                         .find(|difference| difference.key == key)?;
-                    if difference.origin == DifferenceOrigin::Channel
-                        || self.awaits_restarts(view, difference)
-                    {
+                    let undoes_external_change = difference.origin == DifferenceOrigin::Channel;
+                    if undoes_external_change || self.awaits_restarts(view, difference) {
                         return None;
                     }
                     policies.push(difference.required_signers);

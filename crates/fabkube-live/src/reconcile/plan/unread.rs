@@ -23,7 +23,8 @@ impl<'a> Planner<'a> {
     /// Whether a channel may need steps of this run that cannot be planned yet.
     pub(super) fn is_unread(&self, view: &ChannelView<'a>) -> bool {
         let manages_peers = self.manages_any(&view.peers);
-        if view.comparison.is_none() || self.may_show_old_blocks(view) {
+        let is_config_unknown = view.comparison.is_none();
+        if is_config_unknown || self.may_show_old_blocks(view) {
             return manages_peers || self.manages_any(&view.orderers);
         }
 

@@ -60,13 +60,13 @@ impl<'a> ChannelView<'a> {
             };
         }
 
-        let subject = key.to_string();
-        let were_deployed_with = |digest: Option<&str>| {
+        let setting_name = key.to_string();
+        let was_deployed_with = |digest: Option<&str>| {
             self.digests
                 .iter()
-                .any(|digests| digests.has_settings() && digests.has_value(&subject, digest))
+                .any(|digests| digests.has_settings() && digests.has_value(&setting_name, digest))
         };
-        if self.was_never_updated() || were_deployed_with(running_digest) {
+        if self.was_never_updated() || was_deployed_with(running_digest) {
             return DifferenceOrigin::Files;
         }
 
@@ -77,24 +77,24 @@ impl<'a> ChannelView<'a> {
         let files_equal_genesis =
             self.genesis_settings.is_some() && genesis_digest == wanted_digest;
         // The Job also finishes without some updates, such as that of a renewed certificate.
-        let is_ensured_by_job = if is_addition {
+        let would_job_have_applied_it = if is_addition {
             key.is_member_or_consenter()
         } else {
             self.digests
                 .iter()
-                .any(|digests| digests.is_editable(&subject))
+                .any(|digests| digests.is_editable(&setting_name))
         };
         let are_files_unchanged = files_equal_genesis
-            || (is_ensured_by_job && were_deployed_with(wanted_digest))
+            || (would_job_have_applied_it && was_deployed_with(wanted_digest))
             || (!is_addition && self.wants_default_anchor_peers(key));
 
         // Without the genesis block, only anchor peers are known to be absent at first.
-        let was_absent_at_first = match self.genesis_settings {
+        let was_absent_at_genesis = match self.genesis_settings {
             Some(_) => genesis_digest.is_none(),
             None => key.is_value("AnchorPeers"),
         };
         // A member that the genesis block lacks may have come and gone since.
-        let is_new_value = is_addition && was_absent_at_first && !key.is_member_or_consenter();
+        let is_new_value = is_addition && was_absent_at_genesis && !key.is_member_or_consenter();
         if are_files_unchanged {
             DifferenceOrigin::Channel
         } else if is_new_value {

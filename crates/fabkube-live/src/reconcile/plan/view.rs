@@ -122,17 +122,19 @@ impl<'a> ChannelView<'a> {
             .is_some_and(|recorded_digests| {
                 recorded_digests.as_slice() == running_digest.as_slice()
             });
-        let is_undone = self.sees_all_digests
+        let is_script_change_undone = self.sees_all_digests
             && matches_record
             && self
                 .digests
                 .iter()
                 .all(|digests| digests.is_editable(subject));
         match self.digests.first() {
-            Some(digests) if is_undone && digests.has_value(subject, wanted_digest) => {
+            Some(digests)
+                if is_script_change_undone && digests.has_value(subject, wanted_digest) =>
+            {
                 DifferenceOrigin::Channel
             }
-            Some(_) if is_undone => DifferenceOrigin::Both,
+            Some(_) if is_script_change_undone => DifferenceOrigin::Both,
             _ => origin,
         }
     }
@@ -190,6 +192,7 @@ impl<'a> Planner<'a> {
             .collect();
         for view in &mut views {
             if self.is_moving_in(view) {
+                // Its nodes still show an old configuration, on which no step may be based.
                 view.comparison = None;
             }
         }
@@ -207,34 +210,15 @@ impl<'a> Planner<'a> {
         let nodes = peers.iter().chain(&orderers).copied();
         let observed_channel = self.observed.channels.get(name);
         let record = self.observed.inventory.records.get(name);
-
-        // Peers join only after the record lists an orderer, so they need not answer before.
-        let is_being_created = desired_channel.created_by == CreatedBy::Block
-            && !orderers.is_empty()
-            && record.is_some_and(|record| record.orderers.is_empty());
-        // If a partner's nodes have the channel, its record says so.
-        let has_no_recorded_orderer = record.is_none_or(|record| record.orderers.is_empty());
-        let are_all_nodes_empty =
-            nodes
-                .clone()
-                .all(|node| match self.ledger_presence(node, name) {
-                    LedgerPresence::Absent | LedgerPresence::NewNode => true,
-                    LedgerPresence::Unknown => {
-                        has_no_recorded_orderer
-                            && self.scope.is_partner_namespace(&node.key.namespace)
-                    }
-                    LedgerPresence::Present(_) => false,
-                });
-        let is_new = observed_channel.is_none() && (is_being_created || are_all_nodes_empty);
+        let is_new = observed_channel.is_none() && self.is_absent_from_all_nodes(desired_channel);
+        let has_external_members = !desired_channel.external_msp_ids.is_empty();
 
         let genesis = self.input.channels.genesis.get(name);
         let comparison = match observed_channel {
             Some(channel) => channel
                 .compared_config()
                 .map(|compared| &compared.comparison),
-            None if is_new && desired_channel.external_msp_ids.is_empty() => {
-                genesis_comparison(genesis, &orderers)
-            }
+            None if is_new && !has_external_members => genesis_comparison(genesis, &orderers),
             None => None,
         };
         let membership = comparison.map(|comparison| &comparison.membership);
@@ -257,12 +241,41 @@ impl<'a> Planner<'a> {
             genesis_settings: genesis.map(|genesis| &genesis.settings),
             stored_record: record,
             digests: self.stored_digests(name),
-            sees_all_digests: !self.scope.is_agent() && desired_channel.external_msp_ids.is_empty(),
+            sees_all_digests: !self.scope.is_agent() && !has_external_members,
             quorum: Quorum::new(self.scope, self.observed, desired_channel, membership),
             is_damaged: self.damage.iter().any(|damage| damage.stops_ordering(name)),
             orderers,
             peers,
         }
+    }
+
+    /// Whether it is certain that no node has this channel, which no node has reported.
+    fn is_absent_from_all_nodes(&self, channel: &'a DesiredChannel) -> bool {
+        let record = self.observed.inventory.records.get(&channel.name);
+        let has_recorded_orderer = record.is_some_and(|record| !record.orderers.is_empty());
+        let has_own_orderers = self
+            .desired
+            .nodes_of(channel)
+            .any(|node| node.role == Role::Orderer);
+        // Peers join only after the record lists an orderer, so they need not answer before.
+        let is_being_created = channel.created_by == CreatedBy::Block
+            && has_own_orderers
+            && record.is_some()
+            && !has_recorded_orderer;
+        if is_being_created {
+            return true;
+        }
+
+        self.desired
+            .nodes_of(channel)
+            .all(|node| match self.ledger_presence(node, &channel.name) {
+                LedgerPresence::Absent | LedgerPresence::NewNode => true,
+                // If a partner's nodes have the channel, its record says so.
+                LedgerPresence::Unknown => {
+                    !has_recorded_orderer && self.scope.is_partner_namespace(&node.key.namespace)
+                }
+                LedgerPresence::Present(_) => false,
+            })
     }
 
     /// A node's ledger, if it has all the right blocks and keeps running.

@@ -13,16 +13,18 @@ use fabkube_model::network::names;
 use fabkube_model::{advice, command};
 use std::slice;
 
+const MAX_REASON_CHARS: usize = 400;
+
 /// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
 pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
     // The digests of a removed channel stay unfinished, so that no Job creates it again.
     let has_unfinished_change = desired.channels.iter().any(|channel| {
-        let name = names::digests_config_map(&desired.name, &channel.name);
+        let config_map_name = names::digests_config_map(&desired.name, &channel.name);
         observed
             .inventory
             .digests
             .iter()
-            .any(|(key, digests)| key.name == name && digests.is_unfinished())
+            .any(|(key, digests)| key.name == config_map_name && digests.is_unfinished())
     });
     if !has_unfinished_change {
         return false;
@@ -36,6 +38,10 @@ pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
         .values()
         .any(|job| matches!(job.state, JobState::Running(_)));
     !is_lease_held && !has_operator && !is_job_running
+}
+
+fn advises_fetching_genesis_block(failure_reason: &str) -> bool {
+    failure_reason.contains("fabkube channel fetch 0")
 }
 
 impl<'a> Diagnosis<'a> {
@@ -89,18 +95,18 @@ impl<'a> Diagnosis<'a> {
                 continue;
             };
 
-            let key = Key::new(&pod.namespace, workload_name);
+            let workload_key = Key::new(&pod.namespace, workload_name);
             // A node that the files lack has a finding of its own.
             let is_node = self
                 .observed
                 .workloads
-                .get(&key)
+                .get(&workload_key)
                 .is_some_and(|workload| workload.is_node);
             let is_in_files = self
                 .desired
                 .workloads
                 .iter()
-                .any(|workload| workload.key == key);
+                .any(|workload| workload.key == workload_key);
             if !is_node && !is_in_files {
                 let message =
                     "runs, but is not in your files; it may be an old version of a chaincode";
@@ -108,7 +114,7 @@ impl<'a> Diagnosis<'a> {
                     "{} removes it; if your files are outdated, update them instead",
                     command::apply()
                 );
-                self.report(&key, Cause::NotInFiles.finding(message, help));
+                self.report(&workload_key, Cause::NotInFiles.finding(message, help));
             }
         }
     }
@@ -123,7 +129,7 @@ impl<'a> Diagnosis<'a> {
                 )
                 .with_details(log_line.as_slice()),
             JobState::Stuck(reason) => Cause::JobUnfinished.finding(
-                format!("the Job's pod cannot start: {reason:.400}"),
+                format!("the Job's pod cannot start: {reason:.MAX_REASON_CHARS$}"),
                 "create what is missing; or correct your files, and apply the manifests again",
             ),
             JobState::HeldBySidecar(sidecar) => Cause::JobHeld.finding(
@@ -131,8 +137,8 @@ impl<'a> Diagnosis<'a> {
                 "turn off its injection with `jobs.podAnnotations` or `jobs.podLabels` in \
                  values.yaml, and apply the manifests again",
             ),
-            // The Job has read a ledger, which outweighs the marks.
-            JobState::Failed(reason) if reason.contains("fabkube channel fetch 0") => {
+            // The Job has read a ledger, which outweighs the annotations of the volume claims.
+            JobState::Failed(reason) if advises_fetching_genesis_block(reason) => {
                 let message = "a ledger has another genesis block than the Job's manifests";
                 let help = advice!(
                     "if your files lack the real genesis block, fetch it as {} shows; then apply \
@@ -231,12 +237,8 @@ impl<'a> Diagnosis<'a> {
             RunOutcome::Unfinished | RunOutcome::Done | RunOutcome::Interrupted => return,
         };
 
-        let reason_lines: Vec<_> = run
-            .reason
-            .iter()
-            .flat_map(|reason| reason.lines())
-            .map(str::to_owned)
-            .collect();
+        let reason = run.reason.as_deref().unwrap_or_default();
+        let reason_lines: Vec<_> = reason.lines().map(str::to_owned).collect();
         let mut finding = finding.with_details(&reason_lines);
         // Once the operator is ready, the network has matched the files, and other findings say
         // whether the network works.

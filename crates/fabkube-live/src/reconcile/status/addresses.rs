@@ -26,7 +26,7 @@ impl Diagnosis<'_> {
         };
 
         let host = &dial.host;
-        let (cause, remedy) = if dial.is_unresolved {
+        let (symptom, remedy) = if dial.is_unresolved {
             ("does not resolve", "create a DNS entry for this host")
         } else {
             (
@@ -42,7 +42,7 @@ impl Diagnosis<'_> {
             command::fabkube("cluster coredns --outside")
         );
         Finding {
-            message: format!("{}: `{host}` {cause} in the cluster", finding.message),
+            message: format!("{}: `{host}` {symptom} in the cluster", finding.message),
             help,
             ..finding.with_details(slice::from_ref(&dial.line))
         }

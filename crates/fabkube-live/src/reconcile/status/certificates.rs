@@ -32,7 +32,7 @@ impl Diagnosis<'_> {
             self.report(&org.msp_id, finding);
         }
 
-        let mut statuses = BTreeSet::new();
+        let mut expiring_certificates = BTreeSet::new();
         let notice_period_end = now + Duration::days(NOTICE_DAYS);
         for certificate in &self.project.certificates {
             if certificate.expires >= notice_period_end {
@@ -61,12 +61,12 @@ impl Diagnosis<'_> {
             };
 
             self.report(&certificate.holder, finding);
-            statuses.insert(CertificateStatus {
+            expiring_certificates.insert(CertificateStatus {
                 expires: expiry_date.to_string(),
                 holder: certificate.holder.clone(),
             });
         }
-        statuses.into_iter().collect()
+        expiring_certificates.into_iter().collect()
     }
 
     /// Reports files, Secrets and nodes with keys from before a revocation or a new CA.

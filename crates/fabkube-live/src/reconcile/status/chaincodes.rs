@@ -89,12 +89,13 @@ impl Diagnosis<'_> {
         };
         let record = observed.inventory.records.get(&channel.name);
 
-        for (name, approvals) in &observed_channel.unlisted_chaincodes {
+        for (chaincode_name, approvals) in &observed_channel.unlisted_chaincodes {
             let has_own_approval = self
                 .desired
                 .nodes_of(channel)
                 .any(|node| approvals.get(&node.msp_id) == Some(&true));
-            let is_removed = record.is_some_and(|record| record.removed_chaincodes.contains(name));
+            let is_removed =
+                record.is_some_and(|record| record.removed_chaincodes.contains(chaincode_name));
             if !has_own_approval || is_removed {
                 continue;
             }
@@ -108,7 +109,10 @@ impl Diagnosis<'_> {
                  deployed it and you have removed it, the same command confirms the removal",
                 command::apply()
             );
-            self.report(name, Cause::UnlistedChaincode.finding(message, help));
+            self.report(
+                chaincode_name,
+                Cause::UnlistedChaincode.finding(message, help),
+            );
         }
     }
 
@@ -128,16 +132,15 @@ impl Diagnosis<'_> {
             self.check_committed_packages(channel, chaincode, committed);
         }
 
-        // After the commit, only orgs that run the chaincode need their approval.
-        let unapproving_orgs: Vec<_> = matching_definition
-            .or(definitions.pending.as_ref())
-            .into_iter()
-            .flat_map(|definition| &definition.approvals)
-            .filter(|(_, has_approved)| !**has_approved)
-            .map(|(org, _)| org)
-            .filter(|org| matching_definition.is_none() || chaincode.orgs.contains(org))
-            .collect();
-        let label = format!(
+        let unapproving_orgs: Vec<_> = match (matching_definition, &definitions.pending) {
+            // After the commit, only orgs that run the chaincode need their approval.
+            (Some(committed), _) => orgs_without_approval(committed)
+                .filter(|org| chaincode.orgs.contains(org))
+                .collect(),
+            (None, Some(pending)) => orgs_without_approval(pending).collect(),
+            (None, None) => Vec::new(),
+        };
+        let version_label = format!(
             "version {} in `{}`",
             chaincode.definition.version, channel.name
         );
@@ -148,7 +151,7 @@ impl Diagnosis<'_> {
 
         if !unapproving_orgs.is_empty() {
             let message = format!(
-                "{label} lacks the approval of {}",
+                "{version_label} lacks the approval of {}",
                 first_few(5, unapproving_orgs.iter())
             );
             let lacks_own_approval = self
@@ -165,16 +168,19 @@ impl Diagnosis<'_> {
         } else if matching_definition.is_some() {
             self.check_chaincode_peers(channel, chaincode);
         } else if !has_failed_server {
-            let mut finding =
-                Cause::NotCommitted.finding(format!("{label} is not committed"), self.apply_help());
+            let mut finding = Cause::NotCommitted.finding(
+                format!("{version_label} is not committed"),
+                self.apply_help(),
+            );
             if let Some(committed) = &definitions.committed
-                && let Some(key) = committed.first_differing_field(chaincode)
+                && let Some(field) = committed.first_differing_field(chaincode)
             {
                 finding.message = format!(
-                    "the definition in `{}` differs from your files in `{key}`",
+                    "the definition in `{}` differs from your files in `{field}`",
                     channel.name
                 );
-                finding.help = if channel.external_msp_ids.is_empty() {
+                let owns_all_orgs = channel.external_msp_ids.is_empty();
+                finding.help = if owns_all_orgs {
                     advice!("if your files are the newer ones, {}", finding.help)
                 } else {
                     differing_definition_help()
@@ -193,10 +199,10 @@ impl Diagnosis<'_> {
         committed: &Definition,
     ) {
         for node in self.desired.nodes_of(channel) {
-            let should_run = chaincode.orgs.contains(&node.msp_id)
+            let should_run_chaincode = chaincode.orgs.contains(&node.msp_id)
                 && committed.approvals.get(&node.msp_id) == Some(&true)
                 && self.observed.ledger(node, &channel.name).is_some();
-            if !should_run {
+            if !should_run_chaincode {
                 continue;
             }
             let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages else {
@@ -208,12 +214,12 @@ impl Diagnosis<'_> {
                     .iter()
                     .any(|usage| usage.channel == channel.name && usage.chaincode == chaincode.name)
             });
-            let label = format!(
+            let chaincode_label = format!(
                 "`{}` {}, which `{}` runs,",
                 chaincode.name, committed.version, channel.name
             );
             let Some((package_id, _)) = installed_package else {
-                let message = format!("the package of {label} is not installed");
+                let message = format!("the package of {chaincode_label} is not installed");
                 let finding = Cause::NoPackage.finding(message, self.apply_help());
                 self.report(&node.key, finding);
                 continue;
@@ -226,8 +232,9 @@ impl Diagnosis<'_> {
                 .any(|server| server.package.as_ref() == Some(package_id));
             let needs_server = !chaincode.servers.is_empty();
             if needs_server && !has_server {
-                let message = format!("{label} has no server in the cluster");
-                let help = if channel.external_msp_ids.is_empty() {
+                let message = format!("{chaincode_label} has no server in the cluster");
+                let owns_all_orgs = channel.external_msp_ids.is_empty();
+                let help = if owns_all_orgs {
                     advice!(
                         "run {} to commit the version in your files; old servers are needed until \
                          then, so do not use `kubectl apply --prune`",
@@ -280,4 +287,12 @@ impl Diagnosis<'_> {
             self.report(&chaincode.name, Cause::NoEndorsers.finding(message, help));
         }
     }
+}
+
+fn orgs_without_approval(definition: &Definition) -> impl Iterator<Item = &String> {
+    definition
+        .approvals
+        .iter()
+        .filter(|(_, has_approved)| !**has_approved)
+        .map(|(org, _)| org)
 }

@@ -172,11 +172,11 @@ impl Diagnosis<'_> {
         channel: &DesiredChannel,
         membership: &Membership,
     ) -> Option<QuorumStatus> {
-        let needed = membership.quorum()?;
+        let needed_votes = membership.quorum()?;
         let quorum = quorum::Quorum::new(self.scope, self.observed, channel, Some(membership));
         self.check_consenters(channel, &quorum);
 
-        let consenters = quorum.size;
+        let consenter_count = quorum.size;
         let down_nodes: Vec<_> = quorum
             .consenters_with(Vote::Missing)
             .map(|node| &node.key.name)
@@ -186,18 +186,22 @@ impl Diagnosis<'_> {
             .chain(quorum.consenters_with(Vote::Doubtful))
             .filter_map(|node| self.observed.ledger(node, &channel.name))
             .collect();
-        let unknown_count = consenters.saturating_sub(active_ledgers.len() + down_nodes.len());
+        let unknown_count = consenter_count.saturating_sub(active_ledgers.len() + down_nodes.len());
 
         let is_every_consenter_known = unknown_count == 0;
-        let has_no_leader = active_ledgers.iter().all(|ledger| match ledger.is_leader {
-            Some(true) => false,
-            Some(false) if is_every_consenter_known => true,
-            Some(false) | None => ledger.has_leader == Some(false),
+        let has_no_leader = active_ledgers.iter().all(|ledger| {
+            let reports_no_leader = ledger.has_leader == Some(false);
+            match ledger.is_leader {
+                Some(true) => false,
+                // A follower's leader could be one of the unknown consenters.
+                Some(false) => is_every_consenter_known || reports_no_leader,
+                None => reports_no_leader,
+            }
         });
         if quorum.is_lost() {
             let message = format!(
-                "no quorum, so no transaction commits: {needed} of {consenters} consenters are \
-                 needed, but {} cannot take part",
+                "no quorum, so no transaction commits: {needed_votes} of {consenter_count} \
+                 consenters are needed, but {} cannot take part",
                 down_nodes.len()
             );
             let help = format!(
@@ -217,8 +221,8 @@ impl Diagnosis<'_> {
         }
 
         Some(QuorumStatus {
-            consenters,
-            needed,
+            consenters: consenter_count,
+            needed: needed_votes,
             up: active_ledgers.len(),
             unknown: unknown_count,
         })
@@ -226,7 +230,7 @@ impl Diagnosis<'_> {
 
     fn check_revocations(&mut self, channel: &DesiredChannel, membership: &Membership) {
         for org in &self.desired.orgs {
-            // The orderers of a followed channel can have the MSP ID of ours.
+            // Another company's orderer org can have the same MSP ID as ours.
             if channel.external_msp_ids.contains(&org.msp_id) {
                 continue;
             }
@@ -234,12 +238,12 @@ impl Diagnosis<'_> {
                 continue;
             };
 
-            let missing_count = org
+            let unapplied_count = org
                 .current_revocations
                 .difference(applied_revocations)
                 .count();
-            if missing_count > 0 {
-                let certificates = count(missing_count, "revoked certificate");
+            if unapplied_count > 0 {
+                let certificates = count(unapplied_count, "revoked certificate");
                 let message = format!("still accepts {certificates} of {}", org.msp_id);
                 let help = advice!("run {}", command::apply());
                 self.report(&channel.name, Cause::OldKeys.finding(message, help));
@@ -263,7 +267,8 @@ impl Diagnosis<'_> {
             orgs_without_anchors
                 .retain(|msp_id| self.desired.orgs.iter().any(|org| org.msp_id == **msp_id));
         }
-        if org_count < 2 || orgs_without_anchors.is_empty() {
+        let needs_anchors = org_count > 1;
+        if !needs_anchors || orgs_without_anchors.is_empty() {
             return;
         }
 

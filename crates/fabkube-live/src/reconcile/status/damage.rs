@@ -2,6 +2,7 @@
 
 use super::{Cause, Diagnosis, Finding, FindingSeverity};
 use crate::reconcile::damage::{self, Damage};
+use fabkube_generate::desired::DesiredChannel;
 use fabkube_model::{advice, command};
 
 impl Diagnosis<'_> {
@@ -35,23 +36,30 @@ impl Diagnosis<'_> {
                     .extend(running_orderers.map(|node| node.key.name.clone()));
             }
 
-            if let Some(block) = damage::first_differing_commit_hash(desired, observed, channel) {
-                let message = format!(
-                    "the peers' commit hashes differ since block {block}, although they have \
-                     accepted the same transactions in it, so a later fork would go unnoticed"
-                );
-                let help = advice!(
-                    "if somebody has changed a peer's database, run {} for that peer; CouchDB \
-                     also causes this if a chaincode changes only the endorsement policy of a key \
-                     (`fabkube explain damage`)",
-                    command::on_cluster("repair PEER")
-                );
-                let finding = Finding {
-                    severity: FindingSeverity::Unknown,
-                    ..Cause::Damaged.finding(message, help)
-                };
-                self.report(&channel.name, finding);
-            }
+            self.check_commit_hashes(channel);
         }
+    }
+
+    fn check_commit_hashes(&mut self, channel: &DesiredChannel) {
+        let Some(block) = damage::first_differing_commit_hash(self.desired, self.observed, channel)
+        else {
+            return;
+        };
+
+        let message = format!(
+            "the peers' commit hashes differ since block {block}, although they have accepted the \
+             same transactions in it, so a later fork would go unnoticed"
+        );
+        let help = advice!(
+            "if somebody has changed a peer's database, run {} for that peer; CouchDB also causes \
+             this if a chaincode changes only the endorsement policy of a key \
+             (`fabkube explain damage`)",
+            command::on_cluster("repair PEER")
+        );
+        let finding = Finding {
+            severity: FindingSeverity::Unknown,
+            ..Cause::Damaged.finding(message, help)
+        };
+        self.report(&channel.name, finding);
     }
 }

@@ -192,6 +192,7 @@ impl Findings {
     /// message and severity. Errors of damaged subjects are dropped.
     pub(super) fn add(&mut self, subject: &impl ToString, finding: Finding) {
         let subject = subject.to_string();
+        // Further errors of a damaged subject follow from the damage.
         if finding.severity == FindingSeverity::Error && self.damaged_subjects.contains(&subject) {
             return;
         }

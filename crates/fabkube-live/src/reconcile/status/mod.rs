@@ -182,11 +182,11 @@ impl Status {
             .any(|finding| finding.severity == FindingSeverity::Error && is_permanent(finding));
         let lacks_access = matches!(worst_problem.cause, Cause::NoCredentials | Cause::NoAccess);
 
-        let is_wait_over = self.health == Health::Healthy
+        let is_waiting_pointless = self.health == Health::Healthy
             || worst_problem.blames_cluster_domain()
             || lacks_access
             || has_permanent_error;
-        (!is_wait_over).then_some(worst_problem)
+        (!is_waiting_pointless).then_some(worst_problem)
     }
 }
 

@@ -99,17 +99,21 @@ impl Diagnosis<'_> {
             return;
         }
         for channel in ledgers.keys().filter(|name| !node.channels.contains(name)) {
-            let message = format!("in the channel `{channel}`, unlike in your files");
-            let help = if is_unrecorded(channel, self.desired, &self.observed.inventory) {
-                adoption_help(channel)
-            } else {
-                advice!(
-                    "add the channel to network.yaml, or leave it with {}",
-                    command::apply()
-                )
-            };
-            self.report(&node.key, Cause::NotInFiles.finding(message, help));
+            self.report(&node.key, self.unlisted_channel_finding(channel));
         }
+    }
+
+    fn unlisted_channel_finding(&self, channel: &str) -> Finding {
+        let message = format!("in the channel `{channel}`, unlike in your files");
+        let help = if is_unrecorded(channel, self.desired, &self.observed.inventory) {
+            adoption_help(channel)
+        } else {
+            advice!(
+                "add the channel to network.yaml, or leave it with {}",
+                command::apply()
+            )
+        };
+        Cause::NotInFiles.finding(message, help)
     }
 
     fn shut_out_finding(channel: &str) -> Finding {
@@ -175,6 +179,7 @@ impl Diagnosis<'_> {
     pub(super) fn report_node_error(&mut self, node: &DesiredNode, error: &Error) {
         let logs_command = Self::kubectl_for_pod("logs", node);
         let apply_command = command::apply();
+        // Certificate findings name a node by its common name.
         let is_already_explained =
             self.findings.has_error(&node.key.name) || self.findings.has_error(&node.common_name);
         let details = [error.to_string()];

@@ -116,25 +116,6 @@ impl Diagnosis<'_> {
             PodState::Crashing { .. } if pod.has_misplaced_ledgers() => {
                 return Some(Self::misplaced_ledgers_finding().with_details(&pod.details));
             }
-            PodState::Crashing { container, .. }
-                if !self.is_chaincode_server(key) && lacks_volume_permission(pod) =>
-            {
-                Self::volume_owner_finding(pod, container)
-            }
-            // Old libraries for Node end silently.
-            PodState::Crashing {
-                container,
-                exit_code,
-            } if container == "chaincode"
-                && (*exit_code == 0 || pod.mentions(NO_SERVER_PHRASES)) =>
-            {
-                let help = advice!(
-                    "change it as {} shows, and run {}",
-                    command::fabkube("explain FK0833"),
-                    apply_command
-                );
-                Cause::Crashing.finding("the chaincode starts no server", help)
-            }
             PodState::NoImage { image } if self.project.built_images.contains(image) => {
                 Self::not_built_finding(pod, image)
             }
@@ -142,12 +123,7 @@ impl Diagnosis<'_> {
             PodState::Crashing {
                 container,
                 exit_code,
-            } => {
-                let message =
-                    format!("the container `{container}` crashes with exit code {exit_code}");
-                let logs = kubectl_for_pod(&format!("logs -c {container}"));
-                Cause::Crashing.finding(message, self.help_for_crash(key, &logs))
-            }
+            } => self.crash_finding(key, pod, container, *exit_code),
             PodState::OutOfMemory { container } => Cause::Crashing.finding(
                 format!("the container `{container}` ran out of memory"),
                 advice!(
@@ -161,6 +137,34 @@ impl Diagnosis<'_> {
             finding.help = Self::help_for_outdated_pod();
         }
         Some(finding.with_details(&pod.details))
+    }
+
+    fn crash_finding(
+        &self,
+        key: &Key,
+        pod: &ObservedPod,
+        container: &str,
+        exit_code: i32,
+    ) -> Finding {
+        if !self.is_chaincode_server(key) && lacks_volume_permission(pod) {
+            return Self::volume_owner_finding(pod, container);
+        }
+
+        // Old chaincode libraries for Node.js exit without an error.
+        let starts_no_server = exit_code == 0 || pod.mentions(NO_SERVER_PHRASES);
+        if container == "chaincode" && starts_no_server {
+            let help = advice!(
+                "change it as {} shows, and run {}",
+                command::fabkube("explain FK0833"),
+                command::apply()
+            );
+            return Cause::Crashing.finding("the chaincode starts no server", help);
+        }
+
+        let message = format!("the container `{container}` crashes with exit code {exit_code}");
+        let logs_command =
+            command::kubectl_in(&key.namespace, &format!("logs -c {container} {}", pod.name));
+        Cause::Crashing.finding(message, self.help_for_crash(key, &logs_command))
     }
 
     /// The advice for a failing pod that still has old settings. The files may already have the
@@ -259,8 +263,10 @@ impl Diagnosis<'_> {
         let mut objects_by_namespace = BTreeMap::<_, Vec<_>>::new();
         for desired_workload in &self.desired.workloads {
             let key = &desired_workload.key;
-            let workload = self.observed.workloads.get(key);
-            for pod in workload.into_iter().flat_map(|workload| &workload.pods) {
+            let Some(workload) = self.observed.workloads.get(key) else {
+                continue;
+            };
+            for pod in &workload.pods {
                 let PodState::UnboundClaims { claims } = &pod.state else {
                     continue;
                 };

@@ -6,6 +6,7 @@ use super::{Cause, Finding, Health, Status};
 use crate::reconcile::Observed;
 use crate::reconcile::observed::JobState;
 use fabkube_generate::desired::{Desired, DesiredChannel, Digests, Key, SettingDigests};
+use fabkube_model::advice::Advice;
 use fabkube_model::network::names;
 use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,11 +26,6 @@ impl Status {
     /// Adds an error for each part of the files that the network does not have yet. Other errors
     /// come first, because they usually explain the difference.
     pub fn check_files_are_deployed(&mut self, rendered: &RenderedFiles, observed: &Observed) {
-        let deploy_help = advice!(
-            "deploy your files, or wait for the tool that does; give `status` the same options as \
-             `render`; {} shows what is left",
-            command::on_cluster("plan")
-        );
         if self.health == Health::Unhealthy {
             for finding in &mut self.problems {
                 if is_from_replaced_manifests(finding, rendered, observed) {
@@ -37,70 +33,16 @@ impl Status {
                     finding
                         .message
                         .insert_str(0, "with other manifests than yours, ");
-                    finding.help.clone_from(&deploy_help);
+                    finding.help = deploy_help();
                 }
             }
             return;
         }
 
         let mut findings = Findings::default();
-        for workload in &rendered.desired.workloads {
-            let Some(observed_workload) = observed.workloads.get(&workload.key) else {
-                continue;
-            };
-            let is_applied = rendered
-                .settings
-                .are_applied(&workload.key, &observed_workload.settings);
-            let awaits_restart = observed_workload.is_node
-                && observed_workload.pods.iter().any(|pod| pod.is_outdated);
-            let message = if !is_applied {
-                "the cluster has other manifests than your files"
-            } else if awaits_restart {
-                "the node has not been restarted with its new manifest"
-            } else {
-                continue;
-            };
-            findings.add(
-                &workload.key,
-                Cause::NotApplied.finding(message, &deploy_help),
-            );
-        }
-
-        for channel in &rendered.desired.channels {
-            if !was_deployed_from_other_files(rendered, observed, channel) {
-                continue;
-            }
-            if awaits_apply(&rendered.desired, observed) {
-                let message = "an earlier change is unfinished, and no Job can finish it";
-                let help = advice!("run {}", command::apply());
-                findings.add(&channel.name, Cause::NoRecord.finding(message, help));
-            } else {
-                let message = "the channel was last deployed from other files";
-                findings.add(
-                    &channel.name,
-                    Cause::NotApplied.finding(message, &deploy_help),
-                );
-            }
-        }
-
-        // Only a Job's name shows changes to other objects, such as network policies. `apply`
-        // deletes the Job when it changes anything.
-        for (namespace, job) in &observed.activity.jobs {
-            let is_from_other_files =
-                !rendered.jobs.is_empty() && !rendered.jobs.contains(&job.name);
-            if job.state == JobState::Complete && is_from_other_files {
-                let message = "the last Job was rendered from other files";
-                let delete_command =
-                    command::kubectl_in(namespace, &format!("delete job {}", job.name));
-                let help = advice!(
-                    "{}; if you now deploy only with `apply`, run {}",
-                    deploy_help,
-                    delete_command
-                );
-                findings.add(&job.name, Cause::NotApplied.finding(message, help));
-            }
-        }
-
+        check_workloads(rendered, observed, &mut findings);
+        check_channels(rendered, observed, &mut findings);
+        check_jobs(rendered, observed, &mut findings);
         if has_lost_records(rendered, observed) {
             let message = "the records of the channels are missing; a tool may have pruned them";
             let help = advice!("run {}", command::on_cluster("apply --skip-manifests"));
@@ -112,9 +54,80 @@ impl Status {
 
         let mut errors = findings.into_sorted();
         if !errors.is_empty() {
+            // Problems are listed worst first.
             errors.append(&mut self.problems);
             self.problems = errors;
             self.health = Health::Unhealthy;
+        }
+    }
+}
+
+fn deploy_help() -> Advice {
+    advice!(
+        "deploy your files, or wait for the tool that does; give `status` the same options as \
+         `render`; {} shows what is left",
+        command::on_cluster("plan")
+    )
+}
+
+fn check_workloads(rendered: &RenderedFiles, observed: &Observed, findings: &mut Findings) {
+    for workload in &rendered.desired.workloads {
+        let Some(observed_workload) = observed.workloads.get(&workload.key) else {
+            continue;
+        };
+        let is_applied = rendered
+            .settings
+            .are_applied(&workload.key, &observed_workload.settings);
+        let awaits_restart =
+            observed_workload.is_node && observed_workload.pods.iter().any(|pod| pod.is_outdated);
+        let message = if !is_applied {
+            "the cluster has other manifests than your files"
+        } else if awaits_restart {
+            "the node has not been restarted with its new manifest"
+        } else {
+            continue;
+        };
+        findings.add(
+            &workload.key,
+            Cause::NotApplied.finding(message, deploy_help()),
+        );
+    }
+}
+
+fn check_channels(rendered: &RenderedFiles, observed: &Observed, findings: &mut Findings) {
+    for channel in &rendered.desired.channels {
+        if !was_deployed_from_other_files(rendered, observed, channel) {
+            continue;
+        }
+        if awaits_apply(&rendered.desired, observed) {
+            let message = "an earlier change is unfinished, and no Job can finish it";
+            let help = advice!("run {}", command::apply());
+            findings.add(&channel.name, Cause::NoRecord.finding(message, help));
+        } else {
+            let message = "the channel was last deployed from other files";
+            findings.add(
+                &channel.name,
+                Cause::NotApplied.finding(message, deploy_help()),
+            );
+        }
+    }
+}
+
+fn check_jobs(rendered: &RenderedFiles, observed: &Observed, findings: &mut Findings) {
+    // Only a Job's name shows changes to other objects, such as network policies. `apply`
+    // deletes the Job when it changes anything.
+    for (namespace, job) in &observed.activity.jobs {
+        let is_from_other_files = !rendered.jobs.is_empty() && !rendered.jobs.contains(&job.name);
+        if job.state == JobState::Complete && is_from_other_files {
+            let message = "the last Job was rendered from other files";
+            let delete_command =
+                command::kubectl_in(namespace, &format!("delete job {}", job.name));
+            let help = advice!(
+                "{}; if you now deploy only with `apply`, run {}",
+                deploy_help(),
+                delete_command
+            );
+            findings.add(&job.name, Cause::NotApplied.finding(message, help));
         }
     }
 }
@@ -135,7 +148,8 @@ fn was_deployed_from_other_files(
             return false;
         };
         let expected_digests = rendered_digests.with_versions_from(Some(stored_digests));
-        // A restore can mark the digests as unfinished, although the files are the same.
+        // A restore can mark the digests as unfinished, although the files are the same. Marking
+        // both sides hides that difference.
         expected_digests.marked_unfinished() != stored_digests.marked_unfinished()
     })
 }

@@ -124,8 +124,8 @@ impl Diagnosis<'_> {
         let observed = self.observed;
         let help = Self::redeploy_help();
         for org in &desired.orgs {
-            if observed.has_only_foreign_cas(org) && !observed.inventory.is_newer_than(desired, org)
-            {
+            let are_files_older = observed.inventory.is_newer_than(desired, org);
+            if observed.has_only_foreign_cas(org) && !are_files_older {
                 let message = "the manifests of another network have replaced the Secrets";
                 self.report(&org.msp_id, Cause::OtherSecrets.finding(message, &help));
             }
@@ -233,42 +233,28 @@ impl Diagnosis<'_> {
         }
     }
 
-    fn workload_findings(&self, desired: &desired::DesiredWorkload) -> Vec<Finding> {
-        let key = &desired.key;
-        let apply_help = || advice!("run {}", command::apply());
+    fn workload_findings(&self, desired_workload: &desired::DesiredWorkload) -> Vec<Finding> {
+        let key = &desired_workload.key;
         let workload = match self.observed.workloads.get(key) {
             None if self.observed.hidden_namespaces.contains_key(&key.namespace) => {
                 return Vec::new();
             }
-            None => return vec![Cause::NotDeployed.finding("not deployed", apply_help())],
+            None => {
+                let help = advice!("run {}", command::apply());
+                return vec![Cause::NotDeployed.finding("not deployed", help)];
+            }
             Some(workload) => workload,
         };
 
         if workload.replicas == 0 {
-            let is_lease_held = self
-                .observed
-                .activity
-                .lease_holders
-                .contains_key(&key.namespace);
-            let (message, help) = if !self.observed.is_stopped_by_backup(key) {
-                ("scaled to 0 pods", apply_help())
-            } else if is_lease_held {
-                (
-                    "stopped for a backup, a restore or a repair",
-                    advice!("wait until that has ended"),
-                )
-            } else {
-                (
-                    "stopped by a backup, a restore or a repair that has not finished",
-                    apply_help(),
-                )
-            };
-            return vec![Cause::NotRunning.finding(message, help)];
+            return vec![self.scaled_to_zero_finding(key)];
         }
         if workload.pods.is_empty() {
-            let events = command::kubectl_in(&key.namespace, "get events");
-            let finding =
-                Cause::NoPod.finding("Kubernetes has created no pod", advice!("see {}", events));
+            let events_command = command::kubectl_in(&key.namespace, "get events");
+            let finding = Cause::NoPod.finding(
+                "Kubernetes has created no pod",
+                advice!("see {}", events_command),
+            );
             return vec![finding.with_details(workload.failure.as_slice())];
         }
 
@@ -279,14 +265,37 @@ impl Diagnosis<'_> {
             .filter(|pod| pod.state != PodState::Stopping || !workload.is_ready())
             .filter_map(|pod| self.pod_finding(key, pod))
             .collect();
-        if !desired.image.is_empty() && !is_same_image(&workload.image, &desired.image) {
+
+        let is_image_known = !desired_workload.image.is_empty();
+        if is_image_known && !is_same_image(&workload.image, &desired_workload.image) {
             let message = format!(
                 "deployed with the image `{}`, but your files say `{}`",
-                workload.image, desired.image
+                workload.image, desired_workload.image
             );
-            findings.push(Cause::Outdated.finding(message, apply_help()));
+            let help = advice!("run {}", command::apply());
+            findings.push(Cause::Outdated.finding(message, help));
         }
         findings
+    }
+
+    fn scaled_to_zero_finding(&self, key: &desired::Key) -> Finding {
+        let apply_help = advice!("run {}", command::apply());
+        if !self.observed.is_stopped_by_backup(key) {
+            return Cause::NotRunning.finding("scaled to 0 pods", apply_help);
+        }
+
+        let is_lease_held = self
+            .observed
+            .activity
+            .lease_holders
+            .contains_key(&key.namespace);
+        if is_lease_held {
+            let message = "stopped for a backup, a restore or a repair";
+            Cause::NotRunning.finding(message, advice!("wait until that has ended"))
+        } else {
+            let message = "stopped by a backup, a restore or a repair that has not finished";
+            Cause::NotRunning.finding(message, apply_help)
+        }
     }
 
     /// Reports running pods that are not ready, unless another finding says why.

@@ -34,11 +34,13 @@ impl IgnoreRule {
             }
         }
 
+        let anchored_pattern = format!("/{}", parts.join("/"));
+        let has_glob_syntax = |part: &str| part.contains(['*', '?', '[', '\\']);
         Some(Self {
-            pattern: gitignore::parse(&format!("/{}", parts.join("/"))).ok()?,
+            pattern: gitignore::parse(&anchored_pattern).ok()?,
             literal_prefix: parts
                 .iter()
-                .take_while(|part| !part.contains(['*', '?', '[', '\\']))
+                .take_while(|part| !has_glob_syntax(part))
                 .collect(),
             is_exception: line.starts_with('!'),
         })

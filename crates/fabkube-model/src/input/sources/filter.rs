@@ -27,20 +27,20 @@ pub struct Filter {
 }
 
 impl Filter {
-    /// Reads the ignore rules for `dir`, which is the opened `folder` or its Go module. Fails if
+    /// Reads the ignore rules for `dir`, which is the opened `source` or its Go module. Fails if
     /// they cannot be read, or if the `.dockerignore` has an unsupported pattern.
-    pub fn new(dir: &Dir, folder: &SourceFolder) -> Result<Self, fs::Error> {
-        let file = Path::new(DOCKERIGNORE);
-        let bytes = dir.read(file)?.unwrap_or_default();
+    pub fn new(dir: &Dir, source: &SourceFolder) -> Result<Self, fs::Error> {
+        let ignore_file = Path::new(DOCKERIGNORE);
+        let bytes = dir.read(ignore_file)?.unwrap_or_default();
         let unsupported_pattern_error = |line| PathRefusal {
-            path: dir.display_path(file),
+            path: dir.display_path(ignore_file),
             reason: RefusalReason::UnsupportedPattern { line },
         };
         Ok(Self {
             dir: dir.clone(),
             docker_rules: DockerRules::parse(&String::from_utf8_lossy(&bytes))
                 .map_err(unsupported_pattern_error)?,
-            git_rules: GitRules::from_gitignore_files(dir, &folder.open_project_dir()?)?,
+            git_rules: GitRules::from_gitignore_files(dir, &source.open_project_dir()?)?,
             gitignored_paths: BTreeSet::new(),
         })
     }
@@ -145,19 +145,21 @@ impl Filter {
     /// Lines of a `.dockerignore` that include some of these ignored files, but no hidden file and
     /// no key.
     fn suggested_exception_lines(&self, skipped_files: &[PathBuf]) -> Option<String> {
-        let is_safe_to_include = |path: &&PathBuf| {
-            let is_hidden = |part: &OsStr| part.as_encoded_bytes().starts_with(b".");
-            !path.iter().any(is_hidden)
-                && skipped_files.iter().any(|file| file.starts_with(path))
-                && self.has_no_key(path)
-        };
+        let is_hidden = |part: &OsStr| part.as_encoded_bytes().starts_with(b".");
+        let covers_skipped_file =
+            |path: &Path| skipped_files.iter().any(|file| file.starts_with(path));
+        let is_safe_to_include = |path: &Path| !path.iter().any(is_hidden) && self.has_no_key(path);
 
-        let path = self.gitignored_paths.iter().find(is_safe_to_include)?;
+        let path = self
+            .gitignored_paths
+            .iter()
+            .find(|path| covers_skipped_file(path) && is_safe_to_include(path))?;
         let pattern = glob::Pattern::escape(&fs::to_slash_path(path));
         let is_file = skipped_files.contains(path);
         Some(if is_file {
             format!("`!{pattern}`")
         } else {
+            // The second line keeps the folder's hidden files excluded.
             format!("`!{pattern}` and then `{pattern}/**/.*`")
         })
     }
@@ -171,7 +173,7 @@ impl Filter {
             Err(_) => return false,
         };
 
-        let is_public = |file: &PathBuf| {
+        let is_free_of_keys = |file: &PathBuf| {
             let extension = file.extension().unwrap_or_default();
             let is_key_store = KEY_STORE_EXTENSIONS
                 .iter()
@@ -181,6 +183,6 @@ impl Filter {
             };
             !is_key_store && !guard::contains_private_key(&content.unwrap_or_default())
         };
-        files.is_ok_and(|files| files.iter().all(is_public))
+        files.is_ok_and(|files| files.iter().all(is_free_of_keys))
     }
 }

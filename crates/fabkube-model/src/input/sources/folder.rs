@@ -103,8 +103,8 @@ impl SourceFolder {
         }
 
         let is_test_key = DockerRules::parse(&self.test_key_patterns.join("\n"))
-            .is_ok_and(|test_key_patterns| test_key_patterns.excludes(file));
-        let (key_kind, help) = if self.is_project_key(&bytes)? {
+            .is_ok_and(|rules| rules.excludes(file));
+        let (key_description, help) = if self.is_project_key(&bytes)? {
             let help = "remove the file: other organizations get the chaincode's files";
             ("a private key of this network", help.to_owned())
         } else if is_test_key {
@@ -119,7 +119,7 @@ impl SourceFolder {
         };
 
         let message = format!(
-            "the chaincode's file `{}` contains {key_kind}",
+            "the chaincode's file `{}` contains {key_description}",
             path.display()
         );
         Err(Problem::new(Code::KeysInChaincode, message)
@@ -132,9 +132,9 @@ impl SourceFolder {
     /// Whether `bytes` has a private key that belongs to one of the network's certificates, and so
     /// was copied by mistake.
     fn is_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
-        let store = Dir::from_user_path(&self.crypto_dir)?;
-        for file in store.walk(Dir::itself())? {
-            let certificate = match store.read(&file) {
+        let crypto_dir = Dir::from_user_path(&self.crypto_dir)?;
+        for file in crypto_dir.walk(Dir::itself())? {
+            let certificate = match crypto_dir.read(&file) {
                 Ok(Some(certificate)) => certificate,
                 // Private keys stay unopened. Other refusals are reported with the certificates.
                 Ok(None) | Err(fs::Error::Refused(_)) => continue,

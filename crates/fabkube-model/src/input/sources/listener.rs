@@ -168,7 +168,7 @@ impl Library {
         let mut client_call_place = None;
         for file in context.files.iter().filter(is_source) {
             for (line_number, line) in (1..).zip(context.read_text(file)?.lines()) {
-                let code = line.split(" //").next().unwrap_or_default();
+                let code = line.split_once(" //").map_or(line, |(code, _comment)| code);
                 let is_comment = code.trim_start().starts_with(['/', '*']);
                 if is_comment {
                     continue;
@@ -195,10 +195,12 @@ impl Library {
             }
 
             let text = context.read_text(file)?;
-            let pattern = Regex::new(pattern).map_err(|error| Stop::Internal(error.to_string()))?;
-            if let Some(version) = pattern.captures(&text).and_then(|captures| captures.get(1))
-                && newest_matching_version(version.as_str()) < self.min_version
-            {
+            let regex = Regex::new(pattern).map_err(|error| Stop::Internal(error.to_string()))?;
+            let Some(version) = regex.captures(&text).and_then(|captures| captures.get(1)) else {
+                continue;
+            };
+
+            if newest_matching_version(version.as_str()) < self.min_version {
                 let line_number = text[..version.end()].lines().count();
                 let path = context.dir.display_path(file.as_ref());
                 return Ok(Some(Place::new(

@@ -149,14 +149,10 @@ impl BuildContext {
                 let path = subdir.join(name);
                 let real_path = source_dir.real_path().join(&path);
                 let file_type = real_path.symlink_metadata()?.file_type();
-                let is_project_or_key_dir = file_type.is_dir()
-                    && (real_path == project_dir.real_path()
-                        || source.is_among_keys(&real_path)?
-                        || PROJECT_MARKERS
-                            .iter()
-                            .any(|marker| real_path.join(marker).exists()));
+                let is_network_dir =
+                    file_type.is_dir() && is_project_or_key_dir(&real_path, source, &project_dir)?;
                 // A broken link named `Dockerfile` would replace the standard one.
-                let is_always_skipped = is_project_or_key_dir
+                let is_always_skipped = is_network_dir
                     || path == Path::new(DOCKERFILE)
                     || builtin_rules.excludes(&path);
                 let is_build_manifest = path == Path::new(recipe.manifest_file);
@@ -226,6 +222,19 @@ impl BuildContext {
         }
         Ok(archive.into_inner()?)
     }
+}
+
+fn is_project_or_key_dir(
+    real_path: &Path,
+    source: &SourceFolder,
+    project_dir: &Dir,
+) -> Result<bool, fs::Error> {
+    if real_path == project_dir.real_path() || source.is_among_keys(real_path)? {
+        return Ok(true);
+    }
+    Ok(PROJECT_MARKERS
+        .iter()
+        .any(|marker| real_path.join(marker).exists()))
 }
 
 fn tar_header(mode: u32, size: usize) -> tar::Header {

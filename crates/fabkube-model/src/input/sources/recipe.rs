@@ -98,21 +98,25 @@ fn go_dockerfile(context: &BuildContext) -> String {
 }
 
 fn npm_dockerfile(context: &BuildContext) -> Result<String, Error> {
-    let mut text = include_str!("node.Dockerfile").to_owned();
+    let mut dockerfile = include_str!("node.Dockerfile").to_owned();
     // Peers decide in the same way (fabric `core/chaincode/platforms/node/platform.go`).
-    if !context.has_file("package-lock.json") && !context.has_file("npm-shrinkwrap.json") {
-        text = text.replace("npm ci", "npm install");
+    let has_lock_file =
+        context.has_file("package-lock.json") || context.has_file("npm-shrinkwrap.json");
+    if !has_lock_file {
+        dockerfile = dockerfile.replace("npm ci", "npm install");
     }
 
     // Without the contract API, only the chaincode's own code can start a server.
-    let manifest = context.read_text("package.json")?;
-    if !manifest.contains("fabric-contract-api") && !manifest.contains("fabric-chaincode-node") {
-        text = text.replace(
+    let package_json = context.read_text("package.json")?;
+    let uses_contract_api = package_json.contains("fabric-contract-api")
+        || package_json.contains("fabric-chaincode-node");
+    if !uses_contract_api {
+        dockerfile = dockerfile.replace(
             r#"["node_modules/.bin/fabric-chaincode-node", "server"]"#,
             r#"["npm", "start", "--cache=/tmp/npm", "--no-update-notifier"]"#,
         );
     }
-    Ok(text)
+    Ok(dockerfile)
 }
 
 /// The name of the lock file that the build lacks because it is ignored, if any. The file need not

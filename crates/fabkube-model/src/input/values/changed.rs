@@ -83,13 +83,18 @@ fn collect<'a>(
         }
     };
 
-    if !is_empty
-        && node.place.name() != DEFAULTS_NAME
-        && let Some(setting) = ChangedSetting::new(path, &node.place)
-        && node
-            .text()
-            .is_none_or(|text| setting.default_text(defaults) != Some(text))
-    {
+    let is_set_by_user = node.place.name() != DEFAULTS_NAME;
+    if is_empty || !is_set_by_user {
+        return;
+    }
+    let Some(setting) = ChangedSetting::new(path, &node.place) else {
+        return;
+    };
+
+    let equals_default = node
+        .text()
+        .is_some_and(|text| setting.default_text(defaults) == Some(text));
+    if !equals_default {
         settings.push(setting);
     }
 }

@@ -57,12 +57,13 @@ impl Values {
     /// unless the new name is already a key.
     pub fn rename_orgs(&mut self, new_name_for: &dyn Fn(&str) -> Option<String>) {
         let settings = &mut self.settings;
-        let org_keys: Vec<String> = settings
+        let taken_org_keys: Vec<String> = settings
             .orgs
             .iter()
             .map(|(key, _)| key.value.clone())
             .collect();
-        let new_org_key = |key: &str| new_name_for(key).filter(|name| !org_keys.contains(name));
+        let new_org_key =
+            |key: &str| new_name_for(key).filter(|name| !taken_org_keys.contains(name));
         settings.orgs.rename(&new_org_key);
 
         if let Some(orgs) = self.tree.get_mut("orgs")
@@ -76,12 +77,12 @@ impl Values {
         }
 
         let org_namespaces = &mut settings.namespaces.by_org;
-        let namespace_keys: Vec<String> = org_namespaces
+        let taken_namespace_keys: Vec<String> = org_namespaces
             .iter()
             .map(|(key, _)| key.value.clone())
             .collect();
         org_namespaces
-            .rename(&|key| new_name_for(key).filter(|name| !namespace_keys.contains(name)));
+            .rename(&|key| new_name_for(key).filter(|name| !taken_namespace_keys.contains(name)));
     }
 
     /// The settings of a node, without those of its CouchDB. `component` is `peer` or `orderer`.
@@ -114,7 +115,7 @@ impl Values {
         };
         CONFIG_PATHS
             .iter()
-            .any(|path| path.split('.').try_fold(node, YamlNode::get).is_some())
+            .any(|path| node.get_by_dotted_path(path).is_some())
     }
 
     /// The settings of a peer's CouchDB.

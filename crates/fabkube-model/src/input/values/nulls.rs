@@ -34,11 +34,12 @@ pub fn reset_null_settings(values: &mut YamlNode) -> Result<(), String> {
 /// Removes the nulls from a section whose levels are merged. Those in security contexts stay,
 /// because they still have to remove the defaults of templates.
 pub(super) fn without_applied_nulls(section: YamlNode) -> YamlNode {
-    let contexts =
+    let original_contexts =
         ["podSecurityContext", "securityContext"].map(|key| (key, section.get(key).cloned()));
 
     let mut section = section.without_nulls();
-    for (key, original) in contexts {
+    // The nulls in security contexts are restored, because they remove the defaults of templates.
+    for (key, original) in original_contexts {
         if let Some(YamlContent::Mapping(mut fields)) = original.map(|node| node.content)
             && let Some(context) = section.get_mut(key)
         {
@@ -56,23 +57,23 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
     match shape {
         Shape::Struct(fields) => entries.retain_mut(|(key, value)| {
             let field = fields.iter().find(|(name, _)| key.text() == Some(name));
-            let Some((_, field_shape)) = field else {
-                return true;
-            };
+            match field {
+                Some((name, field_shape)) => {
+                    let removes_resources = matches!(*name, "resources" | "requests" | "limits")
+                        && is_explicit_null(value);
+                    if removes_resources {
+                        return true;
+                    }
+                    expand_null_security_context(name, value);
 
-            if value.is_null() && !value.is_blank() {
-                match key.text() {
-                    Some("resources" | "requests" | "limits") => return true,
-                    Some("podSecurityContext") => spread_null(value, POD_FIELDS),
-                    Some("securityContext") => spread_null(value, CONTAINER_FIELDS),
-                    _ => {}
+                    let was_empty = is_empty_mapping(value);
+                    remove_nulls(value, field_shape);
+                    let had_only_nulls = !was_empty && is_empty_mapping(value);
+                    !value.is_null() && !had_only_nulls
                 }
+                // An unknown key stays, so that it is reported later.
+                None => true,
             }
-
-            let was_empty = is_empty_mapping(value);
-            remove_nulls(value, field_shape);
-            let had_only_nulls = !was_empty && is_empty_mapping(value);
-            !value.is_null() && !had_only_nulls
         }),
         // Orgs and nodes have no more general entry.
         Shape::Map(item_shape) if matches!(**item_shape, Shape::Struct(_)) => {
@@ -88,6 +89,22 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
         | Shape::Bool
         | Shape::Number
         | Shape::List(_) => {}
+    }
+}
+
+fn is_explicit_null(value: &YamlNode) -> bool {
+    value.is_null() && !value.is_blank()
+}
+
+/// If the setting is a null security context, nulls each field that templates set in it.
+fn expand_null_security_context(key: &str, value: &mut YamlNode) {
+    let fields = match key {
+        "podSecurityContext" => POD_FIELDS,
+        "securityContext" => CONTAINER_FIELDS,
+        _ => return,
+    };
+    if is_explicit_null(value) {
+        spread_null(value, fields);
     }
 }
 

@@ -180,15 +180,15 @@ impl Network {
             return Vec::new();
         }
 
-        let peer_org = self.orgs.iter().find(|org| org.has_peers());
+        let first_peer_org = self.orgs.iter().find(|org| org.has_peers());
         let scripts_kind = AgentKind::Scripts {
-            peer_image: peer_org.map(|org| org.nodes[0].image.clone()),
+            peer_image: first_peer_org.map(|org| org.nodes[0].image.clone()),
         };
         let account = names::job_account(&self.name);
 
         self.build_agent_per_namespace(|namespace| {
             let (kind, image) = match &self.agents.image {
-                Some(image) => (AgentKind::Job, image),
+                Some(fabkube_image) => (AgentKind::Job, fabkube_image),
                 None => (scripts_kind.clone(), &self.job_pods[namespace].image),
             };
             let mut workload = self.job_workload(&account, namespace, names::FLOW, image);
@@ -214,14 +214,14 @@ impl Network {
             names::FLOW.to_owned(),
             format!("--timeout={}s", flow.timeout_seconds),
         ];
-        let flow_kind = match &flow.chaincodes {
-            Some(selected_names) if selected_names.is_empty() => {
+        let flow_name = match &flow.chaincodes {
+            Some(chaincode_names) if chaincode_names.is_empty() => {
                 arguments.push("--no-chaincodes".to_owned());
                 "channels"
             }
-            Some(selected_names) => {
+            Some(chaincode_names) => {
                 arguments.extend(
-                    selected_names
+                    chaincode_names
                         .iter()
                         .map(|name| format!("--chaincode={name}")),
                 );
@@ -231,10 +231,10 @@ impl Network {
             None => "chaincodes",
         };
 
-        let name = names::job(&self.name, flow_kind, &flow.name_suffix);
+        let job_name = names::job(&self.name, flow_name, &flow.name_suffix);
         self.build_agent_per_namespace(|namespace| Agent {
             kind: AgentKind::Workflow,
-            workload: self.job_workload(&name, namespace, names::FLOW, image),
+            workload: self.job_workload(&job_name, namespace, names::FLOW, image),
             account: format!("{}-{}", self.name, names::FLOW),
             arguments: arguments.clone(),
             admins: Vec::new(),
@@ -261,7 +261,7 @@ impl Network {
         let BackupConfig { store, schedule } = &self.agents.backups;
         let schedule = schedule.as_ref()?;
         let image = self.agents.image.as_ref()?;
-        let (claim, store_in_pod) = match store {
+        let (claim_name, store_in_pod) = match store {
             BackupLocation::Claim { name } => (
                 Some(name.clone()),
                 BackupLocation::Folder {
@@ -272,8 +272,8 @@ impl Network {
         };
 
         let name = names::scheduled_backup(&self.name);
-        let workload =
-            self.job_workload(&name, &self.orgs.first()?.namespace, names::BACKUP, image);
+        let namespace = &self.orgs.first()?.namespace;
+        let workload = self.job_workload(&name, namespace, names::BACKUP, image);
         let admin_orgs = self
             .orgs_in(&workload.namespace)
             .filter(|org| needs_admin_for_backups(org))
@@ -283,7 +283,7 @@ impl Network {
         Some(Agent {
             kind: AgentKind::Backup {
                 schedule: schedule.cron.clone(),
-                claim,
+                claim: claim_name,
                 path: BACKUP_MOUNT_PATH,
                 overdue_seconds: overdue_after(&schedule.cron)
                     .unwrap_or_default()

@@ -78,12 +78,11 @@ impl Grant {
         mut rules: Vec<RoleRule>,
         subject_namespaces: &[&str],
     ) -> Self {
-        // For Kubernetes, an empty list means all objects.
-        rules.retain(|rule| {
-            rule.resource_names
-                .as_ref()
-                .is_none_or(|names| !names.is_empty())
-        });
+        // Kubernetes would read an empty list of names as all objects.
+        let names_no_object =
+            |rule: &RoleRule| rule.resource_names.as_ref().is_some_and(Vec::is_empty);
+        rules.retain(|rule| !names_no_object(rule));
+
         Self {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
@@ -129,19 +128,11 @@ pub(super) fn agent_grants(network: &Network, agent: &Agent) -> Vec<Grant> {
             vec![read_config_maps_rule()],
         ),
     };
-    let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
-    let pod_names = nodes().map(|node| format!("{}-0", node.name));
-    let claim_names = nodes().map(|node| format!("data-{}-0", node.name));
-    rules.extend([
-        RoleRule::core("pods", "delete").restricted_to_node_objects(pod_names),
-        // An annotation says whose ledgers a volume has.
-        RoleRule::core("persistentvolumeclaims", "patch").restricted_to_node_objects(claim_names),
-        // The names of earlier Jobs are unknown, and a Role cannot select by label.
-        RoleRule::new("batch", "jobs", "list delete"),
-    ]);
+    rules.extend(common_agent_rules(network, namespace));
     rules.extend(kind_specific_rules(network, &agent.kind));
     let mut grants = vec![Grant::new(account, namespace, rules, &[namespace])];
 
+    // Partners are the agents in the other namespaces.
     let org_namespaces = network.org_namespaces();
     let hosts_lease = org_namespaces.first() == Some(&namespace);
     if hosts_lease {
@@ -161,6 +152,19 @@ pub(super) fn agent_grants(network: &Network, agent: &Agent) -> Vec<Grant> {
         ));
     }
     grants
+}
+
+fn common_agent_rules(network: &Network, namespace: &str) -> [RoleRule; 3] {
+    let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
+    let pod_names = nodes().map(|node| format!("{}-0", node.name));
+    let claim_names = nodes().map(|node| format!("data-{}-0", node.name));
+    [
+        RoleRule::core("pods", "delete").restricted_to_node_objects(pod_names),
+        // An annotation says whose ledgers a volume has.
+        RoleRule::core("persistentvolumeclaims", "patch").restricted_to_node_objects(claim_names),
+        // The names of earlier Jobs are unknown, and a Role cannot select by label.
+        RoleRule::new("batch", "jobs", "list delete"),
+    ]
 }
 
 fn kind_specific_rules(network: &Network, kind: &AgentKind) -> Vec<RoleRule> {
@@ -206,7 +210,7 @@ fn names_per_channel(
 }
 
 fn script_rules(network: &Network) -> Vec<RoleRule> {
-    let read_only_names = [
+    let read_only_config_maps = [
         names::job_account(&network.name),
         names::restore_marker(&network.name),
     ];
@@ -214,7 +218,7 @@ fn script_rules(network: &Network) -> Vec<RoleRule> {
     rules.extend(lease_rules());
     rules.extend([
         RoleRule::core("persistentvolumeclaims", "list"),
-        RoleRule::core("configmaps", "get").restricted_to(read_only_names),
+        RoleRule::core("configmaps", "get").restricted_to(read_only_config_maps),
         // In the records of `apply`, the scripts only correct the genesis blocks.
         RoleRule::core("configmaps", "get patch")
             .restricted_to(names_per_channel(network, names::channel_record)),
@@ -230,7 +234,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let node_secrets =
         nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
-    let record_names = names_per_channel(network, names::channel_record)
+    let writable_config_maps = names_per_channel(network, names::channel_record)
         .chain(names_per_channel(network, names::signatures_config_map))
         .chain(names_per_channel(network, names::digests_config_map))
         .chain([names::history_config_map(&network.name)]);
@@ -244,7 +248,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
         RoleRule::core("secrets", "get").restricted_to_node_objects(
             org_msp_secrets(network.orgs_in(namespace)).chain(node_secrets),
         ),
-        RoleRule::core("configmaps", "create patch").restricted_to(record_names),
+        RoleRule::core("configmaps", "create patch").restricted_to(writable_config_maps),
         // Restarts the nodes that an interrupted backup has stopped.
         RoleRule::new("apps", "statefulsets/scale", "patch")
             .restricted_to_node_objects(stateful_set_names.cloned()),

@@ -66,13 +66,13 @@ impl ConfigKeys {
 
     /// Whether a path names a key, a section or nothing known. As in Fabric, case is ignored.
     pub(crate) fn look_up(&self, path: &[&str]) -> KeyMatch {
-        let matching_keys: Vec<&Vec<&str>> = self
-            .0
+        let Self(key_paths) = self;
+        let matching_keys: Vec<&Vec<&str>> = key_paths
             .iter()
             .filter(|key| prefixes_match(key, path))
             .collect();
-        let covers_whole_key = matching_keys.iter().any(|key| key.len() <= path.len());
-        if covers_whole_key {
+        let is_at_or_below_key = matching_keys.iter().any(|key| key.len() <= path.len());
+        if is_at_or_below_key {
             KeyMatch::Key
         } else if matching_keys.is_empty() {
             KeyMatch::Unknown

@@ -95,20 +95,21 @@ impl FabricVersion {
     /// The features of this release.
     pub fn features(self) -> Features {
         let since = |major, minor| self.is_at_least(major, minor);
+        let before = |major, minor| !self.is_at_least(major, minor);
         Features {
-            has_genesis_method: !since(2, 0),
-            supports_system_channel: !since(3, 0),
+            has_genesis_method: before(2, 0),
+            supports_system_channel: before(3, 0),
             has_channel_participation: since(2, 3),
             has_message_size_settings: since(2, 4),
             has_backoff_settings: since(3, 0),
             cluster_shows_server_certificate: self >= FabricVersion::new(2, 2, 2),
             raft_matches_by_public_key: self >= FabricVersion::new(2, 2, 1)
-                || (!since(2, 0) && self >= FabricVersion::new(1, 4, 9)),
+                || (before(2, 0) && self >= FabricVersion::new(1, 4, 9)),
             bft_matches_by_public_key: self >= FabricVersion::new(3, 1, 2),
             repairs_raft_log: self < FabricVersion::new(2, 5, 16)
                 || (since(3, 0) && self < FabricVersion::new(3, 1, 5)),
             has_v2_lifecycle: since(2, 0),
-            lists_instantiated: !since(3, 0),
+            lists_instantiated: before(3, 0),
             has_ccaas_builder: self >= FabricVersion::new(2, 4, 1),
             every_peer_pulls_blocks: since(2, 2),
             has_concurrency_limits: since(2, 1),
@@ -120,8 +121,8 @@ impl FabricVersion {
             can_purge_private_data: since(2, 5),
             has_delivery_policy: since(3, 0),
             has_runtime_parameters: since(3, 1),
-            has_tools_image: !since(3, 0),
-            needs_docker_for_health: !since(2, 0),
+            has_tools_image: before(3, 0),
+            needs_docker_for_health: before(2, 0),
         }
     }
 

@@ -17,11 +17,18 @@ const LEVELS: [&str; 11] = [
 /// `loggerlevels.go`, ActivateSpec).
 pub(crate) fn check(spec: &str, place: &Place, problems: &mut Problems) {
     for part in spec.split(':').filter(|part| !part.is_empty()) {
-        let (loggers, level) = part.split_once('=').unwrap_or(("all", part));
-        let matches_level = |name: &&str| level == *name || level == name.to_uppercase();
-        let message = if !LEVELS.iter().any(matches_level) {
+        let (loggers, level) = match part.split_once('=') {
+            Some((loggers, level)) => (Some(loggers), level),
+            None => (None, part),
+        };
+        let is_known_level = LEVELS
+            .iter()
+            .any(|name| level == *name || level == name.to_uppercase());
+        let message = if !is_known_level {
             format!("unknown log level `{level}`")
-        } else if !loggers.split(',').all(is_valid_logger_name) {
+        } else if let Some(loggers) = loggers
+            && !loggers.split(',').all(is_valid_logger_name)
+        {
             format!("invalid names of loggers `{loggers}`")
         } else {
             continue;

@@ -24,14 +24,15 @@ pub(crate) fn parse_size(text: &str) -> Result<u32, String> {
         let digits = lowercase.strip_suffix(unit)?.trim_end();
         Some((digits, *unit_bytes))
     });
-    // Only digits may precede a unit. Hexadecimal and `_` are YAML's, for plain numbers.
-    if let Some((digits, _)) = number_with_unit
-        && !digits.bytes().all(|digit| digit.is_ascii_digit())
-    {
-        return Err(invalid_size());
-    }
+    let (digits, unit_bytes) = match number_with_unit {
+        // Only digits may precede a unit. YAML allows hexadecimal and `_` only in plain numbers.
+        Some((digits, _)) if !digits.bytes().all(|byte| byte.is_ascii_digit()) => {
+            return Err(invalid_size());
+        }
+        Some(digits_and_unit) => digits_and_unit,
+        None => (lowercase.as_str(), 1),
+    };
 
-    let (digits, unit_bytes) = number_with_unit.unwrap_or((&lowercase, 1));
     parse_integer(digits)
         .ok_or_else(invalid_size)?
         .checked_mul(unit_bytes)
@@ -83,17 +84,16 @@ pub fn parse_go_duration(text: &str) -> Result<i64, String> {
         return Err(invalid_duration());
     }
 
+    let is_number_char = |c: char| c.is_ascii_digit() || c == '.';
     let mut total_nanoseconds = 0.0;
     while !rest.is_empty() {
         let number_end = rest
-            .find(|c: char| !c.is_ascii_digit() && c != '.')
+            .find(|c: char| !is_number_char(c))
             .ok_or_else(invalid_duration)?;
         let number: f64 = rest[..number_end].parse().map_err(|_| invalid_duration())?;
         rest = &rest[number_end..];
 
-        let unit_end = rest
-            .find(|c: char| c.is_ascii_digit() || c == '.')
-            .unwrap_or(rest.len());
+        let unit_end = rest.find(is_number_char).unwrap_or(rest.len());
         let (_, unit_nanoseconds) = NANOSECONDS_PER_UNIT
             .iter()
             .find(|(unit, _)| *unit == &rest[..unit_end])
@@ -128,9 +128,9 @@ pub(crate) fn format_go_duration(nanoseconds: i64) -> String {
         MICROSECOND..MILLISECOND => format_in_unit(magnitude, MICROSECOND, "µs"),
         MILLISECOND..SECOND => format_in_unit(magnitude, MILLISECOND, "ms"),
         _ => {
-            let minutes = magnitude / MINUTE;
+            let total_minutes = magnitude / MINUTE;
             let seconds = format_in_unit(magnitude % MINUTE, SECOND, "s");
-            match (minutes / 60, minutes % 60) {
+            match (total_minutes / 60, total_minutes % 60) {
                 (0, 0) => seconds,
                 (0, minutes) => format!("{minutes}m{seconds}"),
                 (hours, minutes) => format!("{hours}h{minutes}m{seconds}"),

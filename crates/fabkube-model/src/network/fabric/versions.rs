@@ -288,7 +288,7 @@ impl FabricVersion {
         } else {
             (&["127.0.0.1:7050"], EmptyLists::UseDefault)
         };
-        let (policies, snapshot_interval_size) = if self.is_at_least(2, 0) {
+        let (default_policies, snapshot_interval_size) = if self.is_at_least(2, 0) {
             (DefaultPolicies::None, 16 * MB)
         } else {
             (DefaultPolicies::FilledIn, 20 * MB)
@@ -298,7 +298,7 @@ impl FabricVersion {
             addresses: orderer_addresses,
             kafka_brokers: &["127.0.0.1:9092"],
             snapshot_interval_size,
-            policies,
+            policies: default_policies,
             empty_lists,
         }
     }

@@ -75,37 +75,39 @@ impl Calendar {
             return false;
         }
 
-        let is_day = self.days.contains(&date.day());
-        let is_weekday = self
+        let matches_day_of_month = self.days.contains(&date.day());
+        let matches_weekday = self
             .weekdays
             .contains(&date.weekday().number_days_from_sunday());
         if self.is_either_day_enough {
-            is_day || is_weekday
+            matches_day_of_month || matches_weekday
         } else {
-            is_day && is_weekday
+            matches_day_of_month && matches_weekday
         }
     }
 
     /// The longest time between two runs; `None` if no date matches, as for 30 February.
     fn longest_pause(&self) -> Option<Duration> {
-        let mut times: Vec<Duration> = Vec::new();
+        let mut times_of_day: Vec<Duration> = Vec::new();
         for &hour in &self.hours {
             for &minute in &self.minutes {
-                times.push(Duration::hours(hour.into()) + Duration::minutes(minute.into()));
+                times_of_day.push(Duration::hours(hour.into()) + Duration::minutes(minute.into()));
             }
         }
         let first_date = OffsetDateTime::UNIX_EPOCH.date();
-        let dates: Vec<Date> = iter::successors(Some(first_date), |date| date.next_day())
+        let run_dates: Vec<Date> = iter::successors(Some(first_date), |date| date.next_day())
             .take(SEARCHED_DAYS)
             .filter(|date| self.runs_on(*date))
             .collect();
 
-        let between_dates: Duration = dates.windows(2).map(|pair| pair[1] - pair[0]).max()?;
-        let overnight = between_dates - (*times.last()? - *times.first()?);
-        times
+        let longest_date_gap: Duration =
+            run_dates.windows(2).map(|pair| pair[1] - pair[0]).max()?;
+        let first_to_last_run = *times_of_day.last()? - *times_of_day.first()?;
+        let longest_overnight_pause = longest_date_gap - first_to_last_run;
+        times_of_day
             .windows(2)
             .map(|pair| pair[1] - pair[0])
-            .chain([overnight])
+            .chain([longest_overnight_pause])
             .max()
     }
 }
@@ -128,10 +130,11 @@ impl Field {
         for item in text.split_terminator(',') {
             let (range, step) = item.split_once('/').unwrap_or((item, "1"));
             let step: usize = step.parse().ok()?;
+            let has_step = item.contains('/');
             let (first, last) = match range.split_once('-') {
                 Some((first, last)) => (self.parse_value(first)?, self.parse_value(last)?),
                 None if matches!(range, "*" | "?") => (self.min, self.max),
-                None if item.contains('/') => (self.parse_value(range)?, self.max),
+                None if has_step => (self.parse_value(range)?, self.max),
                 None => (self.parse_value(range)?, self.parse_value(range)?),
             };
 

@@ -131,19 +131,21 @@ const FABRIC_IMAGES: &[&str] = &["fabric-peer", "fabric-orderer", "fabric-tools"
 pub(crate) fn fabric_release_in_tag<'t>(repository: &str, tag: &'t str) -> Option<&'t str> {
     const ARCH_PREFIXES: &[&str] = &["amd64-", "arm64-", "x86_64-", "s390x-", "ppc64le-"];
 
-    let name = repository.rsplit('/').next()?;
-    let tag = ARCH_PREFIXES
+    let image_name = repository.rsplit('/').next()?;
+    let tag_without_arch = ARCH_PREFIXES
         .iter()
         .find_map(|prefix| tag.strip_prefix(prefix))
         .unwrap_or(tag);
-    let release = tag.strip_prefix('v').unwrap_or(tag).split('-').next()?;
+    let version = tag_without_arch
+        .strip_prefix('v')
+        .unwrap_or(tag_without_arch);
+    let release = version.split('-').next()?;
 
+    let is_number =
+        |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
     let parts: Vec<&str> = release.split('.').collect();
-    let is_release = matches!(parts.len(), 2 | 3)
-        && parts
-            .iter()
-            .all(|part| !part.is_empty() && part.bytes().all(|digit| digit.is_ascii_digit()));
-    (FABRIC_IMAGES.contains(&name) && is_release).then_some(release)
+    let is_release = matches!(parts.len(), 2 | 3) && parts.iter().all(is_number);
+    (FABRIC_IMAGES.contains(&image_name) && is_release).then_some(release)
 }
 
 #[cfg(test)]

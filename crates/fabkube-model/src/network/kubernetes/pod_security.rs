@@ -89,6 +89,11 @@ impl PodSecurityViolations {
         };
         reasons.join(" and ")
     }
+
+    fn append(&mut self, other: Self) {
+        self.beyond_baseline.extend(other.beyond_baseline);
+        self.beyond_restricted.extend(other.beyond_restricted);
+    }
 }
 
 /// The kernel's settings that `baseline` allows.
@@ -124,28 +129,26 @@ pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
         .filter(|(key, _)| key.starts_with(APPARMOR_ANNOTATION))
         .map(|(_, profile)| profile.text().unwrap_or_default());
 
-    let containers = maps_in_list("initContainers").chain(maps_in_list("containers"));
-    let container_contexts: Vec<_> = containers.clone().map(context_of).collect();
-    let mut violations_by_part: Vec<_> = containers.map(container_violations).collect();
-    violations_by_part.extend(maps_in_list("volumes").map(volume_violations));
-    if let Some(context_fields) = security_context.entries() {
-        violations_by_part.push(context_override_violations(context_fields));
-    }
-    violations_by_part.extend(apparmor_profiles.map(apparmor_violations));
-    for (field, _) in REQUIRED_FIELDS {
-        if security_context.get(field) == UNSET {
-            violations_by_part.push(missing_field_violations(field, &container_contexts));
-        }
-    }
+    let containers = || maps_in_list("initContainers").chain(maps_in_list("containers"));
+    let container_contexts: Vec<_> = containers().map(context_of).collect();
 
     let mut violations = PodSecurityViolations::default();
-    for part_violations in violations_by_part {
-        violations
-            .beyond_baseline
-            .extend(part_violations.beyond_baseline);
-        violations
-            .beyond_restricted
-            .extend(part_violations.beyond_restricted);
+    for container in containers() {
+        violations.append(container_violations(container));
+    }
+    for volume in maps_in_list("volumes") {
+        violations.append(volume_violations(volume));
+    }
+    if let Some(context_fields) = security_context.entries() {
+        violations.append(context_override_violations(context_fields));
+    }
+    for profile in apparmor_profiles {
+        violations.append(apparmor_violations(profile));
+    }
+    for (field, _) in REQUIRED_FIELDS {
+        if security_context.get(field) == UNSET {
+            violations.append(missing_field_violations(field, &container_contexts));
+        }
     }
 
     let uses_host_namespace = ["hostNetwork", "hostPID", "hostIPC"]
@@ -168,11 +171,15 @@ pub(crate) fn missing_field_violations(
     let is_missing = container_contexts
         .iter()
         .any(|context| context.get(field) == UNSET);
+    if !is_missing {
+        return PodSecurityViolations::default();
+    }
+
     PodSecurityViolations {
         beyond_baseline: Vec::new(),
         beyond_restricted: REQUIRED_FIELDS
             .into_iter()
-            .filter(|(required_field, _)| is_missing && *required_field == field)
+            .filter(|(required_field, _)| *required_field == field)
             .map(|(_, reason)| reason)
             .collect(),
     }
@@ -221,7 +228,7 @@ pub(crate) fn added_capabilities(context: &FreeForm) -> impl Iterator<Item = &st
         .filter_map(|capability| capability.text())
 }
 
-fn baseline_violations(container: &FreeMap, context: &FreeForm) -> Vec<&'static str> {
+fn baseline_violations(container: &FreeMap, security_context: &FreeForm) -> Vec<&'static str> {
     let ports = container
         .get("ports")
         .map(|ports| ports.items())
@@ -229,9 +236,9 @@ fn baseline_violations(container: &FreeMap, context: &FreeForm) -> Vec<&'static 
     let has_host_port = ports
         .iter()
         .any(|port| !matches!(port.get("hostPort"), FreeForm::Null | FreeForm::Int(0)));
-    let adds_unsafe_capability =
-        added_capabilities(context).any(|capability| !BASELINE_CAPABILITIES.contains(&capability));
-    let has_unsafe_sysctl = context
+    let adds_unsafe_capability = added_capabilities(security_context)
+        .any(|capability| !BASELINE_CAPABILITIES.contains(&capability));
+    let has_unsafe_sysctl = security_context
         .get("sysctls")
         .items()
         .iter()
@@ -239,7 +246,7 @@ fn baseline_violations(container: &FreeMap, context: &FreeForm) -> Vec<&'static 
         .any(|name| !BASELINE_SYSCTLS.contains(&name));
 
     let mut violations = Vec::new();
-    if context.get("privileged") == &FreeForm::Bool(true) {
+    if security_context.get("privileged") == &FreeForm::Bool(true) {
         violations.push("`privileged: true`");
     }
     if adds_unsafe_capability {
@@ -248,40 +255,43 @@ fn baseline_violations(container: &FreeMap, context: &FreeForm) -> Vec<&'static 
     if has_host_port {
         violations.push("a `hostPort`");
     }
-    if !matches!(context.get("procMount").text(), None | Some("Default")) {
+    if !matches!(
+        security_context.get("procMount").text(),
+        None | Some("Default")
+    ) {
         violations.push("a custom `procMount`");
     }
     if has_host_in_probe_or_hook(container) {
         violations.push("a `host` in its probes or hooks");
     }
-    if context.get("seccompProfile").get("type").text() == Some("Unconfined") {
+    if security_context.get("seccompProfile").get("type").text() == Some("Unconfined") {
         violations.push("an unconfined `seccompProfile`");
     }
-    if context.get("windowsOptions").get("hostProcess") == &FreeForm::Bool(true) {
+    if security_context.get("windowsOptions").get("hostProcess") == &FreeForm::Bool(true) {
         violations.push("`hostProcess: true`");
     }
-    if context.get("appArmorProfile").get("type").text() == Some("Unconfined") {
+    if security_context.get("appArmorProfile").get("type").text() == Some("Unconfined") {
         violations.push("an unconfined `appArmorProfile`");
     }
     if has_unsafe_sysctl {
         violations.push("unsafe `sysctls`");
     }
-    if !is_baseline_selinux(context.get("seLinuxOptions")) {
+    if !is_baseline_selinux(security_context.get("seLinuxOptions")) {
         violations.push("custom `seLinuxOptions`");
     }
     violations
 }
 
-fn restricted_violations(context: &FreeForm) -> Vec<&'static str> {
-    let dropped_capabilities = context.get("capabilities").get("drop").items();
+fn restricted_violations(security_context: &FreeForm) -> Vec<&'static str> {
+    let dropped_capabilities = security_context.get("capabilities").get("drop").items();
     let drops_all_capabilities = dropped_capabilities
         .iter()
         .any(|capability| capability.text() == Some("ALL"));
     let adds_restricted_capability =
-        added_capabilities(context).any(|capability| capability != "NET_BIND_SERVICE");
+        added_capabilities(security_context).any(|capability| capability != "NET_BIND_SERVICE");
 
     let mut violations = Vec::new();
-    if context.get("allowPrivilegeEscalation") != &FreeForm::Bool(false) {
+    if security_context.get("allowPrivilegeEscalation") != &FreeForm::Bool(false) {
         violations.push(MAY_ESCALATE);
     }
     if !drops_all_capabilities {
@@ -290,10 +300,10 @@ fn restricted_violations(context: &FreeForm) -> Vec<&'static str> {
     if adds_restricted_capability {
         violations.push("added capabilities");
     }
-    if context.get("runAsNonRoot") == &FreeForm::Bool(false) {
+    if security_context.get("runAsNonRoot") == &FreeForm::Bool(false) {
         violations.push("`runAsNonRoot: false`");
     }
-    if context.get("runAsUser") == &FreeForm::Int(0) {
+    if security_context.get("runAsUser") == &FreeForm::Int(0) {
         violations.push("`runAsUser: 0`");
     }
     violations
@@ -311,13 +321,14 @@ fn is_baseline_selinux(options: &FreeForm) -> bool {
 fn has_host_in_probe_or_hook(container: &FreeMap) -> bool {
     let probes = ["livenessProbe", "readinessProbe", "startupProbe"]
         .into_iter()
-        .filter_map(|key| container.get(key));
+        .filter_map(|key| container.get(key))
+        .map(|probe| &probe.value);
     let hooks = container
         .get("lifecycle")
         .into_iter()
         .flat_map(|lifecycle| ["postStart", "preStop"].map(|key| lifecycle.get(key)));
+
     probes
-        .map(|probe| &probe.value)
         .chain(hooks)
         .flat_map(|handler| ["httpGet", "tcpSocket"].map(|key| handler.get(key)))
         .any(|action| {

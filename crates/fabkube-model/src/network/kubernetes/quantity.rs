@@ -28,9 +28,9 @@ pub fn parse_quantity(text: &str) -> Option<f64> {
 
     // Rust also accepts `inf` and `nan`. Kubernetes allows no exponent together with a suffix.
     let has_suffix = number.len() < text.len();
-    if !number.starts_with(|c: char| c.is_ascii_digit() || c == '.')
-        || (has_suffix && number.contains(['e', 'E']))
-    {
+    let starts_like_number = number.starts_with(|c: char| c.is_ascii_digit() || c == '.');
+    let has_exponent = number.contains(['e', 'E']);
+    if !starts_like_number || (has_suffix && has_exponent) {
         return None;
     }
     Some(number.parse::<f64>().ok()? * scale)

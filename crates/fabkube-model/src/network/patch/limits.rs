@@ -39,18 +39,22 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     if before["spec"]["selector"] != after["spec"]["selector"] {
         return Some("`spec.selector`".to_owned());
     }
-    if let Some(key) = changed_reserved_key(&before["metadata"], &after["metadata"]) {
-        return Some(key);
+    if let Some(key_description) = changed_reserved_key(&before["metadata"], &after["metadata"]) {
+        return Some(key_description);
     }
 
     let pod_before = pod_template(before)?;
     let pod_after = pod_template(after)?;
-    if let Some(key) = changed_reserved_key(&pod_before["metadata"], &pod_after["metadata"]) {
-        return Some(format!("{key} in the pods"));
+    if let Some(key_description) =
+        changed_reserved_key(&pod_before["metadata"], &pod_after["metadata"])
+    {
+        return Some(format!("{key_description} in the pods"));
     }
     for container in list_items(&pod_before["spec"]["containers"]) {
         let name = container["name"].as_str().unwrap_or_default();
-        if !list_items(&pod_after["spec"]["containers"]).any(|patched| patched["name"] == name) {
+        let is_kept =
+            list_items(&pod_after["spec"]["containers"]).any(|patched| patched["name"] == name);
+        if !is_kept {
             return Some(format!("the presence of the container `{name}`"));
         }
     }
@@ -90,13 +94,13 @@ fn first_difference(
 }
 
 /// A label or an annotation of fabkube that differs in two `metadata`.
-fn changed_reserved_key(old: &Value, new: &Value) -> Option<String> {
+fn changed_reserved_key(old_metadata: &Value, new_metadata: &Value) -> Option<String> {
     let changed_key_in = |field: &str, is_reserved: fn(&str) -> bool| {
-        [&old[field], &new[field]]
+        [&old_metadata[field], &new_metadata[field]]
             .into_iter()
             .filter_map(Value::as_mapping)
             .flat_map(|map| map.keys().filter_map(Value::as_str))
-            .find(|key| is_reserved(key) && old[field][key] != new[field][key])
+            .find(|key| is_reserved(key) && old_metadata[field][key] != new_metadata[field][key])
             .map(str::to_owned)
     };
 
@@ -137,11 +141,11 @@ fn keeps_mounts(claim: &str, old_pod: &Value, new_pod: &Value) -> bool {
             .copied()
             .unwrap_or(&Value::Null);
         for claim_mount in list_items(old_mounts).filter(|mount| mount["name"] == claim) {
-            let is_in_claim =
+            let is_under_claim_mount =
                 |mount: &&Value| mount_path(mount).starts_with(mount_path(claim_mount));
-            let old_mounts_in_claim = list_items(old_mounts).filter(is_in_claim);
-            let new_mounts_in_claim = list_items(new_mounts).filter(is_in_claim);
-            if !old_mounts_in_claim.eq(new_mounts_in_claim) {
+            let old_nested_mounts = list_items(old_mounts).filter(is_under_claim_mount);
+            let new_nested_mounts = list_items(new_mounts).filter(is_under_claim_mount);
+            if !old_nested_mounts.eq(new_nested_mounts) {
                 return false;
             }
         }

@@ -29,6 +29,19 @@ pub(super) fn strategic(object: Value, patch: &Value) -> Result<Value, String> {
     merger.merge_value(object, patch, "")
 }
 
+/// Whether an item of a patch means this old item. A secondary key counts only if both set it.
+fn has_same_keys(
+    old_item: &Value,
+    patch_item: &Value,
+    merge_key: &str,
+    secondary_keys: &[&str],
+) -> bool {
+    let is_unset_or_equal = |key| {
+        patch_item[key].is_null() || old_item[key].is_null() || old_item[key] == patch_item[key]
+    };
+    old_item[merge_key] == patch_item[merge_key] && secondary_keys.iter().all(is_unset_or_equal)
+}
+
 struct Merger {
     is_service: bool,
 }
@@ -98,10 +111,10 @@ impl Merger {
 
         let patch_items = patch.iter().filter(|item| !is_list_directive(item));
         let Some((merge_key, secondary_keys)) = self.merge_keys(field).split_first() else {
-            if patch_items
+            let has_item_directive = patch_items
                 .clone()
-                .any(|item| item.get(PATCH_DIRECTIVE_KEY).is_some())
-            {
+                .any(|item| item.get(PATCH_DIRECTIVE_KEY).is_some());
+            if has_item_directive {
                 return Err(format!(
                     "the items of `{field}` have no key, so write the whole list"
                 ));
@@ -116,26 +129,17 @@ impl Merger {
             if patch_item[merge_key].is_null() {
                 return Err(format!("each item of `{field}` needs a `{merge_key}`"));
             }
-            let has_same_keys = |old_item: &Value| {
-                let is_unset_or_equal = |key| {
-                    patch_item[key].is_null()
-                        || old_item[key].is_null()
-                        || old_item[key] == patch_item[key]
-                };
-                old_item[merge_key] == patch_item[merge_key]
-                    && secondary_keys.iter().all(is_unset_or_equal)
-            };
-            match old_items.iter().position(has_same_keys) {
+            let old_index = old_items.iter().position(|old_item| {
+                has_same_keys(old_item, patch_item, merge_key, secondary_keys)
+            });
+            match old_index {
                 Some(index) if secondary_keys.is_empty() => {
-                    leading_items.push(self.merge_value(
-                        old_items.remove(index),
-                        patch_item,
-                        field,
-                    )?);
+                    let old_item = old_items.remove(index);
+                    leading_items.push(self.merge_value(old_item, patch_item, field)?);
                 }
                 Some(index) => {
-                    old_items[index] =
-                        self.merge_value(std::mem::take(&mut old_items[index]), patch_item, field)?;
+                    let old_item = std::mem::take(&mut old_items[index]);
+                    old_items[index] = self.merge_value(old_item, patch_item, field)?;
                 }
                 None => leading_items.push(self.merge_value(Value::Null, patch_item, field)?),
             }

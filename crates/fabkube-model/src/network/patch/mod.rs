@@ -92,10 +92,10 @@ impl Patch {
                 Body::StrategicMerge(document)
             }
             Value::Sequence(_) => {
-                let operations = serde_json::to_value(&document).and_then(serde_json::from_value);
-                Body::Json(
-                    operations.map_err(|error| invalid_patch(&error.to_string(), syntax_help))?,
-                )
+                let operations = serde_json::to_value(&document)
+                    .and_then(serde_json::from_value)
+                    .map_err(|error| invalid_patch(&error.to_string(), syntax_help))?;
+                Body::Json(operations)
             }
             _ => return Err(invalid_patch("it is neither a map nor a list", syntax_help)),
         };
@@ -119,19 +119,19 @@ impl Patch {
     pub fn apply(&self, object: &mut Value, problems: &mut Problems) -> Option<PodSecurity> {
         // The patch sees a Secret as empty. Otherwise, a pull request could copy a value to where
         // it is printed, or guess it with `test`.
-        let mut hidden_fields = Vec::new();
+        let mut redacted_fields = Vec::new();
         if object["kind"] == "Secret" {
             for field in ["data", "stringData"] {
                 if let Some(values) = object.get_mut(field) {
                     let empty = yaml::Mapping::new().into();
-                    hidden_fields.push((field, std::mem::replace(values, empty)));
+                    redacted_fields.push((field, std::mem::replace(values, empty)));
                 }
             }
         }
 
         let required_security_level = self.apply_to_redacted(object, problems);
 
-        for (field, values) in hidden_fields {
+        for (field, values) in redacted_fields {
             if let Some(field_value) = object.get_mut(field) {
                 *field_value = values;
             }
@@ -164,8 +164,8 @@ impl Patch {
             }
         };
 
-        if let Some(part) = limits::forbidden_change(object, &patched) {
-            let message = format!("a patch cannot change {part} of {object_description}");
+        if let Some(changed_part) = limits::forbidden_change(object, &patched) {
+            let message = format!("a patch cannot change {changed_part} of {object_description}");
             let help = "patches change only pod templates, Services, routes, and your own labels and \
                         annotations: narrow its `target`, or use a setting from `fabkube values`";
             problems.report_at(Code::ForbiddenPatch, &self.place, message, help);
@@ -229,9 +229,9 @@ impl Patch {
         structures::check_structure(problems, "PodTemplateSpec", new_pod.entries()?);
 
         let violations = pod_security::pod_violations(&new_pod);
-        let level = violations.level();
+        let new_level = violations.level();
         let old_level = pod_security::pod_violations(&old_pod).level();
-        let needs_more_privileges = level > old_level;
+        let needs_more_privileges = new_level > old_level;
         if !needs_more_privileges {
             return None;
         }
@@ -239,12 +239,12 @@ impl Patch {
         let message = format!(
             "with this patch, {object_description} lowers its namespace's Pod Security level to \
              `{}`: it has {}",
-            level.as_str(),
+            new_level.as_str(),
             violations.reasons()
         );
         let help = "give each container `securityContext: {allowPrivilegeEscalation: false, \
                     capabilities: {drop: [ALL]}}`, and the pod no other privileges";
         problems.report_at(Code::PodSecurityLevel, &self.place, message, help);
-        Some(level)
+        Some(new_level)
     }
 }

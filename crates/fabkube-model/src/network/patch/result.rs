@@ -20,14 +20,17 @@ pub(super) fn normalize_and_check(mut object: Value) -> Result<Value, String> {
         normalize_metadata(template)?;
     }
 
-    if let Some(pod) = pod_template(&object).map(|template| &template["spec"]) {
+    if let Some(template) = pod_template(&object) {
+        let pod_spec = &template["spec"];
         let claim_names = list_items(&object["spec"]["volumeClaimTemplates"])
             .map(|claim| &claim["metadata"]["name"]);
-        let volume_names: Vec<_> = list_items(&pod["volumes"])
+        let volume_names: Vec<_> = list_items(&pod_spec["volumes"])
             .map(|volume| &volume["name"])
             .chain(claim_names)
             .collect();
-        for container in list_items(&pod["initContainers"]).chain(list_items(&pod["containers"])) {
+        for container in
+            list_items(&pod_spec["initContainers"]).chain(list_items(&pod_spec["containers"]))
+        {
             check_container(container, &volume_names)?;
         }
     }

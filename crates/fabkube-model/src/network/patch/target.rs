@@ -161,7 +161,7 @@ fn parse_selector(text: &Spanned<String>) -> Result<Vec<Requirement>, Problem> {
 impl Requirement {
     fn parse(text: &str) -> Option<Self> {
         let is_label_char = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
-        let has_not_prefix = text.starts_with('!');
+        let has_negation_prefix = text.starts_with('!');
         let text = text.strip_prefix('!').map_or(text, str::trim);
         let key_end = text.find(|c| !is_label_char(c)).unwrap_or(text.len());
         let key = &text[..key_end];
@@ -175,15 +175,16 @@ impl Requirement {
             return Some(Self {
                 key: key.to_owned(),
                 values: None,
-                is_negated: has_not_prefix,
+                is_negated: has_negation_prefix,
             });
         }
-        if has_not_prefix {
+        if has_negation_prefix {
             return None;
         }
 
         let (operator, operand) = match condition.strip_suffix(')') {
-            Some(unclosed_set) => unclosed_set
+            // A set, as in `in (a, b)`.
+            Some(set_condition) => set_condition
                 .split_once('(')
                 .filter(|(operator, _)| matches!(operator.trim(), "in" | "notin"))?,
             None => ["!=", "==", "="]

@@ -30,9 +30,11 @@ pub(super) fn refused_change(
     }
 
     let new_pod = pod_template(after)?;
-    pod_containers(pod_template(before)?)
+    let old_pod = pod_template(before)?;
+    pod_containers(old_pod)
         .filter(|old_container| {
-            old_container["name"] == component || old_container["name"] == "couchdb"
+            let is_main_container = old_container["name"] == component;
+            is_main_container || old_container["name"] == "couchdb"
         })
         .find_map(|old_container| {
             pod_containers(new_pod)
@@ -49,11 +51,11 @@ fn pod_containers(template: &Value) -> impl Iterator<Item = &Value> {
 }
 
 fn refused_container_change(
-    old: &Value,
-    new: &Value,
+    old_container: &Value,
+    new_container: &Value,
     managed_names: &BTreeSet<String>,
 ) -> Option<RefusedChange> {
-    if old["envFrom"] != new["envFrom"] {
+    if old_container["envFrom"] != new_container["envFrom"] {
         return Some(RefusedChange {
             part: "`envFrom`".to_owned(),
             help: "list each variable in `extraEnv`, with `valueFrom`, so that fabkube can check \
@@ -63,18 +65,20 @@ fn refused_container_change(
     }
 
     // Only the names matter for a remedy, so the values stay empty.
-    let managed_env: Vec<_> = variable_names(old)
+    let managed_env: Vec<_> = variable_names(old_container)
         .filter(|name| managed_names.contains(*name))
         .map(|name| EnvVar::plain(name, ""))
         .collect();
-    let has_changed = |name: &str| !env_entries_named(old, name).eq(env_entries_named(new, name));
+    let has_changed = |name: &str| {
+        !env_entries_named(old_container, name).eq(env_entries_named(new_container, name))
+    };
 
-    variable_names(old)
-        .chain(variable_names(new))
+    variable_names(old_container)
+        .chain(variable_names(new_container))
         .filter(|name| has_changed(name))
         .find_map(|name| {
             let has_plain_value =
-                env_entries_named(new, name).any(|entry| !entry["value"].is_null());
+                env_entries_named(new_container, name).any(|entry| !entry["value"].is_null());
             let secret_remedy = if has_plain_value {
                 managed::remedy_for_secret(name)
             } else {

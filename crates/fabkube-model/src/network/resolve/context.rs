@@ -226,11 +226,11 @@ fn tls_mode(inputs: &Inputs) -> Tls {
 /// by the lock file, which knows what existing keys need.
 fn resolve_addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressing {
     let setting = &inputs.values.settings.addressing;
-    let flag_in_network_file = inputs
+    let use_actual_domains = inputs
         .network
         .as_ref()
         .and_then(|file| file.content.use_actual_domains.as_ref());
-    let defaults_to_domain = match flag_in_network_file {
+    let defaults_to_domain = match use_actual_domains {
         Some(flag) => flag.value,
         None => lock.addressing == "domain",
     };

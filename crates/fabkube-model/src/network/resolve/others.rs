@@ -25,18 +25,10 @@ impl PartnerNodes {
     /// Collects the addresses of external nodes from the lock file, and skips invalid ones.
     pub(crate) fn new(lock: &Lock) -> Self {
         let mut partner_nodes = Self::default();
-        let orderer_orgs_dir = OrgKind::Orderer.dir("");
         for (org_dir, nodes) in &lock.external_nodes {
-            let is_orderer = Path::new(org_dir).starts_with(&orderer_orgs_dir);
-            let role = if is_orderer {
-                Role::Orderer
-            } else {
-                Role::Peer
-            };
-            let domain = Path::new(org_dir)
-                .file_name()
-                .unwrap_or_default()
-                .to_string_lossy();
+            let org_dir = Path::new(org_dir);
+            let role = role_of_nodes_in(org_dir);
+            let domain = org_dir.file_name().unwrap_or_default().to_string_lossy();
             partner_nodes
                 .orgs
                 .push((role, addresses::normalize_host(&domain)));
@@ -95,6 +87,16 @@ impl PartnerNodes {
             .iter()
             .find(|(org_role, domain)| *org_role == role && domain == parent_domain)
             .map(|(_, domain)| domain.as_str())
+    }
+}
+
+/// The role of the nodes in an org's folder of cryptogen's tree.
+fn role_of_nodes_in(org_dir: &Path) -> Role {
+    let orderer_orgs_dir = OrgKind::Orderer.dir("");
+    if org_dir.starts_with(orderer_orgs_dir) {
+        Role::Orderer
+    } else {
+        Role::Peer
     }
 }
 

@@ -153,7 +153,7 @@ impl MappingBuilder {
                 continue;
             }
 
-            let mut values_before_merge = BTreeMap::new();
+            let mut explicit_values_before_merge = BTreeMap::new();
             // In reverse, so that the first of a list is applied last and wins.
             for source in maps_to_merge(value, problems).into_iter().rev() {
                 let YamlContent::Mapping(source_entries) = source.content else {
@@ -166,7 +166,7 @@ impl MappingBuilder {
                     if explicit_keys.contains(name)
                         && let Some((_, old_value)) = self.entry_mut(source_key)
                     {
-                        values_before_merge
+                        explicit_values_before_merge
                             .entry(name.to_string())
                             .or_insert_with(|| old_value.clone());
                     }
@@ -174,7 +174,7 @@ impl MappingBuilder {
                 // A merge within the merged map is reported at its own place.
                 self.extend_like_v2(source_entries, dialect, problems);
             }
-            self.report_overridden_values(&key, &values_before_merge, problems);
+            self.report_overridden_values(&key, &explicit_values_before_merge, problems);
         }
     }
 
@@ -248,20 +248,8 @@ impl MappingBuilder {
         for (key, value) in entries {
             if key.is_merge_key() {
                 for source in maps_to_merge(value, problems) {
-                    let YamlContent::Mapping(source_entries) =
-                        source.apply_merges(dialect, problems).content
-                    else {
-                        continue;
-                    };
-                    for (source_key, source_value) in source_entries {
-                        let is_explicit = source_key
-                            .text()
-                            .is_some_and(|name| explicit_keys.contains(name));
-                        let is_already_set = self.entry_mut(&source_key).is_some();
-                        if !is_explicit && !is_already_set {
-                            self.add(source_key, source_value);
-                        }
-                    }
+                    let merged_map = source.apply_merges(dialect, problems);
+                    self.add_missing_entries(merged_map, &explicit_keys);
                 }
             } else {
                 let value = value.apply_merges(dialect, problems);
@@ -269,6 +257,20 @@ impl MappingBuilder {
                     Some(entry) => *entry = (key, value),
                     None => self.add(key, value),
                 }
+            }
+        }
+    }
+
+    /// Adds the entries of `map` whose keys are neither set already nor among `explicit_keys`.
+    fn add_missing_entries(&mut self, map: YamlNode, explicit_keys: &BTreeSet<String>) {
+        let YamlContent::Mapping(entries) = map.content else {
+            return;
+        };
+        for (key, value) in entries {
+            let is_explicit = key.text().is_some_and(|name| explicit_keys.contains(name));
+            let is_already_set = self.entry_mut(&key).is_some();
+            if !is_explicit && !is_already_set {
+                self.add(key, value);
             }
         }
     }

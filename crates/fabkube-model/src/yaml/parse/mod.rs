@@ -257,22 +257,22 @@ impl<'a> TreeBuilder<'a> {
     }
 
     /// Adds a complete value to the current collection, or returns it if it is the whole document.
-    fn add_value(&mut self, value: MeasuredNode, anchor: usize) -> Result<Option<YamlNode>> {
-        self.check_limits(value.depth, &value.node.place)?;
+    fn add_value(&mut self, measured: MeasuredNode, anchor: usize) -> Result<Option<YamlNode>> {
+        self.check_limits(measured.depth, &measured.node.place)?;
         if anchor != NO_ANCHOR {
             // The anchor keeps a copy, which counts towards the limit too.
-            self.value_count += value.value_count;
-            self.anchors.insert(anchor, value.clone());
+            self.value_count += measured.value_count;
+            self.anchors.insert(anchor, measured.clone());
         }
 
         let Some(parent) = self.open_collections.last_mut() else {
-            let root = value.node;
+            let root = measured.node;
             return Ok(Some(root));
         };
-        parent.value.value_count += value.value_count;
-        parent.value.depth = parent.value.depth.max(value.depth + 1);
+        parent.value.value_count += measured.value_count;
+        parent.value.depth = parent.value.depth.max(measured.depth + 1);
 
-        let mut node = value.node;
+        let mut node = measured.node;
         match &mut parent.value.node.content {
             YamlContent::Sequence(items) => items.push(node),
             YamlContent::Mapping(entries) => match parent.pending_key.take() {
@@ -317,12 +317,9 @@ impl<'a> TreeBuilder<'a> {
             return Ok(());
         };
 
-        let line = self.file_text[..offset].matches('\n').count() + 1;
-        let column = self.file_text[..offset]
-            .chars()
-            .rev()
-            .take_while(|c| *c != '\n')
-            .count();
+        let text_before = &self.file_text[..offset];
+        let line = text_before.matches('\n').count() + 1;
+        let column = text_before.chars().rev().take_while(|c| *c != '\n').count();
         let place = self.line_place(line).with_columns(column..column + 1);
         let message = format!("control character U+{:04X} in this line", u32::from(c));
         Err(Box::new(
@@ -338,15 +335,13 @@ impl<'a> TreeBuilder<'a> {
         let is_truncated = error.info().contains("end of stream");
 
         let scanner_line = error.marker().line();
-        let mut line = scanner_line;
-        if is_tab_error {
+        let line = if is_tab_error {
             // The scanner reports the start of the text, not the line with the tab.
-            line = (1..)
-                .zip(self.file_text.split('\n'))
-                .skip(line.saturating_sub(1))
-                .find(|(_, text)| text.trim_start_matches(' ').starts_with('\t'))
-                .map_or(line, |(number, _)| number);
-        }
+            self.first_tab_indented_line(scanner_line)
+                .unwrap_or(scanner_line)
+        } else {
+            scanner_line
+        };
 
         let mut place = self.line_place(line);
         let column = error.marker().col();
@@ -377,6 +372,15 @@ impl<'a> TreeBuilder<'a> {
         Problem::new(Code::InvalidYaml, format!("invalid YAML: {}", error.info()))
             .at(&place)
             .help(help)
+    }
+
+    /// The number of the first line from `start_line` on that has a tab in its indentation.
+    fn first_tab_indented_line(&self, start_line: usize) -> Option<usize> {
+        (1..)
+            .zip(self.file_text.split('\n'))
+            .skip_while(|(number, _)| *number < start_line)
+            .find(|(_, text)| text.trim_start_matches(' ').starts_with('\t'))
+            .map(|(number, _)| number)
     }
 
     /// The remedy for an alias on this line that has no anchor above it. The anchor may be below,

@@ -162,15 +162,15 @@ impl<'a> PolicyEvaluator<'a> {
             };
             let assumed_signer = |assumption| new_signer(None, assumption);
 
-            let certificates: Vec<_> = member_identities
+            let project_certificates: Vec<_> = member_identities
                 .iter()
                 .filter(|identity| identity.kind() == kind)
                 .filter_map(|identity| self.certificates.get_or_parse(&identity.certificate))
                 .collect();
-            // Somebody has the keys of the administrators that an MSP lists.
-            let listed_admins = match &msp_config {
+            // The MSP may list administrators whose keys are kept outside the project.
+            let admins_outside_project = match &msp_config {
                 Some(msp_config) if kind == IdentityKind::Admin && !is_external => {
-                    certificates_with_other_keys(&msp_config.admins, &certificates)
+                    certificates_with_other_keys(&msp_config.admins, &project_certificates)
                 }
                 _ => Vec::new(),
             };
@@ -179,16 +179,16 @@ impl<'a> PolicyEvaluator<'a> {
             if is_external {
                 signers.push(assumed_signer(Assumption::OneOfEachKind));
             }
-            if certificates.is_empty() {
+            if project_certificates.is_empty() {
                 signers.extend(vec![
                     assumed_signer(Assumption::ManyOfEachKind);
                     ASSUMED_IDENTITY_COUNT
                 ]);
             }
-            for certificate in certificates {
+            for certificate in project_certificates {
                 signers.push(new_signer(Some(certificate), Assumption::ProjectOnly));
             }
-            for certificate in listed_admins {
+            for certificate in admins_outside_project {
                 signers.push(new_signer(Some(certificate), Assumption::ManyOfEachKind));
             }
         }
@@ -217,19 +217,22 @@ impl<'a> PolicyEvaluator<'a> {
     /// Whether the signatures of `signers` satisfy a policy. `policy_path` is absolute, or relative
     /// to `/Channel`. Nothing satisfies one that is missing or invalid.
     pub(super) fn satisfies(&self, signers: &[&ChannelSigner], policy_path: &str) -> bool {
-        let to_rule = |policy: &Policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
-            Ok(envelope) if policy.r#type == POLICY_SIGNATURE => decode_signature_rule(&envelope),
-            _ => Rule::unsatisfiable(),
-        };
+        let signature_policy_to_rule =
+            |policy: &Policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
+                Ok(envelope) if policy.r#type == POLICY_SIGNATURE => {
+                    decode_signature_rule(&envelope)
+                }
+                _ => Rule::unsatisfiable(),
+            };
         let rule = self.rules.get_or_compute(policy_path, || {
             let root_path = &[];
-            resolve_policy(self.root, root_path, policy_path, &to_rule).into()
+            resolve_policy(self.root, root_path, policy_path, &signature_policy_to_rule).into()
         });
 
-        let shortfall = rule.missing_principals(signers, |signer, principal| {
+        let missing_principals = rule.missing_principals(signers, |signer, principal| {
             signer.matches_principal(principal)
         });
-        shortfall.is_none()
+        missing_principals.is_none()
     }
 }
 

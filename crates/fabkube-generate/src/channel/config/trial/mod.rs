@@ -64,7 +64,7 @@ pub(crate) fn find_objections(
     let old_evaluator =
         before.map(|root| PolicyEvaluator::new(root, &inputs.identities, certificates));
     let new_evaluator = PolicyEvaluator::new(after, &inputs.identities, certificates);
-    let undo = Undo::new(before, after);
+    let undo_update = Undo::new(before, after);
     // For the old configuration, the change itself takes the place of the undo.
     let old_requirements: BTreeMap<_, _> = old_evaluator
         .iter()
@@ -84,7 +84,7 @@ pub(crate) fn find_objections(
     });
     let is_new_shared_channel = before.is_none() && !new_evaluator.external_msp_ids.is_empty();
 
-    for requirement in requirements::evaluate(&new_evaluator, inputs, &undo) {
+    for requirement in requirements::evaluate(&new_evaluator, inputs, &undo_update) {
         let tolerated_assumption = match old_requirements.get(&requirement.key) {
             Some(old_requirement) => match old_requirement.needed_assumption {
                 Some(assumption) => assumption,
@@ -218,14 +218,14 @@ impl Objections {
     }
 
     /// The [`Self::refusal`], or else a warning for each doubt.
-    pub(crate) fn problems(&self, channel: &str, places: &Places) -> Vec<Problem> {
-        if let Some(refusal) = self.refusal(channel, places) {
+    pub(crate) fn problems(&self, channel_name: &str, places: &Places) -> Vec<Problem> {
+        if let Some(refusal) = self.refusal(channel_name, places) {
             return vec![refusal];
         }
         let help = "correct the policy or the value in configtx.yaml, unless you intend this";
         self.doubts
             .values()
-            .map(|doubt| format!("in `{channel}`, {doubt}"))
+            .map(|doubt| format!("in `{channel_name}`, {doubt}"))
             .map(|message| {
                 places
                     .located_problem(Code::MayBreakChannel, message)

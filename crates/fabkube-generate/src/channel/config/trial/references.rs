@@ -32,7 +32,7 @@ pub(super) fn acl_policy(root: &ConfigGroup, resource: &str, default: &str) -> S
 
 /// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.
 pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
-    let mut mistakes = BTreeMap::new();
+    let mut failures_by_key = BTreeMap::new();
     for (resource, acl) in channel_acls(root).acls {
         let policy = absolute_policy_path(&["Application"], &acl.policy_ref);
         let root_path = &[];
@@ -40,7 +40,7 @@ pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
             let failure = format!(
                 "`{resource}` would be unusable: its ACL names `{policy}`, which does not exist"
             );
-            mistakes.insert(format!("ACL {resource} {policy}"), failure);
+            failures_by_key.insert(format!("ACL {resource} {policy}"), failure);
         }
     }
 
@@ -63,9 +63,9 @@ pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
                 .any(|(member_id, _)| named_msps.contains(member_id.as_str()));
             if names_a_member {
                 let failure = format!("the policy `{name}` of `{msp_id}` names only other MSPs");
-                mistakes.insert(format!("policy {msp_id} {name}"), failure);
+                failures_by_key.insert(format!("policy {msp_id} {name}"), failure);
             }
         }
     }
-    mistakes
+    failures_by_key
 }

@@ -281,27 +281,37 @@ impl Requirements<'_> {
         }
 
         if root.groups.contains_key("Application") {
-            let endpoints: Vec<_> = orgs_in(root, "Orderer")
-                .filter_map(|org| org.value::<OrdererAddresses>("Endpoints"))
-                .chain(root.value("OrdererAddresses"))
-                .flat_map(|list| list.addresses)
-                .collect();
-            let has_consenter_endpoint = consenters.iter().any(|consenter| {
-                let host_prefix = format!("{}:", consenter.host);
-                endpoints
-                    .iter()
-                    .any(|endpoint| endpoint.starts_with(&host_prefix))
-            });
-            let is_solo_or_kafka = consenters.is_empty();
-            let is_met = has_consenter_endpoint || (is_solo_or_kafka && !endpoints.is_empty());
-            let failure =
-                "peers may find no orderer: none of the orderers' endpoints is a consenter";
-            self.require(Importance::Useful, ENDPOINTS_DOUBT, failure, |_| is_met);
+            self.require_consenter_endpoint();
         }
+    }
+
+    /// Requires that peers find a consenter among the orderers' endpoints.
+    fn require_consenter_endpoint(&mut self) {
+        let root = self.evaluator.root;
+        let consenters = consenters(root);
+        let endpoints: Vec<_> = orgs_in(root, "Orderer")
+            .filter_map(|org| org.value::<OrdererAddresses>("Endpoints"))
+            .chain(root.value("OrdererAddresses"))
+            .flat_map(|list| list.addresses)
+            .collect();
+        let has_consenter_endpoint = consenters.iter().any(|consenter| {
+            let host_prefix = format!("{}:", consenter.host);
+            endpoints
+                .iter()
+                .any(|endpoint| endpoint.starts_with(&host_prefix))
+        });
+
+        let is_solo_or_kafka = consenters.is_empty();
+        let is_met = has_consenter_endpoint || (is_solo_or_kafka && !endpoints.is_empty());
+        let failure = "peers may find no orderer: none of the orderers' endpoints is a consenter";
+        self.require(Importance::Useful, ENDPOINTS_DOUBT, failure, |_| is_met);
     }
 
     /// Requires that elections and blocks do not take too long.
     fn require_short_timeouts(&mut self, orderer: &ConfigGroup) {
+        const MAX_USABLE_ELECTION_NANOS: i64 = 100 * CLIENT_TIMEOUT_NANOS;
+        const MAX_QUICK_ELECTION_NANOS: i64 = 2 * CLIENT_TIMEOUT_NANOS;
+
         let root = self.evaluator.root;
         // Raft reads these at the next start, and an undo then needs a leader.
         let raft_options = raft_metadata(root)
@@ -312,8 +322,8 @@ impl Requirements<'_> {
             .saturating_mul(raft_options.election_tick.into());
         let failure =
             "the orderers would have no leader for too long: `TickInterval` times `ElectionTick`";
-        let is_election_usable = election_nanos < 100 * CLIENT_TIMEOUT_NANOS;
-        let is_election_quick = election_nanos < 2 * CLIENT_TIMEOUT_NANOS;
+        let is_election_usable = election_nanos < MAX_USABLE_ELECTION_NANOS;
+        let is_election_quick = election_nanos < MAX_QUICK_ELECTION_NANOS;
         self.require(Importance::Vital, "election", failure, |_| {
             is_election_usable
         });
@@ -353,7 +363,9 @@ impl Requirements<'_> {
 
     /// Requires that orderers accept a message as large as the undo.
     fn require_undo_fits_in_batch(&mut self, undo: &Undo) {
-        let Some(batch) = self
+        const NO_BFT_LIMIT: u64 = 0;
+
+        let Some(batch_size) = self
             .evaluator
             .root
             .group_at(&["Orderer"])
@@ -361,9 +373,9 @@ impl Requirements<'_> {
         else {
             return;
         };
-        let limit: u64 = match bft_options(self.evaluator.root).request_max_bytes {
-            0 => batch.absolute_max_bytes.into(),
-            bft_limit => bft_limit.min(batch.absolute_max_bytes.into()),
+        let max_bytes: u64 = match bft_options(self.evaluator.root).request_max_bytes {
+            NO_BFT_LIMIT => batch_size.absolute_max_bytes.into(),
+            bft_limit => bft_limit.min(batch_size.absolute_max_bytes.into()),
         };
 
         let admins = self
@@ -373,7 +385,7 @@ impl Requirements<'_> {
         let failure = format!(
             "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed_size} bytes"
         );
-        let fits = |size: usize| size as u64 <= limit;
+        let fits = |size: usize| size as u64 <= max_bytes;
         self.require(Importance::Vital, "size", &failure, |_| fits(undo.size));
         self.require(Importance::Useful, SIGNED_SIZE_DOUBT, &failure, |_| {
             fits(signed_size)
@@ -385,7 +397,7 @@ impl Requirements<'_> {
     fn require_later_updates(&mut self, undo: &Undo) {
         let root = self.evaluator.root;
         for section_path in org_section_paths(root) {
-            // Consortiums have longer paths.
+            // Only `Application` and `Orderer` count, not the sections below `Consortiums`.
             let [section] = section_path.as_slice() else {
                 continue;
             };
@@ -489,8 +501,8 @@ impl Requirements<'_> {
             "/Channel/Application/LifecycleEndorsement",
         ];
 
-        for (name, policy) in &inputs.chaincodes {
-            let policy = ApplicationPolicy::decode(policy.as_slice()).unwrap_or_default();
+        for (name, encoded_policy) in &inputs.chaincodes {
+            let policy = ApplicationPolicy::decode(encoded_policy.as_slice()).unwrap_or_default();
             let policy_path = policy
                 .channel_config_policy_reference
                 .map(|reference| absolute_policy_path(root_path, &reference));
@@ -502,18 +514,13 @@ impl Requirements<'_> {
                 policy_path.map_or("its policy".to_owned(), |path| format!("`{path}`"));
             let failure =
                 format!("`{name}` could not be endorsed: the peers do not satisfy {policy_label}");
-            self.require(
-                Importance::Vital,
-                &key,
-                &failure,
-                |assumption| match &policy.signature_policy {
-                    Some(signature_policy) => {
-                        satisfies_signature_policy(&peers_assuming(assumption), signature_policy)
-                    }
-                    None => evaluator
-                        .satisfies(&peers_assuming(assumption), policy_path.unwrap_or_default()),
-                },
-            );
+            self.require(Importance::Vital, &key, &failure, |assumption| {
+                let peers = peers_assuming(assumption);
+                match &policy.signature_policy {
+                    Some(signature_policy) => satisfies_signature_policy(&peers, signature_policy),
+                    None => evaluator.satisfies(&peers, policy_path.unwrap_or_default()),
+                }
+            });
         }
 
         unchecked_default_policies

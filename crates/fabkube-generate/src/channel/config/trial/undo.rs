@@ -35,7 +35,7 @@ impl Undo {
         before: Option<&ConfigGroup>,
         after: &ConfigGroup,
     ) {
-        let mut add_policy =
+        let mut add_mod_policy =
             |name: &String| self.mod_policies.insert((path.to_vec(), name.clone()));
         let is_group_changed = match before {
             Some(before) => before.needs_new_version(after),
@@ -43,23 +43,25 @@ impl Undo {
             None => !path.is_empty(),
         };
         if is_group_changed {
-            add_policy(&after.mod_policy);
+            add_mod_policy(&after.mod_policy);
         }
 
         for (key, new_entry) in &after.values {
             let old_entry = before.and_then(|before| before.values.get(key));
-            if old_entry.is_some_and(|old_entry| {
+            let is_modified = old_entry.is_some_and(|old_entry| {
                 old_entry.value != new_entry.value || old_entry.mod_policy != new_entry.mod_policy
-            }) {
-                add_policy(&new_entry.mod_policy);
+            });
+            if is_modified {
+                add_mod_policy(&new_entry.mod_policy);
             }
         }
         for (key, new_entry) in &after.policies {
             let old_entry = before.and_then(|before| before.policies.get(key));
-            if old_entry.is_some_and(|old_entry| {
+            let is_modified = old_entry.is_some_and(|old_entry| {
                 old_entry.policy != new_entry.policy || old_entry.mod_policy != new_entry.mod_policy
-            }) {
-                add_policy(&new_entry.mod_policy);
+            });
+            if is_modified {
+                add_mod_policy(&new_entry.mod_policy);
             }
         }
 

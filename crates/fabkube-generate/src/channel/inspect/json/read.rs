@@ -126,11 +126,11 @@ impl Reader {
             .iter()
             .filter(|field| field.exists_in(self.fabric_major))
             .collect();
-        let set_oneof_number = resolve_oneof(&mut wire, &known_fields);
+        let chosen_oneof_number = resolve_oneof(&mut wire, &known_fields);
         let mut members = BTreeMap::new();
         for field in &known_fields {
             let is_unset_oneof =
-                field.label == Label::Oneof && set_oneof_number != Some(field.number);
+                field.label == Label::Oneof && chosen_oneof_number != Some(field.number);
             if is_unset_oneof {
                 continue;
             }
@@ -140,10 +140,10 @@ impl Reader {
             members.insert(field.name, value);
         }
 
-        for (number, raw) in wire.iter() {
+        for (number, raw_value) in wire.iter() {
             let is_known = known_fields
                 .iter()
-                .any(|field| field.number == number && field.accepts_wire_type(raw));
+                .any(|field| field.number == number && field.accepts_wire_type(raw_value));
             if !is_known {
                 self.add_remark(RemarkKind::UnknownField {
                     message: schema.name,
@@ -384,8 +384,6 @@ fn timestamp_json(bytes: &[u8]) -> Result<Value, String> {
     // Protobuf's JSON has 0, 3, 6 or 9 fractional digits.
     let fraction = format!(".{nanos:09}");
     let trimmed_fraction = fraction.trim_end_matches("000").trim_end_matches('.');
-    Ok(json!(format!(
-        "{}{trimmed_fraction}Z",
-        date_time.trim_end_matches('Z')
-    )))
+    let without_zone = date_time.trim_end_matches('Z');
+    Ok(json!(format!("{without_zone}{trimmed_fraction}Z")))
 }

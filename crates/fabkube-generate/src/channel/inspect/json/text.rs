@@ -13,6 +13,7 @@ pub(crate) fn to_text(value: &Value) -> String {
         Serializer::with_formatter(&mut bytes, PrettyFormatter::with_indent(b"\t"));
     // A value can always be written to memory.
     drop(value.serialize(&mut serializer));
+
     let mut text = String::with_capacity(bytes.len() + 1);
     // Go escapes characters that HTML and JavaScript could misread. In JSON, they only occur in
     // strings.

@@ -183,23 +183,26 @@ fn consenter_facts(consenter: &ConsenterEntry) -> Facts {
 }
 
 fn msp_facts(msp: &MspContent) -> Facts {
-    let list_item = |name: String| (name, String::new());
-    let file_in =
-        |folder: &str, pem: &[u8]| list_item(format!("{folder} {}", describe_certificates(pem)));
+    let name_only_fact = |name: String| (name, String::new());
+    let certificate_fact = |folder: &str, pem: &[u8]| {
+        name_only_fact(format!("{folder} {}", describe_certificates(pem)))
+    };
 
     let mut facts = Facts::from([("ID".to_owned(), msp.id.clone())]);
     for part in &msp.parts {
         let (name, text) = match part {
-            MspPart::RootCa(pem) => file_in("cacerts", pem),
-            MspPart::IntermediateCa(pem) => file_in("intermediatecerts", pem),
-            MspPart::TlsRootCa(pem) => file_in("tlscacerts", pem),
-            MspPart::TlsIntermediateCa(pem) => file_in("tlsintermediatecerts", pem),
-            MspPart::Admin(pem) => file_in("admincerts", pem),
+            MspPart::RootCa(pem) => certificate_fact("cacerts", pem),
+            MspPart::IntermediateCa(pem) => certificate_fact("intermediatecerts", pem),
+            MspPart::TlsRootCa(pem) => certificate_fact("tlscacerts", pem),
+            MspPart::TlsIntermediateCa(pem) => certificate_fact("tlsintermediatecerts", pem),
+            MspPart::Admin(pem) => certificate_fact("admincerts", pem),
             MspPart::Revocation {
                 serial, ca_name, ..
-            } => list_item(format!("revoked {serial} of {ca_name}")),
-            MspPart::UnverifiedCrl(crl) => list_item(format!("crls {}", short_digest(crl))),
-            MspPart::Unit(unit) => list_item(format!("OU {}{}", unit.name, issuer_suffix(unit))),
+            } => name_only_fact(format!("revoked {serial} of {ca_name}")),
+            MspPart::UnverifiedCrl(crl) => name_only_fact(format!("crls {}", short_digest(crl))),
+            MspPart::Unit(unit) => {
+                name_only_fact(format!("OU {}{}", unit.name, issuer_suffix(unit)))
+            }
             MspPart::NodeOus(units) => ("NodeOUs".to_owned(), describe_node_ous(units)),
             MspPart::DisabledNodeOus => ("NodeOUs".to_owned(), "off".to_owned()),
             MspPart::Hashes(hashes) => ("hashes".to_owned(), hashes.join(", ")),

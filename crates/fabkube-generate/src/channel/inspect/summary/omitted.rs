@@ -36,9 +36,9 @@ pub(crate) fn undescribed_fields<T: PartialEq>(
         let is_shown = describe(&mutated_value) != description;
 
         let content = json_bytes(field);
-        let has_extra_content = keep_public_pem_blocks(content.clone())
+        let has_more_than_certificates = keep_public_pem_blocks(content.clone())
             .is_some_and(|certificates| certificates != content);
-        let text = if has_extra_content {
+        let text = if has_more_than_certificates {
             format!("has more than certificates ({})", short_digest(&content))
         } else if is_shown {
             continue;

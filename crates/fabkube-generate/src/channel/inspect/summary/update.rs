@@ -125,16 +125,7 @@ fn write_group_changes(path: &str, read_set: &Value, write_set: &Value, page: &m
             page.add_item(&format!("{path}/{key} {change}"));
             tree::write_value_content(key, value, page);
             if key == "MSP" && !is_new_element(read_value, value) {
-                let revocation_count = MspContent::from_json(&value["value"])
-                    .parts
-                    .iter()
-                    .filter(|part| part.is_revocation())
-                    .count();
-                let revocations = count(revocation_count, "revocation");
-                page.add_detail(&format!(
-                    "keeps {revocations}, and undoes all others; `fabkube plan --proposal \
-                         FILE` shows which"
-                ));
+                write_kept_revocations(value, page);
             }
         } else {
             note_ignored_content(&format!("{path}/{key}"), value, page);
@@ -158,6 +149,19 @@ fn write_group_changes(path: &str, read_set: &Value, write_set: &Value, page: &m
             page,
         );
     }
+}
+
+/// Notes how many revocations a changed `MSP` value keeps.
+fn write_kept_revocations(msp_entry: &Value, page: &mut Page) {
+    let revocation_count = MspContent::from_json(&msp_entry["value"])
+        .parts
+        .iter()
+        .filter(|part| part.is_revocation())
+        .count();
+    let revocations = count(revocation_count, "revocation");
+    page.add_detail(&format!(
+        "keeps {revocations}, and undoes all others; `fabkube plan --proposal FILE` shows which"
+    ));
 }
 
 /// Lists the members that a changed group has after the update. The update names all members that

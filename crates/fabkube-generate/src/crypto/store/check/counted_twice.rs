@@ -36,8 +36,9 @@ pub(crate) fn warn_of_keys_counted_twice(
             let affected_rule = org_rules.iter().find(|rule| {
                 rule.can_use_second_signer(&|principal| satisfies_principal(org, member, principal))
             });
+            let has_renewed_cert = || !renewed_certs.for_holder(member.common_name()).is_empty();
             if let Some(rule) = affected_rule
-                && !renewed_certs.for_holder(member.common_name()).is_empty()
+                && has_renewed_cert()
             {
                 affected_members.push((member, rule));
             }
@@ -46,11 +47,11 @@ pub(crate) fn warn_of_keys_counted_twice(
             continue;
         };
 
-        let named_count = 1;
+        let shown_count = 1;
         let message = format!(
             "`{}`{} can sign twice for `{rule}`, with an old and a renewed certificate",
             first_member.common_name(),
-            and_more(affected_members.len(), named_count)
+            and_more(affected_members.len(), shown_count)
         );
         let names: Vec<_> = affected_members
             .iter()

@@ -51,8 +51,8 @@ impl MspCheck<'_> {
             let authorities = Authorities::from_msp(self.msp, usage);
             for (folder, files) in self.msp.ca_folders(usage) {
                 for (name, certificate) in readable_certificates(files) {
-                    let file = Path::new(folder).join(name);
-                    if let Some(finding) = self.ca_finding(certificate, &authorities, usage, file) {
+                    let path = Path::new(folder).join(name);
+                    if let Some(finding) = self.ca_finding(certificate, &authorities, usage, path) {
                         findings.push(finding);
                     }
                 }
@@ -206,14 +206,14 @@ impl MspCheck<'_> {
         let mut ou_names_by_ca_path: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for (_, ou) in self.ou_config.role_ous() {
             if !ou.ca_path().is_empty() {
-                let ou_names = ou_names_by_ca_path.entry(ou.ca_path()).or_default();
-                ou_names.push(format!("`{}`", ou.name()));
+                let quoted_ou_names = ou_names_by_ca_path.entry(ou.ca_path()).or_default();
+                quoted_ou_names.push(format!("`{}`", ou.name()));
             }
         }
 
         let mut findings = Vec::new();
-        for (path, ou_names) in ou_names_by_ca_path {
-            let (code, detail) = match self.msp.file_at(path).map(PemFile::certificate) {
+        for (ca_path, quoted_ou_names) in ou_names_by_ca_path {
+            let (code, detail) = match self.msp.file_at(ca_path).map(PemFile::certificate) {
                 None => (Code::MissingOuCertificate, "it does not exist"),
                 Some(Ok(certificate)) if !authorities.contains(certificate) => (
                     Code::OuWithUnknownCa,
@@ -225,8 +225,8 @@ impl MspCheck<'_> {
             findings.push(MspFinding {
                 code,
                 message: format!(
-                    "`NodeOUs` uses the certificate `{path}` for {}, but {detail}",
-                    ou_names.join(", ")
+                    "`NodeOUs` uses the certificate `{ca_path}` for {}, but {detail}",
+                    quoted_ou_names.join(", ")
                 ),
                 file: PathBuf::from("config.yaml"),
                 help: advice!(
@@ -266,8 +266,8 @@ impl MspCheck<'_> {
             })
         };
         let mut findings = Vec::new();
-        for (name, certificate) in readable_certificates(&self.msp.admincerts) {
-            let lacks_ou = !role_ous.is_empty()
+        for (file_name, certificate) in readable_certificates(&self.msp.admincerts) {
+            let lacks_required_ou = !role_ous.is_empty()
                 && !certificate
                     .organizational_units
                     .iter()
@@ -277,7 +277,7 @@ impl MspCheck<'_> {
                 Err(error) if !authorities.roots.is_empty() => {
                     (error.code(), error.message(certificate))
                 }
-                _ if lacks_ou => (
+                _ if lacks_required_ou => (
                     Code::RefusedIdentity,
                     format!(
                         "`{}` has neither the client OU nor the administrator OU, but NodeOUs are \
@@ -290,7 +290,7 @@ impl MspCheck<'_> {
             findings.push(MspFinding {
                 code,
                 message: format!("the certificate of the administrator {detail}"),
-                file: Path::new("admincerts").join(name),
+                file: Path::new("admincerts").join(file_name),
                 help: advice!(
                     "have a CA of the MSP reissue the certificate with `OU=admin`, or move it out \
                      of `admincerts`"

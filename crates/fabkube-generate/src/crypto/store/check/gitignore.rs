@@ -35,7 +35,8 @@ pub(crate) fn warn_of_keys_among(
         return;
     };
 
-    let example_name = fs::to_slash_path(first_file.file_name().unwrap_or_default().as_ref());
+    let first_name = first_file.file_name().unwrap_or_default();
+    let example_name = fs::to_slash_path(Path::new(first_name));
     let message = format!(
         "git tracks or does not ignore {}",
         count(key_files.len(), "private key")
@@ -75,12 +76,12 @@ fn could_overwrite_key(store: &Store, file: &Path) -> bool {
             .path(file)
             .metadata()
             .is_ok_and(|metadata| metadata.len() == 0);
-    let mut ancestors = path.ancestors();
     if is_placeholder {
         // Only its folders can be in the way of a key.
-        ancestors.next();
+        path.ancestors().skip(1).any(fs::is_key_file)
+    } else {
+        path.ancestors().any(fs::is_key_file)
     }
-    ancestors.any(fs::is_key_file)
 }
 
 /// Whether a file contains a private key. False if the store does not open keys, as in a review, or

@@ -214,10 +214,10 @@ impl OrgCheck<'_> {
             role.as_str(),
             expected_role.as_str()
         );
+        let expected_ou = expected_role.as_str();
         let help = format!(
-            "have the certificate reissued for the same key, with the OU `{0}`; until then, \
-             policies that require the role `{0}` do not accept it",
-            expected_role.as_str()
+            "have the certificate reissued for the same key, with the OU `{expected_ou}`; until \
+             then, policies that require the role `{expected_ou}` do not accept it"
         );
         Some(
             Problem::new(Code::WrongRole, message)
@@ -258,7 +258,8 @@ impl OrgCheck<'_> {
         let will_get_ca = planned_files
             .iter()
             .any(|file| file.path.starts_with(&ca_path));
-        if trusted_cas.is_empty() && (usage == Usage::Tls || will_get_ca) {
+        let may_lack_cas = usage == Usage::Tls || will_get_ca;
+        if trusted_cas.is_empty() && may_lack_cas {
             return None;
         }
 

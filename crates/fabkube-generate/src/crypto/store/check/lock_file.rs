@@ -22,35 +22,36 @@ pub(crate) fn check_recorded_keys(
     stored_orgs: &[StoredOrg],
     problems: &mut Problems,
 ) -> Result<BTreeSet<usize>, Stop> {
-    let mut org_indices_without_ca = BTreeSet::new();
+    let mut unusable_org_indices = BTreeSet::new();
     for (index, (org, stored_org)) in request.network.orgs.iter().zip(stored_orgs).enumerate() {
-        let has_cas = check_org(request, org, stored_org, problems);
-        if !has_cas {
-            org_indices_without_ca.insert(index);
+        let has_usable_cas = check_org(request, org, stored_org, problems);
+        if !has_usable_cas {
+            unusable_org_indices.insert(index);
         }
     }
 
     // Blocks name keys of ordering orgs. If such an org is missing as a whole, that has been
     // reported.
-    let orderer_org_lacks_ca = org_indices_without_ca
+    let has_unusable_orderer_org = unusable_org_indices
         .iter()
         .any(|index| request.network.orgs[*index].kind == OrgKind::Orderer);
-    if !orderer_org_lacks_ca {
+    if !has_unusable_orderer_org {
         check_consenters_in_blocks(request, stored_orgs, problems)?;
     }
 
     for org_in_block in request.orgs_in_blocks {
         let index = org_in_block.org.index();
-        if org_indices_without_ca.contains(&index) {
+        if unusable_org_indices.contains(&index) {
             continue;
         }
-        let has_cas = check_org_in_block(request, org_in_block, &stored_orgs[index], problems);
-        if !has_cas {
-            org_indices_without_ca.insert(index);
+        let has_usable_cas =
+            check_org_in_block(request, org_in_block, &stored_orgs[index], problems);
+        if !has_usable_cas {
+            unusable_org_indices.insert(index);
         }
     }
     check_shared_keys(request, stored_orgs, problems);
-    Ok(org_indices_without_ca)
+    Ok(unusable_org_indices)
 }
 
 /// Reports members with the key of another member, or of a CA. Orgs can share their company's CA.
@@ -192,10 +193,10 @@ fn check_ca_keys(
             continue;
         }
         // An MSP may contain several CAs: the recorded one need not be the one that issues.
-        if stored_key.is_some()
+        let has_recorded_ca_too = stored_key.is_some()
             && stored_org.msp_accepts_issuing_ca(usage)
-            && stored_org.has_ca_with_key(usage, recorded_key)
-        {
+            && stored_org.has_ca_with_key(usage, recorded_key);
+        if has_recorded_ca_too {
             continue;
         }
 
@@ -235,13 +236,17 @@ fn changed_consenter_problems(
     org_lock: &OrgLock,
 ) -> Vec<Problem> {
     let mut problems = Vec::new();
+    // The stored members begin with the nodes, in the same order.
     for (node, stored_member) in org.nodes.iter().zip(&stored_org.members) {
         let name = &node.common_name;
         let Some(recorded_tls_key) = org_lock.consenter_tls_keys.get(name) else {
             continue;
         };
-        let holder_key = org_lock.holders.get(name).map(|holder| &holder.signing_key);
-        let recorded_signing_key = org_lock.consenter_signing_keys.get(name).or(holder_key);
+        let holder_signing_key = org_lock.holders.get(name).map(|holder| &holder.signing_key);
+        let recorded_signing_key = org_lock
+            .consenter_signing_keys
+            .get(name)
+            .or(holder_signing_key);
 
         let changed_key_problem = |key_kind: ConsenterKeyKind, usage: Usage, recorded_key: &str| {
             let pair = stored_member.pair(usage);
@@ -261,14 +266,12 @@ fn changed_consenter_problems(
         };
 
         // One command replaces both keys, so only the first is reported.
-        let first_problem =
-            changed_key_problem(ConsenterKeyKind::Tls, Usage::Tls, recorded_tls_key).or_else(
-                || {
-                    let recorded_key = recorded_signing_key?;
-                    changed_key_problem(ConsenterKeyKind::Signing, Usage::Identity, recorded_key)
-                },
-            );
-        if let Some(problem) = first_problem {
+        let tls_problem = changed_key_problem(ConsenterKeyKind::Tls, Usage::Tls, recorded_tls_key);
+        let signing_problem = || {
+            let recorded_key = recorded_signing_key?;
+            changed_key_problem(ConsenterKeyKind::Signing, Usage::Identity, recorded_key)
+        };
+        if let Some(problem) = tls_problem.or_else(signing_problem) {
             problems.push(problem.help(help_start_again_or(advice!(
                 "restore the certificate and its key from a backup, because the channel \
                  identifies the orderer by them; if they are lost or have leaked, or if your own \
@@ -323,6 +326,7 @@ fn check_consenters_in_blocks(
 ) -> Result<(), Stop> {
     let mut orderer_keys = BTreeSet::new();
     for (org, stored_org) in request.network.orgs.iter().zip(stored_orgs) {
+        // The stored members begin with the nodes, in the same order.
         for (node, stored_member) in org.nodes.iter().zip(&stored_org.members) {
             if node.role != Role::Orderer {
                 continue;
@@ -339,30 +343,31 @@ fn check_consenters_in_blocks(
         orderer_keys.extend(org_lock.replaced_keys.iter().cloned());
     }
 
-    let mut missing_consenters: Vec<_> = request
+    let mut missing_keys: Vec<_> = request
         .consenter_keys
         .iter()
-        .filter(|consenter| !orderer_keys.contains(&consenter.fingerprint))
+        .filter(|key| !orderer_keys.contains(&key.fingerprint))
         .collect();
     let is_already_reported =
         problems.has_code(Code::ChangedConsenterKey) || problems.has_code(Code::ReplacedKey);
-    if missing_consenters.is_empty() || is_already_reported {
+    if missing_keys.is_empty() || is_already_reported {
         return Ok(());
     }
 
+    // An orderer that the user's files no longer name may still have its folder.
     let keys_on_disk = all_orderer_keys(request.store)?;
-    missing_consenters.retain(|consenter| !keys_on_disk.contains(&consenter.fingerprint));
-    for consenter in missing_consenters {
+    missing_keys.retain(|key| !keys_on_disk.contains(&key.fingerprint));
+    for key in missing_keys {
         let message = format!(
             "the genesis block identifies the consenter `{}` by a {} that was not found",
-            consenter.holder,
-            consenter.kind.as_str()
+            key.holder,
+            key.kind.as_str()
         );
         let help = help_start_again_or(format!(
             "restore the orderer's `{}` folder from a backup, or the channel's original block",
-            consenter.kind.folder()
+            key.kind.folder()
         ));
-        problems.report_at(Code::BlockNamesMissingKey, &consenter.place, message, help);
+        problems.report_at(Code::BlockNamesMissingKey, &key.place, message, help);
     }
     Ok(())
 }

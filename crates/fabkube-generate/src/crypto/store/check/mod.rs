@@ -69,7 +69,7 @@ impl<'a> OrgCheck<'a> {
         request: &KeyRequest<'a>,
         org: &'a Org,
         stored_org: &'a StoredOrg,
-        missing: &'a MissingMaterial,
+        missing_material: &'a MissingMaterial,
     ) -> Self {
         let mut config_problems = Problems::new();
         let msp_dir = layout::org_msp_dir(org);
@@ -81,12 +81,12 @@ impl<'a> OrgCheck<'a> {
         );
 
         let fabric_version = request.network.fabric_version;
-        let planned_msp = msp_with_planned_files(org, stored_org, missing);
+        let planned_msp = msp_with_planned_files(org, stored_org, missing_material);
         let authorities = Authorities::from_msp(&planned_msp, Usage::Identity);
         let org_msp_findings = MspCheck {
             msp: &planned_msp,
             ou_config: &ou_config,
-            will_get_admins: defines_admins(&missing.org_msp_files, &msp_dir),
+            will_get_admins: defines_admins(&missing_material.org_msp_files, &msp_dir),
             fabric_version,
         }
         .findings();
@@ -97,7 +97,7 @@ impl<'a> OrgCheck<'a> {
             checks_hosts: request.checks_hosts,
             org,
             stored_org,
-            missing_material: missing,
+            missing_material,
             fabric_version,
             now: issue::now(),
             revocations: Revocations::from_msp(&planned_msp),
@@ -122,7 +122,7 @@ impl<'a> OrgCheck<'a> {
 
         for usage in Usage::BOTH {
             let pair = self.stored_org.ca_pair(usage);
-            let code = match usage {
+            let validity_code = match usage {
                 Usage::Identity => Code::NotValidToday,
                 Usage::Tls => Code::NodeNotValidToday,
             };
@@ -132,7 +132,7 @@ impl<'a> OrgCheck<'a> {
                  that issued it",
                 command::fabkube(format!("crypto renew --ca {name}"))
             );
-            problems.extend(self.validity_problem(pair, code, &help));
+            problems.extend(self.validity_problem(pair, validity_code, &help));
             problems.extend(self.key_mismatch_problem(pair, Severity::Warning));
         }
         problems.extend(self.revoked_admin_problem());
@@ -230,11 +230,11 @@ impl<'a> OrgCheck<'a> {
             .collect();
 
         let first_cert = untrusted_certs.first()?;
-        let named_count = 1;
-        let more_suffix = and_more(untrusted_certs.len(), named_count);
+        let shown_count = 1;
+        let and_others = and_more(untrusted_certs.len(), shown_count);
         let message = format!(
             "`msp/{roots_folder}` does not contain the CA that issued the certificate of \
-             `{}`{more_suffix}",
+             `{}`{and_others}",
             first_cert.common_name
         );
         let problem = Problem::new(Code::MspWithoutCa, message).at(&self.store.place(&roots_dir));
@@ -258,7 +258,8 @@ impl<'a> OrgCheck<'a> {
         stored_member: &StoredMember,
         planned_files: &[PublicFile],
     ) -> Vec<Problem> {
-        if !member.usages().contains(&Usage::Identity) {
+        let has_msp = member.usages().contains(&Usage::Identity);
+        if !has_msp {
             return Vec::new();
         }
         let member_msp = &stored_member.msp;
@@ -274,7 +275,7 @@ impl<'a> OrgCheck<'a> {
 
         let dir = layout::member_msp_dir(self.org, member);
         let mut config_problems = Problems::new();
-        let config = if member_msp.config == org_msp.config {
+        let ou_config = if member_msp.config == org_msp.config {
             self.ou_config.clone()
         } else {
             let config_path = self.store.path(&dir.join("config.yaml"));
@@ -286,7 +287,7 @@ impl<'a> OrgCheck<'a> {
         };
         let findings = MspCheck {
             msp: member_msp,
-            ou_config: &config,
+            ou_config: &ou_config,
             will_get_admins: defines_admins(planned_files, &dir),
             fabric_version: self.fabric_version,
         }
@@ -318,8 +319,8 @@ impl<'a> OrgCheck<'a> {
             .missing_material
             .incomplete_members
             .iter()
-            .find(|missing_member| missing_member.index == member_index)
-            .map(|missing_member| missing_member.missing_files.as_slice())
+            .find(|incomplete_member| incomplete_member.index == member_index)
+            .map(|incomplete_member| incomplete_member.missing_files.as_slice())
             .unwrap_or_default();
         if let Some(problems) = self.problems_if_revoked(member, stored_member) {
             return problems;
@@ -362,18 +363,18 @@ impl<'a> OrgCheck<'a> {
         }
         let is_issuer_known = issuer_problem.is_none();
 
-        let mut problems = Vec::new();
-        problems.extend(issuer_problem);
-        problems.extend(self.validity_problem(pair, validity_code, &reissue_help(member)));
-        let key_problem = if usage == Usage::Identity && member.has_hsm() {
-            self.missing_hsm_cert_problem(member, pair)
+        let mut problems = vec![
+            issuer_problem,
+            self.validity_problem(pair, validity_code, &reissue_help(member)),
+        ];
+        if usage == Usage::Identity && member.has_hsm() {
+            problems.push(self.missing_hsm_cert_problem(member, pair));
         } else {
-            self.private_key_problem(member, pair)
-        };
-        problems.extend(key_problem);
-        problems.extend(self.extended_usage_problem(member, pair, usage));
+            problems.push(self.private_key_problem(member, pair));
+        }
+        problems.push(self.extended_usage_problem(member, pair, usage));
         if is_issuer_known {
-            problems.extend(self.member_lacks_ca_problem(
+            problems.push(self.member_lacks_ca_problem(
                 member,
                 stored_member,
                 usage,
@@ -381,12 +382,12 @@ impl<'a> OrgCheck<'a> {
             ));
         }
         if usage == Usage::Identity {
-            problems.extend(self.key_kind_problem(member, pair));
+            problems.push(self.key_kind_problem(member, pair));
             if is_issuer_known {
-                problems.extend(self.identity_problem(member, pair));
+                problems.push(self.identity_problem(member, pair));
             }
         }
-        problems
+        problems.into_iter().flatten().collect()
     }
 
     /// Whether one of the org's CAs issued a certificate.

@@ -55,20 +55,13 @@ impl OrgCheck<'_> {
             "run {} to add the missing names to the certificate (its key stays the same)",
             command::fabkube("crypto renew --missing-sans")
         );
-        let (code, help) = match member {
-            Member::Node(node) => {
-                let code = match node.role {
-                    Role::Orderer => Code::OrdererLacksSan,
-                    Role::Peer => Code::PeerLacksSans,
-                };
-                (
-                    code,
-                    node_missing_sans_help(node, certificate, reissue_advice),
-                )
-            }
-            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => {
-                (Code::PeerLacksSans, reissue_advice)
-            }
+        let code = match member {
+            Member::Node(node) if node.role == Role::Orderer => Code::OrdererLacksSan,
+            _ => Code::PeerLacksSans,
+        };
+        let help = match member {
+            Member::Node(node) => node_missing_sans_help(node, certificate, reissue_advice),
+            Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => reissue_advice,
         };
 
         let message = format!(
@@ -115,7 +108,7 @@ fn node_missing_sans_help(
     certificate: &Certificate,
     reissue_advice: Advice,
 ) -> Advice {
-    let nodes_can_dial = node
+    let other_nodes_can_connect = node
         .dialled_hosts
         .iter()
         .all(|name| certificate.is_valid_for_host(name));
@@ -126,7 +119,7 @@ fn node_missing_sans_help(
         .and_then(|exposure| exposure.host.as_deref())
         .is_some_and(|host| !certificate.is_valid_for_host(host));
 
-    if node.role == Role::Peer && nodes_can_dial {
+    if node.role == Role::Peer && other_nodes_can_connect {
         advice!(
             "{}; or let clients connect to `{}`",
             reissue_advice,

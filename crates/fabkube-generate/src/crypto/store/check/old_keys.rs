@@ -66,15 +66,17 @@ pub(crate) fn unrevoked_cert_problems(
     }
 
     let revocations = Revocations::from_msp(&stored_org.msp);
+    // The lock file has ISO dates, which can be compared as text.
     let iso_today = issue::now().date().to_string();
-    let members: BTreeMap<_, _> = stored_org
+    let members_by_name: BTreeMap<_, _> = stored_org
         .members_of(org)
         .map(|(member, stored_member)| (member.common_name(), stored_member))
         .collect();
     for (name, recorded_holder) in &org_lock.holders {
+        // The lock file may not have the current certificates yet, so they are added to a copy.
         let mut holder_lock = recorded_holder.clone();
         let mut place = lock::place();
-        if let Some(stored_member) = members.get(name.as_str())
+        if let Some(stored_member) = members_by_name.get(name.as_str())
             && let Some(current_cert) = stored_member.identity.certificate()
         {
             record_holder(
@@ -96,10 +98,10 @@ pub(crate) fn unrevoked_cert_problems(
             continue;
         }
 
-        let problem = if let Some(signing_cert) = unrevoked_certs
+        let unrevoked_signing_cert = unrevoked_certs
             .iter()
-            .find(|certificate| !certificate.is_tls)
-        {
+            .find(|certificate| !certificate.is_tls);
+        let problem = if let Some(signing_cert) = unrevoked_signing_cert {
             let message = format!(
                 "the old signing certificate of `{name}` is not revoked: serial number {}, valid \
                  until {}",

@@ -58,8 +58,7 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
 
     let mut orphans = Vec::new();
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
-        let orgs_root = kind.dir("");
-        for name in store.list(&orgs_root)? {
+        for name in store.list(&layout::orgs_dir(kind))? {
             let org_dir = kind.dir(&name);
             if !store.dir().is_dir(&org_dir)? {
                 continue;

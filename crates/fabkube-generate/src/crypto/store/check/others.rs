@@ -34,6 +34,7 @@ pub fn check_external_msp(
         let certificate = Certificate::parse(text.as_bytes())
             .map_err(|reason| format!("`{path}` is not a valid certificate: {reason}"))?;
         let components: Vec<_> = path.split('/').collect();
+        // Only the certificates of nodes have to be checked against the CAs here.
         let issuers = match components.as_slice() {
             [_section, _node, "msp", "signcerts", _file] => &identity_cas,
             [_section, _node, "tls", "server.crt"] => &tls_cas,
@@ -76,7 +77,7 @@ pub fn check_external_msp(
 }
 
 /// Reads `config.yaml`, and checks that its OUs name only CAs of the MSP.
-fn read_config(msp: &MspFolder, authorities: &Authorities) -> Result<OuConfig, String> {
+fn read_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfig, String> {
     let mut problems = Problems::new();
     let file = Path::new("msp/config.yaml");
     let config = OuConfig::read(file, msp.config.as_ref(), &mut problems);
@@ -90,15 +91,18 @@ fn read_config(msp: &MspFolder, authorities: &Authorities) -> Result<OuConfig, S
     let required_ous = config.organizational_unit_identifiers.iter().flatten();
     let role_ous = config.role_ous();
     for ou in required_ous.chain(role_ous.iter().map(|(_, ou)| *ou)) {
-        let path = ou.ca_path();
-        let is_accepted = match msp.file_at(path).and_then(|file| file.certificate().ok()) {
-            Some(certificate) => authorities.contains(certificate),
+        let ca_path = ou.ca_path();
+        let is_accepted = match msp
+            .file_at(ca_path)
+            .and_then(|file| file.certificate().ok())
+        {
+            Some(certificate) => identity_cas.contains(certificate),
             // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
-            None => path.is_empty() || msp.resolve_certificate_path(path).is_some(),
+            None => ca_path.is_empty() || msp.resolve_certificate_path(ca_path).is_some(),
         };
         if !is_accepted {
             return Err(format!(
-                "its `msp/config.yaml` names `{path}`, which is not one of its CA certificates"
+                "its `msp/config.yaml` names `{ca_path}`, which is not one of its CA certificates"
             ));
         }
     }

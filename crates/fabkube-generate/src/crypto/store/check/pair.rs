@@ -45,11 +45,11 @@ impl OrgCheck<'_> {
     }
 
     /// The problem of a certificate that has expired, is not valid yet, or expires within 30 days.
-    /// `invalid_code` applies to the first two cases.
+    /// `code_if_invalid` applies to the first two cases.
     pub(super) fn validity_problem(
         &self,
         pair: &StoredPair,
-        invalid_code: Code,
+        code_if_invalid: Code,
         renewal_help: &Advice,
     ) -> Option<Problem> {
         let certificate = pair.certificate()?;
@@ -57,7 +57,7 @@ impl OrgCheck<'_> {
         let not_after = certificate.not_after;
         let (code, detail, help) = if self.now > not_after {
             (
-                invalid_code,
+                code_if_invalid,
                 format!("expired on {}", not_after.date()),
                 renewal_help.clone(),
             )
@@ -65,7 +65,7 @@ impl OrgCheck<'_> {
             let clock_help =
                 advice!("correct this machine's clock; if it is right, wait until then");
             (
-                invalid_code,
+                code_if_invalid,
                 format!("is not valid before {}", format_minute(not_before)),
                 clock_help,
             )

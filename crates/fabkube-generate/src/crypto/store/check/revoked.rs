@@ -72,7 +72,7 @@ impl OrgCheck<'_> {
 
         let mut msps = vec![(layout::org_msp_dir(self.org), &self.stored_org.msp)];
         // `problems_if_revoked` reports the certificates of nodes and of `Admin`.
-        let mut reported_certs = Vec::new();
+        let mut certs_checked_elsewhere = Vec::new();
         for (member, stored_member) in self.stored_org.members_of(self.org) {
             if member.is_server() {
                 msps.push((layout::member_msp_dir(self.org, member), &stored_member.msp));
@@ -80,12 +80,12 @@ impl OrgCheck<'_> {
             if member.is_node_or_admin()
                 && let Some(certificate) = stored_member.identity.certificate()
             {
-                reported_certs.push(certificate);
+                certs_checked_elsewhere.push(certificate);
             }
         }
 
-        let is_reported = |admin_cert| {
-            reported_certs
+        let is_checked_elsewhere = |admin_cert| {
+            certs_checked_elsewhere
                 .iter()
                 .any(|certificate| certificate.is_same_as(admin_cert))
         };
@@ -93,7 +93,7 @@ impl OrgCheck<'_> {
             for file in &msp.admincerts {
                 if let Ok(admin_cert) = file.certificate()
                     && self.revocations.is_revoked(admin_cert)
-                    && !is_reported(admin_cert)
+                    && !is_checked_elsewhere(admin_cert)
                 {
                     let path = self.store.path(&dir.join("admincerts").join(&file.name));
                     let message = format!(
@@ -129,11 +129,11 @@ impl OrgCheck<'_> {
         let named_user = member.named_user()?;
         let certificate = pair.certificate()?;
         // A Fabric CA adds attributes of its own.
-        let attributes = certificate
-            .attributes
-            .iter()
-            .filter(|(key, _)| !key.starts_with("hf.") || named_user.attributes.contains_key(*key));
-        let has_other_attributes = !attributes.eq(&named_user.attributes);
+        let configurable_attributes = certificate.attributes.iter().filter(|(key, _)| {
+            let is_from_fabric_ca = key.starts_with("hf.");
+            !is_from_fabric_ca || named_user.attributes.contains_key(*key)
+        });
+        let has_other_attributes = !configurable_attributes.eq(&named_user.attributes);
         let has_other_role = certificate
             .role()
             .is_some_and(|role| role != named_user.role.as_str());

@@ -55,12 +55,12 @@ impl OrgGenerator<'_> {
         }))
     }
 
-    /// The index and the files of a member after generation. `new_member` is the result of
+    /// The index and the files of a member after generation. `new_folder` is the result of
     /// [`Self::write_member`]; without it, the folder is read again.
     pub(super) fn member_after_generation(
         &self,
         mut new_pairs: NewPairs<'_>,
-        new_member: Option<NewMember>,
+        new_folder: Option<NewMember>,
     ) -> Result<(usize, StoredMember), Stop> {
         let index = new_pairs.incomplete_member.index;
         let member = self.members[index];
@@ -78,19 +78,12 @@ impl OrgGenerator<'_> {
         let new_tls = take_pair(Usage::Tls);
 
         // A member that is completely new need not be read back from disk.
-        let stored_member = match (new_member, new_identity, new_tls) {
-            (
-                Some(NewMember {
-                    msp,
-                    tls_ca_pem: tls_ca,
-                }),
-                Some(identity),
-                Some(tls),
-            ) => StoredMember {
-                msp,
+        let stored_member = match (new_folder, new_identity, new_tls) {
+            (Some(folder), Some(identity), Some(tls)) => StoredMember {
+                msp: folder.msp,
                 identity,
                 tls,
-                tls_ca_pem: tls_ca,
+                tls_ca_pem: folder.tls_ca_pem,
             },
             (_, identity, tls) => {
                 let member_on_disk = reader::read_member(self.org, member, self.store)?.value;
@@ -131,10 +124,8 @@ impl OrgGenerator<'_> {
                 Some(ca.certificate.pem.as_slice())
             }
             FileSource::MemberCert(member_index) => {
-                match self.stored_org.members[*member_index]
-                    .identity
-                    .certificate()
-                {
+                let stored_member = &self.stored_org.members[*member_index];
+                match stored_member.identity.certificate() {
                     Some(certificate) => Some(certificate.pem.as_slice()),
                     None => certs_to_copy
                         .new_pairs

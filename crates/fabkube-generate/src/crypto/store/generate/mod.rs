@@ -64,11 +64,11 @@ pub(crate) fn generate_missing(
                 missing_material: missing,
                 members: Member::all(org).collect(),
             };
-            let new_members = generator.run()?;
+            let completed_members = generator.run()?;
 
             let mut completed_org = reader::read_org_without_members(org, request.store)?.value;
             completed_org.members = stored_org.members;
-            for (index, member) in new_members {
+            for (index, member) in completed_members {
                 completed_org.members[index] = member;
             }
             Ok(completed_org)
@@ -202,13 +202,15 @@ impl OrgGenerator<'_> {
 
         // Other folders can have copies of an administrator's certificate, so a killed run must
         // have saved its key first.
-        pairs_by_member
-            .sort_by_key(|new_pairs| !self.members[new_pairs.incomplete_member.index].is_admin());
+        pairs_by_member.sort_by_key(|new_pairs| {
+            let member = self.members[new_pairs.incomplete_member.index];
+            std::cmp::Reverse(member.is_admin())
+        });
         let certs_to_copy = CertsToCopy {
             authorities: &authorities,
             new_pairs: &pairs_by_member,
         };
-        let new_members = pairs_by_member
+        let new_folders = pairs_by_member
             .iter()
             .map(|new_pairs| self.write_member(new_pairs, certs_to_copy))
             .collect::<Result<Vec<_>, _>>()?;
@@ -218,8 +220,8 @@ impl OrgGenerator<'_> {
 
         pairs_by_member
             .into_par_iter()
-            .zip(new_members)
-            .map(|(new_pairs, new_member)| self.member_after_generation(new_pairs, new_member))
+            .zip(new_folders)
+            .map(|(new_pairs, new_folder)| self.member_after_generation(new_pairs, new_folder))
             .collect()
     }
 

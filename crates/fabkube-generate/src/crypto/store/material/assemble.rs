@@ -4,6 +4,7 @@ use super::{
     FabricCaKeys, Material, MemberCerts, MemberKeys, OrgCerts, OrgKeys, PublicMaterial, TlsCerts,
     UserCerts, UserKeys,
 };
+use crate::crypto::PemFile;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::ca_rotation;
 use crate::crypto::store::reader::retired::RetiredCa;
@@ -87,24 +88,18 @@ fn org_material(
     // A node checks its administrators, for example when they install a chaincode, only against
     // its own MSP. So that MSP needs the org's revocation lists too.
     for node in &mut node_certs {
-        let org_crls = &stored_org.msp.crls;
-        node.msp.crls.retain(|node_crl| {
-            org_crls
-                .iter()
-                .all(|org_crl| org_crl.bytes != node_crl.bytes)
-        });
-        node.msp.crls.extend_from_slice(org_crls);
+        add_org_crls(&mut node.msp.crls, &stored_org.msp.crls);
     }
 
     let (ca, ca_key) = certificate_and_key(stored_org.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(stored_org.tlsca.pair, "tlsca")?;
     let (mut fabric_ca_certs, fabric_ca_tls_key) = fabric_ca_tls_pair.unzip();
-    let chain = successor_chain(&stored_org.retired_cas);
+    let cross_certs_pem = successor_chain(&stored_org.retired_cas);
     for node in &mut node_certs {
-        node.tls.chain.clone_from(&chain);
+        node.tls.chain.clone_from(&cross_certs_pem);
     }
     if let Some(tls) = &mut fabric_ca_certs {
-        tls.chain = chain;
+        tls.chain = cross_certs_pem;
     }
 
     let revocations = Revocations::from_msp(&stored_org.msp);
@@ -137,6 +132,13 @@ fn org_material(
     Ok((certs, keys))
 }
 
+/// Appends the org's revocation lists to those of a node, without duplicating any.
+fn add_org_crls(node_crls: &mut Vec<PemFile>, org_crls: &[PemFile]) {
+    let is_org_crl = |crl: &PemFile| org_crls.iter().any(|org_crl| org_crl.bytes == crl.bytes);
+    node_crls.retain(|crl| !is_org_crl(crl));
+    node_crls.extend_from_slice(org_crls);
+}
+
 /// The certificates in which replaced TLS CAs certify their successors, as PEM.
 fn successor_chain(retired_cas: &[RetiredCa]) -> String {
     retired_cas
@@ -164,10 +166,11 @@ fn revoked_node_names(
             .iter()
             .any(|certificate| revocations.is_serial_revoked(&certificate.serial))
     };
+    let has_revoked_cert_on_disk = |name: &str| !revoked_certs.for_holder(name).is_empty();
     org.nodes
         .iter()
         .map(|node| &node.common_name)
-        .filter(|name| !revoked_certs.for_holder(name).is_empty() || has_revoked_cert_in_lock(name))
+        .filter(|name| has_revoked_cert_on_disk(name) || has_revoked_cert_in_lock(name))
         .cloned()
         .collect()
 }

@@ -224,6 +224,7 @@ impl OrgCerts {
             }
         }
 
+        // Both lists have the Fabric CA first, and then the chaincode servers.
         let servers = Member::all(org)
             .filter(|member| matches!(member, Member::FabricCa(_) | Member::Chaincode(_)));
         let server_certs = self.fabric_ca.iter().chain(&self.chaincodes);
@@ -368,11 +369,11 @@ impl OrgCerts {
             return pinned_key.to_owned();
         }
 
-        let issuer = cas.iter().find(|issuer| {
+        let ca_in_use = cas.iter().find(|ca| {
             self.member_certificates(usage)
-                .any(|certificate| certificate.is_issued_by(issuer))
+                .any(|certificate| certificate.is_issued_by(ca))
         });
-        issuer.unwrap_or(default_ca).key_fingerprint.clone()
+        ca_in_use.unwrap_or(default_ca).key_fingerprint.clone()
     }
 
     /// Records the present certificates of all nodes and users. Anybody can have put them there, so
@@ -403,6 +404,25 @@ impl OrgCerts {
                 .collect();
             for key in revoked_keys {
                 org_lock.retire_key(&key);
+            }
+        }
+    }
+
+    /// Pins the keys of the org's consenters. A former consenter stays pinned while it is a node.
+    fn record_consenter_keys(&self, network: &Network, org: &Org, org_lock: &mut OrgLock) {
+        let tls_keys = &mut org_lock.consenter_tls_keys;
+        let signing_keys = &mut org_lock.consenter_signing_keys;
+        let is_node = |name: &str| org.nodes.iter().any(|node| node.common_name == name);
+        tls_keys.retain(|name, _| is_node(name));
+        signing_keys.retain(|name, _| is_node(name));
+
+        for (node, certs) in org.nodes.iter().zip(&self.nodes) {
+            let name = &node.common_name;
+            if network.is_consenter(node.id) || tls_keys.contains_key(name) {
+                tls_keys.insert(name.clone(), certs.tls.certificate.key_fingerprint.clone());
+            }
+            if network.is_signing_consenter(node.id) || signing_keys.contains_key(name) {
+                signing_keys.insert(name.clone(), certs.certificate.key_fingerprint.clone());
             }
         }
     }
@@ -483,27 +503,7 @@ impl Material {
             if should_record_holders(org, [&org_certs.ca, &org_certs.tlsca], org_lock) {
                 org_certs.record_holders(org, org_lock);
             }
-
-            for pinned_keys in [
-                &mut org_lock.consenter_tls_keys,
-                &mut org_lock.consenter_signing_keys,
-            ] {
-                pinned_keys
-                    .retain(|name, _| org.nodes.iter().any(|node| &node.common_name == name));
-            }
-            for (node, node_certs) in org.nodes.iter().zip(&org_certs.nodes) {
-                let name = &node.common_name;
-                if network.is_consenter(node.id) || org_lock.consenter_tls_keys.contains_key(name) {
-                    let key = node_certs.tls.certificate.key_fingerprint.clone();
-                    org_lock.consenter_tls_keys.insert(name.clone(), key);
-                }
-                if network.is_signing_consenter(node.id)
-                    || org_lock.consenter_signing_keys.contains_key(name)
-                {
-                    let key = node_certs.certificate.key_fingerprint.clone();
-                    org_lock.consenter_signing_keys.insert(name.clone(), key);
-                }
-            }
+            org_certs.record_consenter_keys(network, org, org_lock);
         }
     }
 }

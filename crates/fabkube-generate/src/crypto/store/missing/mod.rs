@@ -95,29 +95,30 @@ impl MissingMaterial {
             .collect();
 
         let msp_files = MspFiles::for_org(org, stored_org);
-        let mut members = Vec::new();
+        let mut incomplete_members = Vec::new();
         for (index, (member, stored_member)) in stored_org.members_of(org).enumerate() {
-            let mut usages = expected_usages(org, stored_org, member, stored_member);
+            let usages = expected_usages(org, stored_org, member, stored_member);
             if usages.is_empty() {
                 continue;
             }
-            usages.retain(|usage| {
-                member.usages_with_key_file().contains(usage)
-                    && stored_member.pair(*usage).lacks_certificate()
-            });
-            let files = msp_files.missing_for_member(org, index, member, stored_member);
-            if !usages.is_empty() || !files.is_empty() {
-                members.push(IncompleteMember {
+            let missing_usages: Vec<_> = usages
+                .into_iter()
+                .filter(|usage| member.usages_with_key_file().contains(usage))
+                .filter(|usage| stored_member.pair(*usage).lacks_certificate())
+                .collect();
+            let missing_files = msp_files.missing_for_member(org, index, member, stored_member);
+            if !missing_usages.is_empty() || !missing_files.is_empty() {
+                incomplete_members.push(IncompleteMember {
                     index,
-                    missing_usages: usages,
-                    missing_files: files,
+                    missing_usages,
+                    missing_files,
                 });
             }
         }
 
         Self {
             ca_usages,
-            incomplete_members: members,
+            incomplete_members,
             org_msp_files: msp_files.missing_files,
         }
     }
@@ -143,13 +144,14 @@ impl MissingMaterial {
         };
 
         let members: Vec<Member<'_>> = Member::all(org).collect();
+        let lacks_all_keys = |incomplete_member: &&IncompleteMember| {
+            let member = members[incomplete_member.index];
+            incomplete_member.missing_usages.len() == member.usages().len()
+        };
         let keyless_member_count = self
             .incomplete_members
             .iter()
-            .filter(|incomplete_member| {
-                incomplete_member.missing_usages.len()
-                    == members[incomplete_member.index].usages().len()
-            })
+            .filter(lacks_all_keys)
             .count();
         let lacks_both_cas = self.ca_usages.len() == Usage::BOTH.len();
         if lacks_both_cas && keyless_member_count == members.len() {
@@ -231,10 +233,10 @@ impl MissingMaterial {
                 old_san_policy: OldSanPolicy::Kept,
             };
             let help = help.unwrap_or_else(|| order.help(uncertified_members.iter().copied()));
-            let named_count = 1;
-            let more_suffix = and_more(uncertified_members.len(), named_count);
+            let shown_count = 1;
+            let and_others = and_more(uncertified_members.len(), shown_count);
             let message = format!(
-                "the CA in the org's folder cannot issue a certificate for `{}`{more_suffix}: \
+                "the CA in the org's folder cannot issue a certificate for `{}`{and_others}: \
                  {reason}",
                 first_member.common_name()
             );

@@ -72,8 +72,10 @@ impl MspFiles {
                 content: content.clone(),
             });
         };
+        // `ca_files` is in the order of `Usage::BOTH`.
         for (chain, ca_folders) in zip([&signing_chain, &tls_chain], &mut msp_files.ca_files) {
-            if ca_folders.iter().any(|files| !files.is_empty()) {
+            let has_cas = ca_folders.iter().any(|files| !files.is_empty());
+            if has_cas {
                 continue;
             }
             *ca_folders = chain.root_and_intermediate_files();
@@ -126,7 +128,8 @@ impl MspFiles {
         let msp = &stored_member.msp;
         let is_from_another_tool = !msp.signcerts.is_empty()
             && !msp.signcerts.iter().any(|file| file.name == cert_file_name);
-        if is_from_another_tool || !member.usages().contains(&Usage::Identity) {
+        let has_msp = member.usages().contains(&Usage::Identity);
+        if is_from_another_tool || !has_msp {
             return files;
         }
 
@@ -136,11 +139,12 @@ impl MspFiles {
                 content: content.clone(),
             });
         };
-        let ca_folders = Usage::BOTH
+        // Both lists have the roots and the intermediates of the CA, and then those of the TLS CA.
+        let stored_folders = Usage::BOTH
             .into_iter()
             .flat_map(|usage| msp.ca_folders(usage));
         let expected_folders = self.ca_files.iter().flatten();
-        for ((folder, stored_files), expected_files) in zip(ca_folders, expected_folders) {
+        for ((folder, stored_files), expected_files) in zip(stored_folders, expected_folders) {
             if stored_files.is_empty() {
                 for (name, content) in expected_files {
                     add_missing(Path::new(folder).join(name), content);
@@ -254,9 +258,9 @@ impl CaChain {
         for (index, (name, certificate)) in self.certificates.iter().enumerate() {
             // The CA's own file is copied as it is, unless it contains a whole chain.
             let is_issuing_ca = index == 0;
-            if is_issuing_ca
-                && folder::split_certificates(Path::new(name), &certificate.pem).len() == 1
-            {
+            let is_single_cert =
+                || folder::split_certificates(Path::new(name), &certificate.pem).len() == 1;
+            if is_issuing_ca && is_single_cert() {
                 files.push(issuing_ca_file());
             } else {
                 let block = certificate.pem_block().into_bytes();
@@ -300,6 +304,7 @@ fn node_ous_config(org: &Org, stored_org: &StoredOrg, issuer_chain: &CaChain) ->
             .iter()
             .any(|(_, ca)| ca.is_same_as(msp_ca))
     });
+    // A role can name only one CA, so it names none if the MSP has unrelated CAs.
     let certificate_line = match issuer_chain.path_in_msp(&stored_org.msp) {
         Some(path) if are_all_cas_in_chain => format!("    Certificate: {path}\n"),
         _ => String::new(),

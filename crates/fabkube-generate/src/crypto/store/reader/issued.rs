@@ -83,15 +83,16 @@ impl IssuedCerts {
                 .or_default()
                 .insert(&cert.der, cert);
         }
-        let has_valid_sibling = |cert: &Certificate| {
+        let shares_key_with_valid_cert = |cert: &Certificate| {
             certs_by_key[&cert.key_fingerprint]
                 .values()
-                .any(|sibling| !sibling.is_same_as(cert) && is_valid(sibling))
+                .any(|other_cert| !other_cert.is_same_as(cert) && is_valid(other_cert))
         };
 
         let renewed_files = files
             .iter()
-            .filter(|(_, cert)| (cert.is_renewal || has_valid_sibling(cert)) && is_valid(cert))
+            .filter(|(_, cert)| cert.is_renewal || shares_key_with_valid_cert(cert))
+            .filter(|(_, cert)| is_valid(cert))
             .cloned()
             .collect();
         Ok(Self {
@@ -162,7 +163,8 @@ impl IssuedCerts {
             .cloned()
             .chain(certificates)
             .collect();
-        // A planted copy with a broken signature must not displace the real certificate.
+        // Whole encodings are compared, so that a planted copy with a broken signature cannot
+        // displace the real certificate.
         matching_certs.sort_by(|a, b| a.der.cmp(&b.der));
         matching_certs.dedup_by(|a, b| a.der == b.der);
         matching_certs

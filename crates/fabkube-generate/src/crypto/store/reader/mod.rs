@@ -370,16 +370,18 @@ impl<'a> Reader<'a> {
         for file in msp_roots {
             candidates.push((roots_dir.join(&file.name), parse_certificate(file)));
         }
-        let issuer = take_issuer(&mut candidates, &keys, &default_cert_path);
-        // A folder may hold several CAs, each with its key.
+        let issuing_ca = take_issuer(&mut candidates, &keys, &default_cert_path);
+        // A folder may hold several CAs. The keys of the others must not count as mismatched.
         keys.retain(|key| {
-            let is_issuer_key = issuer.as_ref().is_some_and(|issuer| key.matches(issuer));
+            let is_issuing_ca_key = issuing_ca
+                .as_ref()
+                .is_some_and(|issuing_ca| key.matches(issuing_ca));
             let is_other_ca_key = candidates.iter().any(|candidate| key.matches(candidate));
-            is_issuer_key || !is_other_ca_key
+            is_issuing_ca_key || !is_other_ca_key
         });
 
         let pair = PairFiles {
-            certificate: issuer,
+            certificate: issuing_ca,
             keys,
             default_cert_path,
             default_key_path: dir.join(layout::KEY_FILE),
@@ -429,9 +431,9 @@ impl<'a> Reader<'a> {
         };
 
         let tls_ca_path = layout::tls_ca_path(org, member);
-        let tls_ca = self.store.read(&tls_ca_path)?;
+        let tls_ca_pem = self.store.read(&tls_ca_path)?;
         // A copy of a file in the org's MSP has been checked there.
-        if let Some(bytes) = &tls_ca
+        if let Some(bytes) = &tls_ca_pem
             && org_msp.certificate_with_bytes(bytes).is_none()
         {
             folder::check_no_private_key(self.store, &tls_ca_path, bytes, &mut self.problems);
@@ -444,7 +446,7 @@ impl<'a> Reader<'a> {
             msp,
             identity: identity_files.into_pair(self),
             tls: tls_files.into_pair(self),
-            tls_ca_pem: tls_ca,
+            tls_ca_pem,
         })
     }
 }
@@ -467,13 +469,14 @@ fn take_issuer(
             .filter_map(|(_, parse_result)| parse_result.as_ref().ok())
             .any(|candidate| candidate.issuer == ca.subject && candidate.subject != ca.subject)
     };
+    // A damaged default file wins, so that it is reported and not silently passed over.
     let damaged_default_index = certificates
         .iter()
         .position(|(path, parse_result)| path == default_path && parse_result.is_err());
     let index_with_key = certificates
         .iter()
         .position(|file| keys.iter().any(|key| key.matches(file)));
-    let default_or_lowest_index = certificates.iter().position(|(path, parse_result)| {
+    let default_or_leaf_ca_index = certificates.iter().position(|(path, parse_result)| {
         path == default_path
             || parse_result
                 .as_ref()
@@ -482,7 +485,7 @@ fn take_issuer(
 
     let issuer_index = damaged_default_index
         .or(index_with_key)
-        .or(default_or_lowest_index)
+        .or(default_or_leaf_ca_index)
         .unwrap_or(0);
     Some(certificates.swap_remove(issuer_index))
 }

@@ -137,18 +137,17 @@ impl PairFiles {
                 StoredPair::new(path, PairState::Broken)
             }
             None => {
-                let unmatched_keys = self
+                let may_hold_key = |file: &KeyFile| {
+                    file.key.is_some() || file.is_encrypted || file.path == self.default_key_path
+                };
+                let unmatched_key_paths = self
                     .keys
                     .into_iter()
-                    .filter(|file| {
-                        file.key.is_some()
-                            || file.is_encrypted
-                            || file.path == self.default_key_path
-                    })
+                    .filter(may_hold_key)
                     .map(|file| file.path)
                     .collect();
                 StoredPair {
-                    unmatched_key_paths: unmatched_keys,
+                    unmatched_key_paths,
                     ..StoredPair::new(self.default_cert_path, PairState::Missing)
                 }
             }
@@ -164,7 +163,7 @@ fn pair_with_matching_key(
 ) -> StoredPair {
     let mut unverifiable_key = None;
     let mut encrypted_key_path = None;
-    let mut unmatched_keys = Vec::new();
+    let mut unmatched_key_paths = Vec::new();
     for file in key_files {
         match file.key {
             Some(key) => match key.matches_certificate(&certificate) {
@@ -174,7 +173,7 @@ fn pair_with_matching_key(
                 KeyMatch::Unknown => {
                     unverifiable_key.get_or_insert(key);
                 }
-                KeyMatch::No => unmatched_keys.push(file.path),
+                KeyMatch::No => unmatched_key_paths.push(file.path),
             },
             None if file.is_encrypted => {
                 encrypted_key_path.get_or_insert(file.path);
@@ -188,7 +187,7 @@ fn pair_with_matching_key(
         None => StoredPair {
             path: cert_path,
             state: PairState::CertificateOnly(certificate),
-            unmatched_key_paths: unmatched_keys,
+            unmatched_key_paths,
             encrypted_key_path,
         },
     }

@@ -98,7 +98,8 @@ pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, S
     let mut retired_cas = Vec::<RetiredCa>::new();
     for dir in archive_dirs(store, &org.dir())? {
         for usage in Usage::BOTH {
-            for file in read_secret_files(store, &dir.join(layout::authority_dir_name(usage)))? {
+            let ca_dir = dir.join(layout::authority_dir_name(usage));
+            for file in read_secret_files(store, &ca_dir)? {
                 let Ok(root) = Certificate::parse(file.bytes.expose()) else {
                     continue;
                 };
@@ -107,16 +108,9 @@ pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, S
                     continue;
                 }
 
-                let successor = store
-                    .read(&layout::successor_cert_path(&dir, usage))?
-                    .and_then(|pem| Certificate::parse(&pem).ok())
-                    .filter(|successor| successor.is_ca && successor.subject == root.subject)
-                    .filter(|successor| {
-                        successor.verify_signed_by(&root) == SignatureStatus::Valid
-                    });
                 let retired_ca = RetiredCa {
                     usage,
-                    successor_cert: successor,
+                    successor_cert: read_successor_cert(store, &dir, usage, &root)?,
                     // Parsing the block again drops anything else that the file contains.
                     certificate: Certificate::parse(root.pem_block().as_bytes())
                         .map_err(Stop::Internal)?,
@@ -140,6 +134,22 @@ pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, S
     Ok(retired_cas)
 }
 
+/// The certificate in which an archived root CA certifies its successor; `None` if it is missing or
+/// invalid.
+fn read_successor_cert(
+    store: &Store,
+    archive_dir: &Path,
+    usage: Usage,
+    root: &Certificate,
+) -> Result<Option<Certificate>, Stop> {
+    let successor = store
+        .read(&layout::successor_cert_path(archive_dir, usage))?
+        .and_then(|pem| Certificate::parse(&pem).ok())
+        .filter(|successor| successor.is_ca && successor.subject == root.subject)
+        .filter(|successor| successor.verify_signed_by(root) == SignatureStatus::Valid);
+    Ok(successor)
+}
+
 /// What an org's folders `renewed-…` keep of its earlier MSPs: CAs, `admincerts`, revocation lists
 /// and `config.yaml`.
 pub(crate) fn archived_msps(store: &Store, org: &Org) -> Result<Vec<MspFolder>, Stop> {
@@ -154,8 +164,11 @@ pub(crate) fn archived_msps(store: &Store, org: &Org) -> Result<Vec<MspFolder>, 
             Usage::Identity => &mut msp.cacerts,
             Usage::Tls => &mut msp.tlscacerts,
         };
-        let file_name = String::new();
-        roots.push(PemFile::new(file_name, retired_ca.certificate.pem.clone()));
+        let no_file_name = String::new();
+        roots.push(PemFile::new(
+            no_file_name,
+            retired_ca.certificate.pem.clone(),
+        ));
         msps.push(msp);
     }
     Ok(msps)
@@ -284,6 +297,7 @@ pub fn retired_orderer_keys(network: &Network, store: &Store) -> Result<Vec<Reti
                 retired_keys.push(RetiredKeys {
                     holder: node.common_name.clone(),
                     tls,
+                    // Only BFT identifies a consenter by its signing key.
                     identity: if has_bft_channel { identity } else { None },
                 });
             }

@@ -178,7 +178,8 @@ impl BackupPublicFile {
 
         let proofs = text
             .lines()
-            .filter_map(|line| line.trim_end().strip_prefix(PROOF_PREFIX)?.split_once(' '))
+            .filter_map(|line| line.trim_end().strip_prefix(PROOF_PREFIX))
+            .filter_map(|entry| entry.split_once(' '))
             .map(|(proof, key_digest)| (proof.to_owned(), key_digest.to_owned()))
             .collect();
         Ok(Some(Self {
@@ -197,10 +198,9 @@ impl BackupPublicFile {
         Ok(keys
             .iter()
             .filter_map(|key| {
-                Some((
-                    key.derive_proof(&purpose)?,
-                    short_digest(&key.fingerprint()?),
-                ))
+                let proof = key.derive_proof(&purpose)?;
+                let key_digest = short_digest(&key.fingerprint()?);
+                Some((proof, key_digest))
             })
             .collect())
     }
@@ -258,7 +258,8 @@ impl BackupPublicFile {
             let has_all_proofs = expected_proofs
                 .keys()
                 .all(|proof| self.proofs.contains_key(proof));
-            if stored_admin.identity.key().is_none() || !has_all_proofs {
+            let key_matches_certificate = stored_admin.identity.key().is_some();
+            if !key_matches_certificate || !has_all_proofs {
                 return Ok(false);
             }
             has_confirming_admin = true;
@@ -508,12 +509,12 @@ pub(crate) fn trust_backup_key(
 ) -> Result<(), Stop> {
     let key_file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     let recipient = trusted_key.to_string();
-    let public_file =
-        BackupPublicFile::read(store)?.filter(|public_file| public_file.recipient == recipient);
+    let matching_public_file =
+        BackupPublicFile::read(store)?.filter(|file| file.recipient == recipient);
     // Without the private key, the public file is enough: `unseal` can restore the key later.
     let matches_stored_key = match key_file {
         Some(key_file) => recipient_of(key_file.expose()).as_ref() == Some(&recipient),
-        None => public_file.is_some(),
+        None => matching_public_file.is_some(),
     };
     if !matches_stored_key {
         return Err(backup_key_error(
@@ -528,7 +529,7 @@ pub(crate) fn trust_backup_key(
         ));
     }
 
-    public_file
+    matching_public_file
         .unwrap_or(BackupPublicFile::new(recipient))
         .write_with_proofs(network, store)
 }

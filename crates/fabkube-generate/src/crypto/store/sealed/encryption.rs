@@ -138,7 +138,7 @@ impl Identities {
         }
 
         // CI systems strip the last line break of a variable.
-        let pem_reader = text.trim_end().as_bytes().chain(&b"\n"[..]);
+        let pem_reader = text.trim_end().as_bytes().chain(b"\n".as_slice());
         let file_name = None;
         let key = match ssh::Identity::from_buffer(pem_reader, file_name).map_err(|_| INVALID)? {
             ssh::Identity::Unencrypted(key) => key,

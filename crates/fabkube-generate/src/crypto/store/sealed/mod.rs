@@ -208,7 +208,8 @@ fn key_id(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Sto
 
 /// All keys in the store, whatever their names, sorted.
 fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
-    let mut paths = store.dir().walk(Path::new(""))?;
+    let store_root = Path::new("");
+    let mut paths = store.dir().walk(store_root)?;
     paths.retain(|path| !layout::is_replaced(path) && !path.starts_with(layout::SEALED_DIR));
     // Through a link, a pull request could give the key of a CA the path of a user's key.
     let passes_through_link = |path: &Path| store.dir().writable_path(path).is_err();
@@ -275,6 +276,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
             counts.unchanged += 1;
         } else {
             store.replace(&name.sealed_path(), &encrypt_key(store, key, recipients)?)?;
+            // An audience is the digest of its recipients, followed by the environment's suffix.
             let had_other_audience = old_names
                 .iter()
                 .filter(|old_name| old_name.seals_key(key))
@@ -289,12 +291,15 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
     }
     store.sync_to_disk()?;
 
-    for name in old_names.iter().filter(|name| !new_names.contains(name)) {
-        let is_key_in_store = keys.iter().any(|key| key.id == name.id);
-        let has_moved = is_key_in_store && !name.seals_current_key(store)?;
-        let is_resealed = keys.iter().any(|key| name.seals_key(key));
+    for old_name in old_names
+        .iter()
+        .filter(|old_name| !new_names.contains(old_name))
+    {
+        let is_key_in_store = keys.iter().any(|key| key.id == old_name.id);
+        let has_moved = is_key_in_store && !old_name.seals_current_key(store)?;
+        let is_resealed = keys.iter().any(|key| old_name.seals_key(key));
         if has_moved || is_resealed {
-            store.remove(&name.sealed_path())?;
+            store.remove(&old_name.sealed_path())?;
         } else {
             counts.without_local_key += 1;
         }
@@ -337,7 +342,8 @@ fn warn_of_unreadable_keys(
     sealed_key_paths: &BTreeSet<&PathBuf>,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let mut unreadable_paths = store.dir().walk(Path::new(""))?;
+    let store_root = Path::new("");
+    let mut unreadable_paths = store.dir().walk(store_root)?;
     unreadable_paths.retain(|path| {
         fs::is_key_file(path)
             && !sealed_key_paths.contains(path)

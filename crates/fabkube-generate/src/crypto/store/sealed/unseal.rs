@@ -48,6 +48,7 @@ pub(crate) fn unseal(
             }
         }
     }
+    // A key can have several sealed files, and one that opens is enough.
     undecryptable_paths.retain(|path| !has_key_at(&decrypted_keys, path));
     problems.stop_on_errors()?;
     if decrypted_keys.is_empty() {

@@ -49,7 +49,8 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
         ParsedExtension::PolicyConstraints(_) => is_canonical(value, &[PRIMITIVE_0, PRIMITIVE_1]),
         // Go reads a usage with none of its nine bits as no limit, and OpenSSL as the opposite.
         ParsedExtension::KeyUsage(usage) => {
-            let has_defined_bit = usage.flags.trailing_zeros() < 9;
+            const DEFINED_BITS: u16 = 0b1_1111_1111;
+            let has_defined_bit = usage.flags & DEFINED_BITS != 0;
             is_canonical_untagged() && has_defined_bit
         }
         ParsedExtension::CertificatePolicies(policies) => {
@@ -184,48 +185,49 @@ fn is_valid_name(name: &GeneralName<'_>) -> bool {
 
 /// Whether a URI has one of the usual forms among those that Go's `url.Parse` accepts.
 fn is_valid_uri(uri: &str) -> bool {
-    let Some((scheme, rest)) = uri.split_once(':') else {
+    let Some((scheme, after_scheme)) = uri.split_once(':') else {
         return false;
     };
 
-    let after_slashes = rest.strip_prefix("//").unwrap_or_default();
-    let address = after_slashes
+    let after_slashes = after_scheme.strip_prefix("//").unwrap_or_default();
+    let authority = after_slashes
         .split(['/', '?', '#'])
         .next()
         .unwrap_or_default();
-    let (host, port) = address.split_once(':').unwrap_or((address, ""));
-    let has_valid_escapes = rest.split('%').skip(1).all(|escape| {
-        escape
+    let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
+    let has_valid_escapes = after_scheme.split('%').skip(1).all(|after_percent| {
+        after_percent
             .get(..2)
-            .is_some_and(|code| hex::decode(code).is_ok())
+            .is_some_and(|hex_digits| hex::decode(hex_digits).is_ok())
     });
 
     scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && is_alphanumeric_or(scheme, "+-.")
-        && (address.is_empty() || is_dot_separated(host))
+        && (authority.is_empty() || is_dot_separated(host))
         && port.bytes().all(|byte| byte.is_ascii_digit())
-        && rest.bytes().all(|byte| byte.is_ascii_graphic())
+        && after_scheme.bytes().all(|byte| byte.is_ascii_graphic())
         && has_valid_escapes
 }
 
-fn are_valid_constraints(constraints: &NameConstraints<'_>, value: &[u8]) -> bool {
+fn are_valid_constraints(constraints: &NameConstraints<'_>, raw_constraints: &[u8]) -> bool {
     let subtree_lists = [
         &constraints.permitted_subtrees,
         &constraints.excluded_subtrees,
     ];
 
     // x509-parser silently drops a damaged list.
-    let is_complete = matches!(
-        (der::child_tags(value).as_slice(), subtree_lists),
+    let were_all_lists_parsed = matches!(
+        (der::child_tags(raw_constraints).as_slice(), subtree_lists),
         ([CONSTRUCTED_0], [Some(_), None])
             | ([CONSTRUCTED_1], [None, Some(_)])
             | ([CONSTRUCTED_0, CONSTRUCTED_1], [Some(_), Some(_)])
     );
-    let present_lists = subtree_lists.into_iter().flatten();
-    is_complete
-        && present_lists
-            .flatten()
-            .all(|subtree| is_valid_constraint(&subtree.base))
+    were_all_lists_parsed
+        && subtree_lists.into_iter().flatten().all(|subtrees| {
+            subtrees
+                .iter()
+                .all(|subtree| is_valid_constraint(&subtree.base))
+        })
 }
 
 fn is_valid_constraint(name: &GeneralName<'_>) -> bool {

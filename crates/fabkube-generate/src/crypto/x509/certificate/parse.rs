@@ -31,8 +31,8 @@ pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, Stri
     let subject = Name::read(certificate.subject()).ok_or("its subject is invalid")?;
     let issuer = Name::read(certificate.issuer()).ok_or("its issuer is invalid")?;
     let serial = unsigned_bytes(certificate.raw_serial()).ok_or("its serial number is negative")?;
-    let key = certificate.public_key();
-    let key_kind = key_kind(key)
+    let key_info = certificate.public_key();
+    let key_kind = key_kind(key_info)
         .ok_or("its public key is invalid, or of a type that Fabric does not support")?;
     let signature = Signature::parse(bytes).ok_or(DAMAGED)?;
     if certificate.extensions_map().is_err() {
@@ -42,7 +42,7 @@ pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, Stri
     let mut fields = CertificateFields {
         pem: pem.to_vec(),
         der: bytes.to_vec(),
-        key_fingerprint: fingerprint(key.raw),
+        key_fingerprint: fingerprint(key_info.raw),
         common_name: subject.common_name,
         not_before: certificate.validity().not_before.to_datetime(),
         not_after: certificate.validity().not_after.to_datetime(),
@@ -59,10 +59,11 @@ pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, Stri
         key_kind,
         attributes: BTreeMap::new(),
         extended_usage: None,
+        // A certificate without a key usage extension has no limits.
         signs_certificates: true,
         is_renewal: false,
         serial: serial.to_vec(),
-        public_key: key.subject_public_key.data.to_vec(),
+        public_key: key_info.subject_public_key.data.to_vec(),
         issuance: Issuance::Signed(signature),
     };
 
@@ -79,7 +80,7 @@ pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, Stri
 
 /// The certificate, if it is canonical and has the fields that its version allows.
 fn parse_canonical(bytes: &[u8]) -> Option<X509Certificate<'_>> {
-    // Each is a tag and a length around an integer, which counts versions from 0.
+    // Each is `[tag, length, INTEGER, length, value]`, and the value counts versions from 0.
     const VERSION_1: &[u8] = &[VERSION, 3, INTEGER, 1, 0];
     const VERSION_2: &[u8] = &[VERSION, 3, INTEGER, 1, 1];
     const VERSION_3: &[u8] = &[VERSION, 3, INTEGER, 1, 2];
@@ -110,21 +111,25 @@ fn parse_canonical(bytes: &[u8]) -> Option<X509Certificate<'_>> {
 
 /// The type of a valid key. Only one encoding of each key is accepted, so a key has only one
 /// fingerprint.
-fn key_kind(key: &SubjectPublicKeyInfo<'_>) -> Option<KeyKind> {
-    let [algorithm, _] = der::children_array(key.raw)?;
-    if !is_algorithm_identifier(algorithm) || key.subject_public_key.unused_bits != 0 {
+fn key_kind(key_info: &SubjectPublicKeyInfo<'_>) -> Option<KeyKind> {
+    let [algorithm, _key_bits] = der::children_array(key_info.raw)?;
+    if !is_algorithm_identifier(algorithm) || key_info.subject_public_key.unused_bits != 0 {
         return None;
     }
 
-    let key_bytes: &[u8] = &key.subject_public_key.data;
-    let parameters = key.algorithm.parameters.as_ref();
-    match key.algorithm.algorithm.to_id_string().as_str() {
+    let key_bytes: &[u8] = &key_info.subject_public_key.data;
+    let parameters = key_info.algorithm.parameters.as_ref();
+    match key_info.algorithm.algorithm.to_id_string().as_str() {
         OID_EC_PUBLIC_KEY => {
             let name = curve_name(parameters?, key_bytes)?;
             Some(KeyKind::Ecdsa(name.to_owned()))
         }
         OID_RSA => rsa_size(parameters?, key_bytes).map(KeyKind::Rsa),
-        OID_ED25519 => (parameters.is_none() && key_bytes.len() == 32).then_some(KeyKind::Ed25519),
+        OID_ED25519 => {
+            const KEY_LEN: usize = 32;
+            let is_valid = parameters.is_none() && key_bytes.len() == KEY_LEN;
+            is_valid.then_some(KeyKind::Ed25519)
+        }
         // Go parses DSA, but uses it for nothing.
         OID_DSA => None,
         oid => Some(KeyKind::Other(oid.to_owned())),

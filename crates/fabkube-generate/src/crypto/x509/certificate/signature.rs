@@ -110,7 +110,8 @@ impl Signature {
 
     /// Whether the key of `signer` made this signature.
     pub(crate) fn verify(&self, signer: &Certificate) -> SignatureStatus {
-        if self.verified_signer.get() == Some(&signer.key_fingerprint) {
+        let is_already_verified = self.verified_signer.get() == Some(&signer.key_fingerprint);
+        if is_already_verified {
             return SignatureStatus::Valid;
         }
 
@@ -139,8 +140,8 @@ impl Signature {
     fn verify_if_supported(&self, signer: &Certificate) -> Option<bool> {
         let key = signer.public_key.as_slice();
         if let Some(algorithm) = self.ring_algorithm(&signer.key_kind) {
-            let key = UnparsedPublicKey::new(algorithm, key);
-            return Some(key.verify(&self.message, &self.bytes).is_ok());
+            let verifier = UnparsedPublicKey::new(algorithm, key);
+            return Some(verifier.verify(&self.message, &self.bytes).is_ok());
         }
 
         // Some CAs use ECDSA with SHA-512, which ring lacks.
@@ -170,8 +171,8 @@ impl Signature {
             .get_or_init(|| signer.key_fingerprint.clone());
     }
 
-    fn ring_algorithm(&self, key: &KeyKind) -> Option<&'static dyn VerificationAlgorithm> {
-        let curve = match key {
+    fn ring_algorithm(&self, key_kind: &KeyKind) -> Option<&'static dyn VerificationAlgorithm> {
+        let curve = match key_kind {
             KeyKind::Ecdsa(curve) => Some(curve.as_str()),
             _ => None,
         };

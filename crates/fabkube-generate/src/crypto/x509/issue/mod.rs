@@ -136,7 +136,7 @@ impl Issuer {
             .signed_by(&self.rcgen_issuer)
             .map_err(issuance_error)?;
         let parse_error = || Stop::Internal("a new revocation list cannot be parsed".to_owned());
-        let [to_be_signed, algorithm, _] =
+        let [to_be_signed, algorithm, _signature] =
             der::children_array(unsigned.der()).ok_or_else(parse_error)?;
         let mut fields = der::children(to_be_signed).ok_or_else(parse_error)?;
         // rcgen's issuer has a placeholder name, and the list needs the exact bytes of the CA's.
@@ -199,12 +199,12 @@ fn finish_certificate(
         der::children_array(unsigned_der).ok_or_else(parse_error)?;
     let to_be_signed = match issuer_override {
         None => to_be_signed.to_vec(),
-        Some(name) => {
+        Some(issuer_name) => {
             let mut fields = der::children(to_be_signed).ok_or_else(parse_error)?;
             let issuer_field = fields
                 .get_mut(CERTIFICATE_ISSUER_INDEX)
                 .ok_or_else(parse_error)?;
-            *issuer_field = name;
+            *issuer_field = issuer_name;
             der::sequence(&fields)
         }
     };
@@ -246,13 +246,8 @@ fn certificate_params(
     use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
     use KeyUsagePurpose::{CrlSign, DigitalSignature, KeyCertSign, KeyEncipherment};
 
-    let mut serial = [0u8; 16];
-    fill_random(&mut serial).map_err(|error| error.to_string())?;
-    // The first two bits make the number positive, and always 16 bytes long.
-    serial[0] = (serial[0] & 0x7f) | 0x40;
-
     let mut params = CertificateParams::default();
-    params.serial_number = Some(SerialNumber::from_slice(&serial));
+    params.serial_number = Some(random_serial()?);
     params.not_before = not_before;
     params.not_after = not_before + profile.lifetime;
     params.distinguished_name = distinguished_name(profile)?;
@@ -288,6 +283,14 @@ fn certificate_params(
         params.custom_extensions.push(extension);
     }
     Ok(params)
+}
+
+fn random_serial() -> Result<SerialNumber, String> {
+    let mut serial = [0u8; 16];
+    fill_random(&mut serial).map_err(|error| error.to_string())?;
+    // The leading bits `01` make the number positive, and always 16 bytes long.
+    serial[0] = (serial[0] & 0b0111_1111) | 0b0100_0000;
+    Ok(SerialNumber::from_slice(&serial))
 }
 
 fn distinguished_name(profile: &CertProfile) -> Result<DistinguishedName, String> {

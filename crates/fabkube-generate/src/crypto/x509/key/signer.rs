@@ -112,7 +112,7 @@ impl CaSigner {
         let signing_error = |_| Stop::Internal("could not sign a certificate".to_owned());
         let rng = SystemRandom::new();
         match self {
-            // Fabric requires a low S. A P-384 signature is not normalized, but retried.
+            // Fabric requires a low S. A high S is normalized for P-256; P-384 signs again.
             Self::Ecdsa(pair, algorithm) => loop {
                 let signature = pair.sign(&rng, message).map_err(signing_error)?;
                 if let Some(signature) = with_low_s(*algorithm, signature.as_ref()) {
@@ -196,13 +196,14 @@ pub(crate) fn public_key(der: &[u8], encoding: Encoding) -> Option<PublicKey> {
 pub(crate) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
     let (der, public_key) = match algorithm {
         KeyAlgorithm::Ecdsa => {
+            const POINT_LEN: usize = 65;
             // PKCS#8 without curve parameters inside, with the public key.
             let pkcs8 =
                 EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new())
                     .map_err(|_| rng_error("ring"))?;
             let der = Zeroizing::new(pkcs8.as_ref().to_vec());
-            // The last 65 bytes are the point, so it need not be computed.
-            let public_key = der.last_chunk::<65>().map(|point| PublicKey {
+            // The key ends with its public point, so that need not be computed.
+            let public_key = der.last_chunk::<POINT_LEN>().map(|point| PublicKey {
                 algorithm: Algorithm::EcdsaP256,
                 bytes: point.to_vec(),
             });

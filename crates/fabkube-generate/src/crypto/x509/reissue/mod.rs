@@ -77,12 +77,12 @@ impl Issuer {
 
         let keeps_serial = profile.purpose == Purpose::Identity
             && old.verify_signed_by(&self.certificate) == SignatureStatus::Valid;
-        let copied_fields: &[usize] = if keeps_serial {
+        let copied_indexes: &[usize] = if keeps_serial {
             &[SUBJECT, PUBLIC_KEY, SERIAL]
         } else {
             &[SUBJECT, PUBLIC_KEY]
         };
-        for &index in copied_fields {
+        for &index in copied_indexes {
             let old_field = old_fields.get(index).ok_or_else(parse_error)?;
             *fields.get_mut(index).ok_or_else(parse_error)? = old_field;
         }
@@ -141,13 +141,13 @@ pub(crate) fn renew_root_ca(
         return Err("its X.509 version does not support extensions".to_owned());
     }
 
-    let [not_before, _] = validity(&fields).ok_or_else(parse_error)?;
-    let [_, not_after] = validity(&template_fields).ok_or_else(parse_error)?;
-    let validity = der::sequence(&[not_before, not_after]);
+    let [old_start, _] = validity(&fields).ok_or_else(parse_error)?;
+    let [_, new_end] = validity(&template_fields).ok_or_else(parse_error)?;
+    let extended_validity = der::sequence(&[old_start, new_end]);
     for index in [SERIAL, ALGORITHM] {
         fields[index] = template_fields.get(index).ok_or_else(parse_error)?;
     }
-    fields[VALIDITY] = &validity;
+    fields[VALIDITY] = &extended_validity;
 
     let renewed = sign_fields(&fields, algorithm, &signer).map_err(|stop| stop.to_string())?;
     let is_same_ca = renewed.key_fingerprint == old.key_fingerprint
@@ -289,7 +289,8 @@ fn merged_extensions(
         let is_duplicate = extensions
             .iter()
             .any(|existing| extension_oid(existing) == Some(oid));
-        if !is_duplicate && !NEVER_COPIED.iter().any(|excluded_oid| excluded_oid == oid) {
+        let is_excluded = NEVER_COPIED.iter().any(|excluded_oid| excluded_oid == oid);
+        if !is_duplicate && !is_excluded {
             extensions.push(extension);
         }
     }
@@ -301,13 +302,13 @@ fn merged_extensions(
 fn merge_san_extensions(
     old_extension: &[u8],
     new_extension: &[u8],
-    retention: OldSanPolicy,
+    san_retention: OldSanPolicy,
 ) -> Option<Vec<u8>> {
     let old_names = general_names(old_extension)?;
     let new_names = general_names(new_extension)?;
     let kept_names = old_names.iter().filter(|name| {
         let is_host = name.first().is_some_and(|tag| HOST_NAME_TAGS.contains(tag));
-        retention == OldSanPolicy::Kept || !is_host || new_names.contains(name)
+        san_retention == OldSanPolicy::Kept || !is_host || new_names.contains(name)
     });
     let added_names = new_names.iter().filter(|name| !old_names.contains(name));
     let names: Vec<&[u8]> = kept_names.chain(added_names).copied().collect();

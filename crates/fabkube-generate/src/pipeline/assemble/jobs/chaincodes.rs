@@ -56,11 +56,13 @@ pub(super) struct JobChaincode<'a> {
     #[serde(rename = "is_sent_here")]
     is_committed_here: bool,
     /// Groups of peers that can endorse the commit.
+    #[serde(rename = "committers")]
     committers: Vec<Vec<JobEndpoint>>,
     /// The first org of this namespace whose peers run the chaincode, if any.
     #[serde(rename = "runner")]
     local_running_org: Option<&'a str>,
     /// Groups of peers that can endorse the first call, if this Job makes it.
+    #[serde(rename = "initializers")]
     initializers: Vec<Vec<JobEndpoint>>,
 }
 
@@ -92,11 +94,11 @@ fn job_chaincode<'a>(
     network: &'a Network,
     channel: &'a Channel,
     wanted: WantedChannel<'a>,
-    definition: ChaincodeInChannel<'a>,
+    chaincode_in_channel: ChaincodeInChannel<'a>,
     namespace: &str,
 ) -> Option<JobChaincode<'a>> {
-    let chaincode = definition.chaincode;
-    let chaincode_channel = definition.channel;
+    let chaincode = chaincode_in_channel.chaincode;
+    let channel_settings = chaincode_in_channel.channel;
     let desired_channel = wanted.desired;
     let desired_chaincode = desired_channel
         .chaincodes
@@ -105,7 +107,7 @@ fn job_chaincode<'a>(
     let packages = wanted.facts.packages_of(&channel.name, &chaincode.name);
     let application = channel.config.application.as_ref()?;
 
-    let running_orgs: Vec<_> = orgs_with_nodes(network, &chaincode_channel.orgs).collect();
+    let running_orgs: Vec<_> = orgs_with_nodes(network, &channel_settings.orgs).collect();
     let (approving_orgs, sequence) = match chaincode.lifecycle {
         Lifecycle::Definition => (
             orgs_with_nodes(network, &channel.members).collect(),
@@ -114,7 +116,7 @@ fn job_chaincode<'a>(
         Lifecycle::Instantiation => (running_orgs.clone(), None),
     };
     let is_in_namespace = |org: &&Org| org.namespace == namespace;
-    let local_orgs: Vec<_> = approving_orgs
+    let local_approving_orgs: Vec<_> = approving_orgs
         .iter()
         .copied()
         .filter(is_in_namespace)
@@ -122,7 +124,7 @@ fn job_chaincode<'a>(
 
     // The files do not have the policies of a followed channel.
     let knows_policies = channel.followed.is_none();
-    let committers = if knows_policies {
+    let commit_endorsers = if knows_policies {
         endorser_groups(&application.commit_rule(), &approving_orgs, application)
     } else {
         Vec::new()
@@ -130,12 +132,12 @@ fn job_chaincode<'a>(
     // A step that must run only once falls to the Job in the first org's namespace.
     let calls_init_here =
         chaincode.init_required && running_orgs.first().is_some_and(is_in_namespace);
-    let mut initializers = Vec::new();
+    let mut init_endorsers = Vec::new();
     if knows_policies
         && calls_init_here
-        && let Some(policy) = application.endorsement_policy(chaincode_channel.endorsement.as_ref())
+        && let Some(policy) = application.endorsement_policy(channel_settings.endorsement.as_ref())
     {
-        initializers = endorser_groups(
+        init_endorsers = endorser_groups(
             &application.signature_rule(policy),
             &running_orgs,
             application,
@@ -150,25 +152,25 @@ fn job_chaincode<'a>(
         version_subject: version_subject(&chaincode.name, &chaincode.version),
         refusal_reason: is_shared.then_some(SHARED_CHANNEL_REASON),
         needs_new_version: !network.fabric_version.features().can_query_approved,
-        options: peer_options(definition, desired_chaincode),
+        options: peer_options(chaincode_in_channel, desired_chaincode),
         collections_file: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
         init_args: args_json(&chaincode.init_arguments),
         upgrade_args: chaincode.upgrade_arguments.as_deref().map(args_json),
-        orgs: local_orgs.iter().map(|org| &*org.name).collect(),
-        packages: local_orgs
+        orgs: local_approving_orgs.iter().map(|org| &*org.name).collect(),
+        packages: local_approving_orgs
             .iter()
             .filter_map(|org| Some((&*org.name, packages.get(&org.msp_id)?)))
             .collect(),
-        servers: server_addresses(network, chaincode, &local_orgs),
+        servers: server_addresses(network, chaincode, &local_approving_orgs),
         approvers: approving_orgs.iter().map(|org| &*org.msp_id).collect(),
         is_committed_here: approving_orgs.first().is_some_and(is_in_namespace),
-        committers,
+        committers: commit_endorsers,
         local_running_org: running_orgs
             .iter()
             .copied()
             .find(is_in_namespace)
             .map(|org| &*org.name),
-        initializers,
+        initializers: init_endorsers,
     })
 }
 

@@ -201,18 +201,10 @@ impl<'a> PreparedChannel<'a> {
             }
         }
 
-        let mut imported_orderers = Vec::new();
-        for (address, roots) in newest_block
-            .iter()
-            .flat_map(|newest_block| newest_block.content.orderers())
-        {
-            let root_file = format!("{name}.{}.pem", roots.id);
-            files.insert(root_file.clone(), roots.pem.to_vec());
-            imported_orderers.push(JobEndpoint {
-                address,
-                tls_root_file: root_file,
-            });
-        }
+        let imported_orderers = match newest_block {
+            Some(block) => add_imported_orderers(name, block, &mut files),
+            None => Vec::new(),
+        };
 
         Ok(Self {
             channel,
@@ -252,17 +244,16 @@ impl<'a> PreparedChannel<'a> {
                 .collect()
         };
         let has_ledger = |org: &Org| has_ledger(network, org, channel);
-        let orgs = local_orgs_where(&has_ledger);
-        if orgs.is_empty() {
+        let orgs_with_ledger = local_orgs_where(&has_ledger);
+        if orgs_with_ledger.is_empty() {
             return None;
         }
 
-        let creator = orgs_with_nodes(network, &channel.members)
-            .next()
-            .filter(|org| {
-                org.namespace == namespace && channel.created_by == CreatedBy::Transaction
-            });
+        let needs_creator = channel.created_by == CreatedBy::Transaction;
+        let first_member = orgs_with_nodes(network, &channel.members).next();
+        let creator = first_member.filter(|org| needs_creator && org.namespace == namespace);
         let orderers = self.orderers(namespace);
+        // Without known consenters, one orderer is enough.
         let quorum = self.quorum().unwrap_or(Quorum {
             consenters: orderers.len(),
             required_votes: 1,
@@ -279,7 +270,7 @@ impl<'a> PreparedChannel<'a> {
             is_shared: !desired.external_msp_ids.is_empty(),
             is_followed: channel.followed.is_some(),
             definitions: &self.definitions,
-            orgs,
+            orgs: orgs_with_ledger,
             ordering_orgs: local_orgs_where(&|org| {
                 has_ledger(org)
                     && org.kind == OrgKind::Orderer
@@ -334,9 +325,9 @@ impl<'a> PreparedChannel<'a> {
         for subject in self.initial_state.differences.keys() {
             let identity_subject = format!("identity of {subject}");
             let genesis_identity = self.initial_state.consenters.get(subject);
-            let is_renewal = genesis_identity
+            let is_only_renewed = genesis_identity
                 .is_some_and(|identity| self.digests.has_value(&identity_subject, Some(identity)));
-            let is_deployable = is_renewal
+            let is_deployable = is_only_renewed
                 || editable_subjects.contains(&sanitize_subject(subject))
                 || new_org_prefixes
                     .iter()
@@ -372,7 +363,7 @@ impl<'a> PreparedChannel<'a> {
             path: &part.path,
             element: &part.element,
             is_org: part.key.part == SettingPart::Group,
-            // If no Job can set an org's first anchor peers, the orderers' refusal says why.
+            // If no Job can sign an org's first anchor peers, each tries, and the orderers say why.
             is_set_here: signing_namespace
                 .is_none_or(|signing_namespace| signing_namespace == namespace),
             refusal_reason: self.refusal_reason(part, signing_namespace),
@@ -397,7 +388,8 @@ impl<'a> PreparedChannel<'a> {
         part: &'p EditablePart,
         signing_namespace: Option<&str>,
     ) -> Option<&'p str> {
-        if !self.desired.external_msp_ids.is_empty() {
+        let is_shared = !self.desired.external_msp_ids.is_empty();
+        if is_shared {
             Some(SHARED_CHANNEL_REASON)
         } else if self.desired.is_bft {
             Some("it is a BFT channel")
@@ -420,14 +412,14 @@ impl<'a> PreparedChannel<'a> {
             .system_channel()
             .and_then(|system| system.config.consensus());
         let consensus = self.channel.config.consensus().or(system_consensus)?;
-        let consenters = consensus.consenters().len();
+        let consenter_count = consensus.consenters().len();
         let required_votes = match consensus {
             Consensus::Solo | Consensus::Kafka { .. } => return None,
-            Consensus::Raft { .. } => channel::raft_quorum(consenters),
-            Consensus::Bft { .. } => channel::bft_quorum(consenters),
+            Consensus::Raft { .. } => channel::raft_quorum(consenter_count),
+            Consensus::Bft { .. } => channel::bft_quorum(consenter_count),
         };
         Some(Quorum {
-            consenters,
+            consenters: consenter_count,
             required_votes,
         })
     }
@@ -483,7 +475,7 @@ impl<'a> PreparedChannel<'a> {
 
         let mut orderers = Vec::new();
         for member in orderer_orgs {
-            let root_file = match &member.msp {
+            let tls_root_file = match &member.msp {
                 MspSource::Org(id) => OrgRoot::for_org(self.network.org(*id)).file,
                 _ => external_root_file(member),
             };
@@ -494,7 +486,7 @@ impl<'a> PreparedChannel<'a> {
             for external_endpoint in external_endpoints {
                 let endpoint = JobEndpoint {
                     address: external_endpoint.deployed().to_string(),
-                    tls_root_file: root_file.clone(),
+                    tls_root_file: tls_root_file.clone(),
                 };
                 orderers.push(OrdererEntry {
                     endpoint,
@@ -547,6 +539,24 @@ fn signing_namespaces<'a>(
                 .map(|(namespace, _)| *namespace)
         })
         .collect()
+}
+
+/// Adds the TLS roots of the orderers in an imported block to `files`, and returns their endpoints.
+fn add_imported_orderers(
+    channel_name: &str,
+    block: &ReceivedBlock,
+    files: &mut Files,
+) -> Vec<JobEndpoint> {
+    let mut endpoints = Vec::new();
+    for (address, tls_roots) in block.content.orderers() {
+        let tls_root_file = format!("{channel_name}.{}.pem", tls_roots.id);
+        files.insert(tls_root_file.clone(), tls_roots.pem.to_vec());
+        endpoints.push(JobEndpoint {
+            address,
+            tls_root_file,
+        });
+    }
+    endpoints
 }
 
 /// The project's orgs that are in the channel's configuration, or whose nodes join it.

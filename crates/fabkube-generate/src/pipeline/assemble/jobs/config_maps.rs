@@ -10,23 +10,9 @@ pub(super) type Files = BTreeMap<String, Vec<u8>>;
 /// Spreads files over ConfigMaps that `kubectl apply` accepts, called `name`, `name.2` and so on. A
 /// large file is cut into `FILE.part0000` and so on, which the scripts join again.
 pub(super) fn split_into_config_maps(name: &str, files: Files) -> BTreeMap<String, Files> {
-    let mut entries = Vec::new();
-    for (file, content) in files {
-        if content.len() <= MAX_CONFIG_MAP_SIZE {
-            entries.push((file, content));
-            continue;
-        }
-        let parts: Vec<&[u8]> = match str::from_utf8(&content) {
-            Ok(text) => config_map_parts(text)
-                .into_iter()
-                .map(str::as_bytes)
-                .collect(),
-            Err(_) => content.chunks(MAX_CONFIG_MAP_SIZE).collect(),
-        };
-        for (index, part) in parts.into_iter().enumerate() {
-            entries.push((format!("{file}.part{index:04}"), part.to_vec()));
-        }
-    }
+    let entries = files
+        .into_iter()
+        .flat_map(|(file, content)| split_large_file(file, content));
 
     let mut config_maps = BTreeMap::<String, Files>::new();
     let mut current_name = name.to_owned();
@@ -43,6 +29,26 @@ pub(super) fn split_into_config_maps(name: &str, files: Files) -> BTreeMap<Strin
             .insert(file, content);
     }
     config_maps
+}
+
+/// The numbered parts of a file that is too large for one ConfigMap, or else the file itself.
+fn split_large_file(file: String, content: Vec<u8>) -> Vec<(String, Vec<u8>)> {
+    if content.len() <= MAX_CONFIG_MAP_SIZE {
+        return vec![(file, content)];
+    }
+
+    let parts: Vec<&[u8]> = match str::from_utf8(&content) {
+        Ok(text) => config_map_parts(text)
+            .into_iter()
+            .map(str::as_bytes)
+            .collect(),
+        Err(_) => content.chunks(MAX_CONFIG_MAP_SIZE).collect(),
+    };
+    parts
+        .into_iter()
+        .enumerate()
+        .map(|(index, part)| (format!("{file}.part{index:04}"), part.to_vec()))
+        .collect()
 }
 
 /// Converts files into the data of a ConfigMap. Text stays readable, so that reviewers can see what

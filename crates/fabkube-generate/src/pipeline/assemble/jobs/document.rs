@@ -34,6 +34,7 @@ pub(super) struct Document<'a> {
     #[serde(rename = "certificates")]
     certificates_checksum: String,
     /// Whether chaincodes have the lifecycle of Fabric 1.4.
+    #[serde(rename = "instantiates")]
     instantiates: bool,
     /// Whether peers can still show the chaincodes that Fabric 1.4 has instantiated.
     lists_instantiated: bool,
@@ -207,7 +208,7 @@ fn node_entries<'a>(
     namespace: &str,
     objects: &'a [Object],
 ) -> Vec<NodeEntry<'a>> {
-    let checksums: BTreeMap<_, _> = objects
+    let local_checksums: BTreeMap<_, _> = objects
         .iter()
         .filter(|Object { manifest, .. }| {
             manifest.kind == "StatefulSet" && manifest.namespace.as_deref() == Some(namespace)
@@ -215,7 +216,7 @@ fn node_entries<'a>(
         .map(|object| (&object.manifest.name, &object.checksum))
         .collect();
 
-    let has_snapshots = network.fabric_version.features().has_snapshots;
+    let supports_snapshots = network.fabric_version.features().has_snapshots;
     let mut nodes: Vec<_> = network.nodes().collect();
     // Orderers come first.
     nodes.sort_by_key(|node| node.role != Role::Orderer);
@@ -229,10 +230,10 @@ fn node_entries<'a>(
             address: &node.address,
             admin_address: ServicePort::for_listener(Listener::Admin, &node.service_ports)
                 .map(|port| format!("{}:{port}", node.host)),
-            joins_by_snapshot: node.join_by == JoinBy::Snapshot && has_snapshots,
+            joins_by_snapshot: node.join_by == JoinBy::Snapshot && supports_snapshots,
             tls_root_file: OrgRoot::for_org(network.org(node.id.org())).file,
             checksum: if node.namespace == namespace {
-                checksums.get(&node.name).copied()
+                local_checksums.get(&node.name).copied()
             } else {
                 None
             },
@@ -241,6 +242,8 @@ fn node_entries<'a>(
 }
 
 fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent) -> OrgEntry<'a> {
+    const PLACEHOLDER_ADDRESS: &str = "none:0";
+
     let folder = admin_folder(org);
     let has_tls = generated.network.tls == Tls::On;
     let admin = generated.material.public().org(org.id).admin(org);
@@ -258,7 +261,9 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
         environment: vec![
             format!(
                 "CORE_PEER_ADDRESS={}",
-                org.nodes.first().map_or("none:0", |node| &node.address)
+                org.nodes
+                    .first()
+                    .map_or(PLACEHOLDER_ADDRESS, |node| &node.address)
             ),
             format!("CORE_PEER_LOCALMSPID={}", org.msp_id),
             format!("CORE_PEER_MSPCONFIGPATH={folder}/msp"),

@@ -71,10 +71,12 @@ pub(super) fn endorser_groups(
     if rule.is_endorsed_by(&own_msp_ids) {
         return vec![pick_peers(&peers_by_org, &own_msp_ids, FROM_FIRST_PEER)];
     }
+    // The rule may need several peers of one org.
     if let Some(msp_ids) = rule.endorser_sets(&msp_id_per_peer(&peers_by_org)).first() {
         return vec![pick_peers(&peers_by_org, msp_ids, FROM_FIRST_PEER)];
     }
 
+    // Our own peers are not enough, so other companies have to endorse.
     let external_members = application
         .orgs
         .iter()

@@ -29,7 +29,7 @@ impl<'a> ScriptFiles<'a> {
     /// Collects the scripts and the shared files. Fails if a file for the Jobs contains a private
     /// key.
     pub(super) fn new(
-        jobs: &JobRenderer<'a>,
+        job_renderer: &JobRenderer<'a>,
         content: &'a BundleContent,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
@@ -37,7 +37,7 @@ impl<'a> ScriptFiles<'a> {
             generated,
             channels,
             ..
-        } = *jobs;
+        } = *job_renderer;
         let network = &generated.network;
         let mut common_files = tls_root_files(generated)?;
         common_files.extend(collection_files(network));
@@ -68,7 +68,7 @@ impl<'a> ScriptFiles<'a> {
         Ok(Self {
             generated,
             content,
-            scripts: job_scripts(jobs.templates),
+            scripts: job_scripts(job_renderer.templates),
             common_files,
             channels,
         })
@@ -104,22 +104,7 @@ impl<'a> ScriptFiles<'a> {
             }
         }
 
-        for org_package in &self.content.packages {
-            if job.admins.contains(&org_package.org) {
-                let org = network.org(org_package.org);
-                let server = names::chaincode_server(
-                    &org.name,
-                    &org_package.chaincode,
-                    &org_package.version,
-                );
-                let file = (
-                    chaincodes::package_file(org, org_package),
-                    org_package.package.bytes.clone(),
-                );
-                config_maps.insert(format!("{server}-package"), [file].into());
-            }
-        }
-
+        config_maps.extend(self.package_config_maps(job));
         config_maps.insert(
             format!("{}-network", job.account),
             self.common_files.clone(),
@@ -149,6 +134,23 @@ impl<'a> ScriptFiles<'a> {
         }
     }
 
+    /// One ConfigMap for each chaincode package that a Job installs.
+    fn package_config_maps(&self, job: &Agent) -> BTreeMap<String, Files> {
+        let mut config_maps = BTreeMap::new();
+        for org_package in &self.content.packages {
+            if !job.admins.contains(&org_package.org) {
+                continue;
+            }
+            let org = self.generated.network.org(org_package.org);
+            let server_name =
+                names::chaincode_server(&org.name, &org_package.chaincode, &org_package.version);
+            let file_name = chaincodes::package_file(org, org_package);
+            let files = Files::from([(file_name, org_package.package.bytes.clone())]);
+            config_maps.insert(format!("{server_name}-package"), files);
+        }
+        config_maps
+    }
+
     /// Whether a user or the CA of one of the Job's orgs has an Ed25519 key. The `peer` of Fabric
     /// 2.5 cannot load an MSP with such a key.
     fn has_ed25519_keys(&self, job: &Agent) -> bool {
@@ -171,17 +173,17 @@ impl<'a> ScriptFiles<'a> {
             network, material, ..
         } = self.generated;
         let mut data_key_by_secret = BTreeMap::new();
-        let mut files = Files::new();
+        let mut certificate_by_secret = Files::new();
         for node in network.nodes().filter(|node| node.namespace == namespace) {
             let node_certs = material.public().node(node.id);
             if let Some(certificate) = node_certs.msp.signcerts.first() {
                 data_key_by_secret.insert(node.secrets.msp.clone(), "cert.pem");
-                files.insert(node.secrets.msp.clone(), certificate.bytes.clone());
+                certificate_by_secret.insert(node.secrets.msp.clone(), certificate.bytes.clone());
             }
             data_key_by_secret.insert(node.secrets.tls.clone(), "tls.crt");
-            files.insert(node.secrets.tls.clone(), node_certs.tls.served_chain());
+            certificate_by_secret.insert(node.secrets.tls.clone(), node_certs.tls.served_chain());
         }
-        (data_key_by_secret, checksum(&files))
+        (data_key_by_secret, checksum(&certificate_by_secret))
     }
 }
 

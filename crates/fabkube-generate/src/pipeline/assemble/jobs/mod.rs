@@ -33,12 +33,12 @@ pub(super) struct JobRenderer<'a> {
 }
 
 impl JobRenderer<'_> {
-    /// Renders the Job of each namespace, and the objects that it needs. `bundle` is the JSON for
-    /// Jobs that run fabkube.
+    /// Renders the Job of each namespace, and the objects that it needs. `bundle_text` is the JSON
+    /// for Jobs that run fabkube.
     pub(super) fn render_all(
         &self,
         content: &BundleContent,
-        bundle: &str,
+        bundle_text: &str,
         problems: &mut Problems,
     ) -> Result<Vec<Object>, Stop> {
         let network = &self.generated.network;
@@ -49,13 +49,16 @@ impl JobRenderer<'_> {
             None
         };
 
-        let checksum = digest(bundle.as_bytes());
+        let bundle_checksum = digest(bundle_text.as_bytes());
         let mut objects = Vec::new();
         for job in network.job_agents() {
             let scripts = script_files
                 .as_ref()
                 .map(|script_files| script_files.for_job(&job, self.objects));
-            let scope = self.renderer.scopes.agent_scope(&job, bundle, &checksum);
+            let scope = self
+                .renderer
+                .scopes
+                .agent_scope(&job, bundle_text, &bundle_checksum);
             objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
         }
 
@@ -82,7 +85,8 @@ impl JobRenderer<'_> {
         // The Job's name contains a digest of its own manifests, so a draft is rendered first. Its
         // name has the same form, so that the same patches match it. Its problems are ignored,
         // because the final rendering repeats them.
-        job.workload.name = names::job(&network.name, "job", &"0".repeat(NAME_DIGEST_LENGTH));
+        let draft_digest = "0".repeat(NAME_DIGEST_LENGTH);
+        job.workload.name = names::job(&network.name, "job", &draft_digest);
         let draft_scope =
             renderer
                 .scopes

@@ -80,7 +80,12 @@ impl<P> Rule<P> {
                 None => satisfied_count += 1,
             }
         }
-        (satisfied_count < threshold).then_some(missing_principals)
+        let is_threshold_met = satisfied_count >= threshold;
+        if is_threshold_met {
+            None
+        } else {
+            Some(missing_principals)
+        }
     }
 }
 
@@ -115,11 +120,11 @@ impl Rule {
         let mut sets: Vec<Vec<&str>> = vec![Vec::new()];
         for org_peers in peer_msp_ids.chunk_by(PartialEq::eq) {
             let msp_id = org_peers[0];
-            let max_useful_peers = principals
+            let principal_count = principals
                 .iter()
                 .filter(|principal| principal.msp_id == msp_id)
-                .count()
-                .min(org_peers.len());
+                .count();
+            let max_useful_peers = principal_count.min(org_peers.len());
 
             let mut extended_sets = Vec::new();
             for set in &sets {
@@ -130,6 +135,7 @@ impl Rule {
             sets = extended_sets;
 
             if sets.len() > MAX_ENDORSER_SETS {
+                // There are too many combinations to search, so all peers form the only set.
                 return if self.is_endorsed_by(&peer_msp_ids) {
                     vec![peer_msp_ids]
                 } else {
@@ -138,16 +144,19 @@ impl Rule {
             }
         }
 
-        sets.retain(|set| {
-            let is_redundant = |index: usize| {
-                let mut smaller_set = set.clone();
-                smaller_set.remove(index);
-                self.is_endorsed_by(&smaller_set)
-            };
-            self.is_endorsed_by(set) && !(0..set.len()).any(is_redundant)
-        });
+        sets.retain(|set| self.is_minimal_endorser_set(set));
         sets.sort_by_key(Vec::len);
         sets
+    }
+
+    /// Whether these peers satisfy the rule, and each of them is needed.
+    fn is_minimal_endorser_set(&self, peer_msp_ids: &[&str]) -> bool {
+        let is_redundant = |index: usize| {
+            let mut other_peers = peer_msp_ids.to_vec();
+            other_peers.remove(index);
+            self.is_endorsed_by(&other_peers)
+        };
+        self.is_endorsed_by(peer_msp_ids) && !(0..peer_msp_ids.len()).any(is_redundant)
     }
 
     /// The MSP IDs that can add a signature to those of `admins`, which has an MSP ID for each
@@ -160,7 +169,8 @@ impl Rule {
             .into_iter()
             .filter_map(|rule| rule.principals_missing_after(PrincipalRole::Admin, admins))
             .collect();
-        if missing_per_rule.is_empty() {
+        let are_all_rules_satisfied = missing_per_rule.is_empty();
+        if are_all_rules_satisfied {
             return None;
         }
 

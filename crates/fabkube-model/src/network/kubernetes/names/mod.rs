@@ -163,6 +163,9 @@ fn unhashed_server_suffix(name: &str, version: &str) -> String {
 /// has changed within its version. A suffix that is longer than `max_length` is cut and ends with a
 /// hash, if there is room for that.
 pub fn server_suffix(name: &str, version: &str, revision: &str, max_length: usize) -> String {
+    const HASH_BYTES: usize = 4;
+    const SHORTEST_STEM: &str = "-cc";
+
     let mut suffix = unhashed_server_suffix(name, version);
     if !revision.is_empty() {
         suffix.extend(["-", revision]);
@@ -171,9 +174,9 @@ pub fn server_suffix(name: &str, version: &str, revision: &str, max_length: usiz
         return suffix;
     }
 
-    let hash = hex::encode(&Sha256::digest(&suffix)[..4]);
+    let hash = hex::encode(&Sha256::digest(&suffix)[..HASH_BYTES]);
     let stem_length = max_length.saturating_sub("-".len() + hash.len());
-    let can_be_shortened = stem_length >= "-cc".len();
+    let can_be_shortened = stem_length >= SHORTEST_STEM.len();
     if !can_be_shortened {
         return suffix;
     }
@@ -362,7 +365,7 @@ pub fn digests_config_map(network: &str, channel: &str) -> String {
 pub fn job(network: &str, task: &str, suffix: &str) -> String {
     const HASH_LENGTH: usize = 8;
     let stem = format!("{network}-{task}");
-    let max_stem_length = MAX_LABEL_LENGTH.saturating_sub(suffix.len() + 1);
+    let max_stem_length = MAX_LABEL_LENGTH.saturating_sub("-".len() + suffix.len());
     if stem.len() <= max_stem_length {
         return format!("{stem}-{suffix}");
     }
@@ -370,7 +373,7 @@ pub fn job(network: &str, task: &str, suffix: &str) -> String {
     let hash = hex::encode(Sha256::digest(&stem));
     let short_stem: String = stem
         .chars()
-        .take(max_stem_length.saturating_sub(HASH_LENGTH + 1))
+        .take(max_stem_length.saturating_sub("-".len() + HASH_LENGTH))
         .collect();
     format!(
         "{}-{}-{suffix}",

@@ -18,18 +18,18 @@ impl ChaincodeReader<'_> {
         installing_orgs: Option<&[OrgId]>,
     ) -> Option<ChaincodeChannel> {
         let ChaincodeChannelEntry { name, orgs, policy } = &channel_entry.value;
-        let duplicate = self
+        let earlier_entry = self
             .channel_entries
             .iter()
             .take_while(|earlier| earlier.place != channel_entry.place)
             .find(|earlier| earlier.name.value == name.value);
-        if let Some(duplicate) = duplicate {
+        if let Some(earlier_entry) = earlier_entry {
             let message = format!(
                 "the chaincode `{}` lists the channel `{}` twice",
                 self.entry.name.value, name.value
             );
             let help = "remove one of them: a channel has only one definition of a chaincode";
-            let places = [&name.place, &duplicate.name.place];
+            let places = [&name.place, &earlier_entry.name.place];
             self.cx
                 .report_at_both(Code::DuplicateChaincode, places, message, help);
             return None;
@@ -60,9 +60,22 @@ impl ChaincodeReader<'_> {
         let policy = policy.as_ref().or(self.entry.policy.as_ref());
         let endorsement =
             policy.and_then(|policy| endorsement::read_policy(self.cx, policy, channel));
+        if let Some(policy) = policy
+            && let Some(endorsement) = &endorsement
+        {
+            self.check_lifecycle_supports(endorsement, policy);
+        }
+
+        Some(ChaincodeChannel {
+            name: name.value.clone(),
+            orgs: defining_orgs,
+            endorsement,
+        })
+    }
+
+    fn check_lifecycle_supports(&self, endorsement: &Endorsement, policy: &Spanned<String>) {
         if self.lifecycle() == Lifecycle::Instantiation
-            && let Some(Endorsement::Channel(path)) = &endorsement
-            && let Some(policy) = policy
+            && let Endorsement::Channel(path) = endorsement
         {
             let message = format!(
                 "Fabric {} does not support channel policies for chaincodes: `{path}`",
@@ -72,12 +85,6 @@ impl ChaincodeReader<'_> {
             self.cx
                 .report_at(Code::UnsupportedLegacyPolicy, &policy.place, message, help);
         }
-
-        Some(ChaincodeChannel {
-            name: name.value.clone(),
-            orgs: defining_orgs,
-            endorsement,
-        })
     }
 
     /// Warns if each channel overrides the chaincode's own `policy`.
@@ -108,13 +115,13 @@ impl ChaincodeReader<'_> {
             .iter()
             .flat_map(|network| &network.content.network.channels)
             .any(|entry| entry.name.value == name);
-        is_in_network_file
-            || self
-                .cx
-                .wanted_channels
-                .with_profile
-                .iter()
-                .any(|channel| channel.name == name)
+        let has_profile = self
+            .cx
+            .wanted_channels
+            .with_profile
+            .iter()
+            .any(|channel| channel.name == name);
+        is_in_network_file || has_profile
     }
 
     fn report_unknown_channel(&self, channel_entry: &Spanned<ChaincodeChannelEntry>) {
@@ -151,13 +158,15 @@ impl ChaincodeReader<'_> {
         channel: &Channel,
         org_names: &[Spanned<String>],
     ) {
-        for id in defining_orgs {
-            let org = &self.orgs[id.index()];
-            let place = org_names
-                .first()
-                .map_or(&self.entry.place, |name| &name.place);
-            let chaincode = &self.entry.name.value;
-            let (message, help) = if !channel.members.contains(id) {
+        let chaincode = &self.entry.name.value;
+        let place = org_names
+            .first()
+            .map_or(&self.entry.place, |name| &name.place);
+
+        for org_id in defining_orgs {
+            let org = &self.orgs[org_id.index()];
+            let installs_chaincode = installing_orgs.is_none_or(|org_ids| org_ids.contains(org_id));
+            let (message, help) = if !channel.members.contains(org_id) {
                 (
                     format!(
                         "`{}` defines the chaincode `{chaincode}` in `{}`, but its peers do not \
@@ -167,7 +176,7 @@ impl ChaincodeReader<'_> {
                     "remove the org here; or add it to `orgs` of the channel, in \
                      `network.channels`, so that its peers join",
                 )
-            } else if installing_orgs.is_some_and(|org_ids| !org_ids.contains(id)) {
+            } else if !installs_chaincode {
                 (
                     format!(
                         "`{}` defines the chaincode `{chaincode}` in `{}` but does not install it",
@@ -191,6 +200,7 @@ impl ChaincodeReader<'_> {
         let resolved_channels = channels
             .iter()
             .filter_map(|definition| self.find_channel(&definition.name));
+        // The configuration of a followed channel has only this network's orgs.
         let has_unknown_members = resolved_channels
             .clone()
             .any(|channel| channel.followed.is_some());

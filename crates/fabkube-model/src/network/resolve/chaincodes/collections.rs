@@ -9,6 +9,10 @@ use crate::input::{is_non_empty, place_or};
 use crate::network::resolve::context::Context;
 use crate::network::{Collection, Endorsement, Policy, Rule};
 use crate::yaml::{Mapping, Spanned, Value};
+use std::collections::BTreeMap;
+
+const DEFAULT_REQUIRED_PEERS: i64 = 0;
+const DEFAULT_MAX_PEERS: i64 = 1;
 
 /// Reads and checks the private data collections of a chaincode. `member_msp_ids` are the MSP IDs
 /// in its channels, or empty if they are not known.
@@ -17,7 +21,7 @@ pub(super) fn read_collections(
     entries: &[Spanned<CollectionEntry>],
     member_msp_ids: &[&str],
 ) -> Vec<Collection> {
-    let mut seen_names: Vec<(&str, &Place)> = Vec::new();
+    let mut first_place_by_name: BTreeMap<&str, &Place> = BTreeMap::new();
     let mut collections = Vec::new();
     for entry in entries {
         let name = &entry.name;
@@ -28,17 +32,14 @@ pub(super) fn read_collections(
             cx.report_at(Code::InvalidCollection, place, message, help);
         }
 
-        if let Some((_, first_place)) = seen_names
-            .iter()
-            .find(|(seen_name, _)| *seen_name == name.value)
-        {
+        if let Some(&first_place) = first_place_by_name.get(name.value.as_str()) {
             let message = format!("duplicate collection `{name}`");
             let help = "remove one of them";
             let places = [place, first_place];
             cx.report_at_both(Code::InvalidCollection, places, message, help);
             continue;
         }
-        seen_names.push((&name.value, place));
+        first_place_by_name.insert(&name.value, place);
 
         if let Some(collection) = read_collection(cx, entry, member_msp_ids) {
             collections.push(collection);
@@ -63,7 +64,7 @@ fn read_collection(
         endorsement_policy,
     } = &entry.value;
     let (required_peers, max_peers) = read_peer_counts(cx, entry);
-    let membership_policy = read_member_policy(cx, entry, member_msp_ids)?;
+    let member_policy = read_member_policy(cx, entry, member_msp_ids)?;
     let block_to_live = block_to_live.as_ref().map_or(0, |blocks| blocks.value);
     let member_only_read = member_only_read.as_ref().map(|flag| flag.value);
     let member_only_write = member_only_write.as_ref().is_some_and(|flag| flag.value);
@@ -82,11 +83,11 @@ fn read_collection(
     ];
     let mut endorsement = None;
     if let Some(policy_entry) = endorsement_policy
-        && let Some((parsed_policy, policy_value)) =
+        && let Some((parsed_endorsement, endorsement_definition)) =
             read_endorsement_policy(cx, policy_entry, member_msp_ids)
     {
-        endorsement = Some(parsed_policy);
-        fields.push(("endorsementPolicy", policy_value));
+        endorsement = Some(parsed_endorsement);
+        fields.push(("endorsementPolicy", endorsement_definition));
     }
     let definition = fields
         .into_iter()
@@ -99,14 +100,14 @@ fn read_collection(
     Some(Collection {
         name: name.value.clone(),
         definition: Value::Mapping(definition),
-        policy: membership_policy,
+        policy: member_policy,
         required_peers: Spanned::new(
             usize::try_from(required_peers).unwrap_or(0),
             required_peers_place.clone(),
         ),
         member_only_read,
         member_only_write,
-        max_peers: max_peers.try_into().unwrap_or(0),
+        max_peers: i32::try_from(max_peers).unwrap_or(0),
         block_to_live,
         endorsement,
         place: entry.place.clone(),
@@ -122,10 +123,16 @@ fn read_peer_counts(cx: &Context<'_>, entry: &CollectionEntry) -> (i64, i64) {
         max_peer_count,
         ..
     } = entry;
-    let required_peers = required_peer_count.as_ref().map_or(0, |count| count.value);
-    let max_peers = max_peer_count.as_ref().map_or(1, |count| count.value);
+    let required_peers = required_peer_count
+        .as_ref()
+        .map_or(DEFAULT_REQUIRED_PEERS, |count| count.value);
+    let max_peers = max_peer_count
+        .as_ref()
+        .map_or(DEFAULT_MAX_PEERS, |count| count.value);
 
-    if required_peers < 0 || max_peers < required_peers || max_peers > i64::from(i32::MAX) {
+    let are_counts_valid =
+        (0..=max_peers).contains(&required_peers) && i32::try_from(max_peers).is_ok();
+    if !are_counts_valid {
         let message = format!(
             "invalid peer counts of the collection `{name}`: `requiredPeerCount` is \
              {required_peers} and `maxPeerCount` is {max_peers}"
@@ -181,7 +188,7 @@ fn read_endorsement_policy(
         signature_policy,
         channel_config_policy,
     } = &entry.value;
-    let (policy, key, text) = match (signature_policy, channel_config_policy) {
+    let (policy, field_name, field_value) = match (signature_policy, channel_config_policy) {
         (Some(signature), None) => {
             let policy = endorsement::read_signature_policy(cx, signature, member_msp_ids)?;
             (Endorsement::Signature(policy), "signaturePolicy", signature)
@@ -201,7 +208,9 @@ fn read_endorsement_policy(
         }
     };
 
-    let definition: Mapping = [(key.into(), text.as_str().into())].into_iter().collect();
+    let definition: Mapping = [(field_name.into(), field_value.as_str().into())]
+        .into_iter()
+        .collect();
     Some((policy, definition.into()))
 }
 

@@ -65,7 +65,7 @@ pub(crate) fn shared_server(
     let dind_settings = &chaincode_settings.dind;
     let mut storage_settings = dind_settings.storage.clone();
     if !is_non_empty(&storage_settings.size) {
-        DEFAULT_SHARED_VOLUME_SIZE.clone_into(&mut storage_settings.size.value);
+        storage_settings.size.value = String::from(DEFAULT_SHARED_VOLUME_SIZE);
     }
 
     let labels = names::labels(&cx.network_name, "docker", names::DOCKER, Some(&org.name));

@@ -20,7 +20,7 @@ pub(super) fn read_policy(
         return None;
     }
 
-    // Only the running channel knows the policies and the members of a followed one.
+    // The policies and members of a followed channel are not in the files, so they are unknown.
     let is_followed = channel.followed.is_some();
     let is_policy_path = text.starts_with('/');
     if is_policy_path {
@@ -55,10 +55,13 @@ fn report_unknown_member(
     policy: &Policy,
     channel: &Channel,
 ) {
-    let mut member_ids = channel.external_msp_ids();
-    member_ids.extend(channel.config.orgs().map(|(_, org)| org.msp_id.clone()));
-    let policy_ids = policy.msp_ids();
-    let Some(unknown_id) = policy_ids.into_iter().find(|id| !member_ids.contains(*id)) else {
+    let mut member_msp_ids = channel.external_msp_ids();
+    member_msp_ids.extend(channel.config.orgs().map(|(_, org)| org.msp_id.clone()));
+    let policy_msp_ids = policy.msp_ids();
+    let Some(unknown_id) = policy_msp_ids
+        .into_iter()
+        .find(|id| !member_msp_ids.contains(*id))
+    else {
         return;
     };
 
@@ -69,7 +72,7 @@ fn report_unknown_member(
     let help = format!(
         "its MSP IDs are `{}`; if `{unknown_id}` has joined since, import the channel's newest \
          config block",
-        Vec::from_iter(member_ids).join("`, `")
+        Vec::from_iter(member_msp_ids).join("`, `")
     );
     cx.report_at(Code::UnknownFollowedMember, &text.place, message, help);
 }
@@ -93,10 +96,14 @@ pub(super) fn read_signature_policy(
     };
 
     let are_members_known = !member_msp_ids.is_empty();
+    if !are_members_known {
+        return Some(policy);
+    }
+
     let unknown_ids: Vec<&str> = policy
         .msp_ids()
         .into_iter()
-        .filter(|id| are_members_known && !member_msp_ids.contains(id))
+        .filter(|id| !member_msp_ids.contains(id))
         .collect();
     if !unknown_ids.is_empty() {
         let message = format!("unknown MSP ID in a policy: `{}`", unknown_ids.join("`, `"));
@@ -125,7 +132,7 @@ fn check_channel_policy_exists(cx: &Context<'_>, path: &Spanned<String>, channel
             .iter()
             .find(|org| org.name == *org_name)
             .is_some_and(|org| {
-                let has_unknown_policies = org.skip_as_foreign.is_some();
+                let has_unknown_policies = org.is_foreign();
                 has_unknown_policies || has_policy(&org.policies, name)
             }),
         ["", "Channel", "Orderer", ..] => return,

@@ -40,11 +40,11 @@ impl ChaincodeReader<'_> {
         version: &Spanned<String>,
     ) -> Option<Install> {
         let org = &self.orgs[org_id.index()];
-        let label = names::package_label(name, version);
+        let default_label = names::package_label(name, version);
         let (label, content) = match self.launch_method(org)? {
-            LaunchMethod::Service => (label, self.service_package(org, name, version)),
+            LaunchMethod::Service => (default_label, self.service_package(org, name, version)),
             LaunchMethod::K8sBuilder => self.job_label_and_package(name, version)?,
-            LaunchMethod::Source => (label, self.source_package(name)?),
+            LaunchMethod::Source => (default_label, self.source_package(name)?),
         };
         Some(Install {
             org: org.id,
@@ -79,42 +79,52 @@ impl ChaincodeReader<'_> {
                 Some(LaunchMethod::Service)
             }
             _ => {
-                let message = format!(
-                    "the chaincode `{}` has `runtime: {}`, but peers of `{}` run chaincodes with \
-                     `{}`",
-                    self.entry.name.value,
-                    runtime_setting.value,
-                    org.short_name,
-                    org_runtime.kind().as_str()
-                );
-                let help = if requested_kind == RuntimeKind::Ccaas
-                    && !self.cx.version.features().has_ccaas_builder
-                {
-                    "remove `runtime` here: peers support services from Fabric 2.4.1 on".to_owned()
-                } else {
-                    format!(
-                        "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: \
-                         {runtime_setting}}}}}}}` in values.yaml",
-                        org.domain
-                    )
-                };
-                self.cx
-                    .report_at(Code::MissingRuntime, &runtime_setting.place, message, help);
+                self.report_missing_runtime(org, org_runtime.kind(), requested_kind);
                 None
             }
         }
     }
 
+    fn report_missing_runtime(
+        &self,
+        org: &OrgDraft,
+        available_kind: RuntimeKind,
+        requested_kind: RuntimeKind,
+    ) {
+        let runtime_setting = &self.entry.runtime;
+        let message = format!(
+            "the chaincode `{}` has `runtime: {}`, but peers of `{}` run chaincodes with `{}`",
+            self.entry.name.value,
+            runtime_setting.value,
+            org.short_name,
+            available_kind.as_str()
+        );
+
+        let is_fabric_too_old =
+            requested_kind == RuntimeKind::Ccaas && !self.cx.version.features().has_ccaas_builder;
+        let help = if is_fabric_too_old {
+            "remove `runtime` here: peers support services from Fabric 2.4.1 on".to_owned()
+        } else {
+            format!(
+                "remove `runtime` here, or write `orgs: {{{}: {{chaincode: {{runtime: \
+                 {runtime_setting}}}}}}}` in values.yaml",
+                org.domain
+            )
+        };
+        self.cx
+            .report_at(Code::MissingRuntime, &runtime_setting.place, message, help);
+    }
+
     fn service_package(&self, org: &OrgDraft, name: &str, version: &str) -> PackageContent {
         let chaincode_settings = self.cx.inputs.values.chaincode(&org.domain);
-        let owner = if chaincode_settings.servers.is(Sharing::Peer) {
+        let org_or_peer_name = if chaincode_settings.servers.is(Sharing::Peer) {
             // Each peer's builder fills in the peer's own name from its environment.
             "{{.peername}}"
         } else {
             &org.name
         };
         let suffix = servers::name_suffix(self.cx, org, name, version);
-        let server_name = format!("{owner}{suffix}");
+        let server_name = format!("{org_or_peer_name}{suffix}");
         let host = self.cx.service_fqdn(&server_name, &org.namespace);
 
         let tls = if chaincode_settings.tls.enabled {
@@ -134,17 +144,23 @@ impl ChaincodeReader<'_> {
     fn index_folder(&self) -> Option<SourceFolder> {
         let path = non_empty_text(&self.entry.path)?;
         let image = non_empty_text(&self.entry.image);
-        if image.is_none()
-            && let Some(sources) = self.cx.inputs.network.as_ref()?.sources.get(&path.value)
-            && !sources.as_ref().is_ok_and(|sources| sources.has_indexes)
+        let is_built_from_sources = image.is_none();
+        if is_built_from_sources
+            && let Some(read_result) = self.cx.inputs.network.as_ref()?.sources.get(&path.value)
         {
-            return None;
+            let has_indexes = read_result
+                .as_ref()
+                .is_ok_and(|sources| sources.has_indexes);
+            if !has_indexes {
+                return None;
+            }
         }
 
         let folder = self.configured_folder()?;
-        let image_replaces_sources =
+        // If an override sets `image`, `path` still has the sources, which need not have indexes.
+        let is_image_from_override =
             image.is_some_and(|image| image.place.name() != path.place.name());
-        if image_replaces_sources && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
+        if is_image_from_override && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
             return None;
         }
         Some(folder)

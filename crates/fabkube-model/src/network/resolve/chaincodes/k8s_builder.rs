@@ -21,16 +21,16 @@ pub(crate) fn resolve(
     check_peer_support(cx, chaincode_settings);
 
     let account_name = names::k8s_builder_account(&org.name);
-    let mut image = chaincode_settings.k8s.image.clone();
+    let mut image_settings = chaincode_settings.k8s.image.clone();
     let default_registry = settings::registry(cx);
     // Docker Hub does not have the builder, but a mirror does.
     let uses_docker_hub = default_registry.is_empty() || default_registry == "docker.io";
-    if image.registry.is_empty() && uses_docker_hub {
-        "ghcr.io".clone_into(&mut image.registry.value);
+    if image_settings.registry.is_empty() && uses_docker_hub {
+        image_settings.registry.value = String::from("ghcr.io");
     }
 
     K8sBuilder {
-        image: settings::image(cx, &image, settings::NO_DEFAULT_TAG),
+        image: settings::image(cx, &image_settings, settings::NO_DEFAULT_TAG),
         namespace: job_namespace(cx, org, chaincode_settings),
         labels: names::chaincode_labels(&cx.network_name, Some(&org.name)),
         pull_secrets: settings::pull_secrets(cx),
@@ -42,7 +42,8 @@ pub(crate) fn resolve(
 /// Reports peers that do not support the builder: its programs run in the peer's container, and its
 /// chaincodes always use TLS.
 fn check_peer_support(cx: &Context<'_>, settings: &ChaincodeSettings) {
-    if !cx.version.runs_k8s_builder() && is_default(&settings.k8s.image.repository) {
+    let uses_default_builder_image = is_default(&settings.k8s.image.repository);
+    if uses_default_builder_image && !cx.version.runs_k8s_builder() {
         let message = format!(
             "peers of Fabric {} do not support `chaincode.runtime: k8s`: the C library in their \
              image is too old for it",

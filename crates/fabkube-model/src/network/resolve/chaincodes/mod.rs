@@ -110,6 +110,17 @@ fn channel_entries(
     }
 }
 
+/// The arguments of `Init` after an upgrade. `None` if the entry only sets those of the first
+/// `Init`, so that no upgrade may call it.
+fn upgrade_arguments(entry: &ChaincodeEntry) -> Option<Vec<String>> {
+    let has_only_init_arguments =
+        entry.init_arguments.is_some() && entry.upgrade_arguments.is_none();
+    if has_only_init_arguments {
+        return None;
+    }
+    Some(arguments_or_default(entry.upgrade_arguments.as_deref()))
+}
+
 /// The revision of an org's servers for one version of a chaincode, from the lock file; empty if
 /// the lock file has none.
 fn locked_revision<'a>(cx: &Context<'a>, org: &OrgDraft, name: &str, version: &str) -> &'a str {
@@ -136,9 +147,12 @@ impl ChaincodeReader<'_> {
         let name = &entry.name;
         let default_version = Spanned::new(DEFAULT_VERSION.to_owned(), entry.place.clone());
         let version = non_empty_text(&entry.version).unwrap_or(&default_version);
-        if !self.check_name_and_version(name, version)
-            || self.report_if_duplicate(name, version, earlier_chaincodes)
-        {
+        let is_valid = self.check_name_and_version(name, version);
+        if !is_valid {
+            return None;
+        }
+        let is_duplicate = self.report_if_duplicate(name, version, earlier_chaincodes);
+        if is_duplicate {
             return None;
         }
         let sequence = self.read_sequence();
@@ -176,14 +190,6 @@ impl ChaincodeReader<'_> {
         }
         self.check_image_is_used(&installs);
 
-        let has_only_init_arguments =
-            entry.init_arguments.is_some() && entry.upgrade_arguments.is_none();
-        let upgrade_arguments = if has_only_init_arguments {
-            None
-        } else {
-            Some(arguments_or_default(entry.upgrade_arguments.as_deref()))
-        };
-
         Some(Chaincode {
             name: name.value.clone(),
             version: version.value.clone(),
@@ -191,7 +197,7 @@ impl ChaincodeReader<'_> {
             lifecycle: self.lifecycle(),
             init_required: entry.init_required.as_ref().is_some_and(|flag| flag.value),
             init_arguments: arguments_or_default(entry.init_arguments.as_deref()),
-            upgrade_arguments,
+            upgrade_arguments: upgrade_arguments(entry),
             collections: collections::read_collections(
                 self.cx,
                 &entry.collections,
@@ -200,9 +206,9 @@ impl ChaincodeReader<'_> {
             channels,
             plugins: ChaincodePlugins {
                 endorsement: non_empty_text(&entry.endorsement_plugin)
-                    .map(|name| self.read_plugin_name(name)),
+                    .map(|plugin| self.read_plugin_name(plugin)),
                 validation: non_empty_text(&entry.validation_plugin)
-                    .map(|name| self.read_plugin_name(name)),
+                    .map(|plugin| self.read_plugin_name(plugin)),
             },
             installs,
             place: name.place.clone(),
@@ -231,12 +237,12 @@ impl ChaincodeReader<'_> {
 
     fn check_image_is_used(&self, installs: &[Install]) {
         let ChaincodeEntry { name, image, .. } = &self.entry.value;
-        let is_only_built_from_source = installs
-            .iter()
-            .all(|install| matches!(install.content, PackageContent::Source { .. }));
+        let is_only_built_from_source = !installs.is_empty()
+            && installs
+                .iter()
+                .all(|install| matches!(install.content, PackageContent::Source { .. }));
         if let Some(image) = image
             && is_only_built_from_source
-            && !installs.is_empty()
         {
             let message = format!(
                 "`image` of the chaincode `{name}` has no effect: the peers of its orgs build it \

@@ -1,7 +1,7 @@
 //! Where peers run chaincodes: as set in values.yaml, or by default as the Fabric version allows.
 
 use super::{docker, k8s_builder};
-use crate::diag::{Code, Problem};
+use crate::diag::{Code, Place, Problem};
 use crate::input::choices::RuntimeKind;
 use crate::network::fabric::versions;
 use crate::network::resolve::context::Context;
@@ -12,7 +12,6 @@ use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
 pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
     let runtime_setting = &cx.inputs.values.chaincode(domain).runtime;
-    let peers_of_version = format!("peers of Fabric {}", cx.version);
     let privileged_level = "the Pod Security level `privileged`";
     let (code, message) = match host {
         DockerHost::Pod(_) => (
@@ -49,7 +48,9 @@ pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) 
 
     let help = if cx.version.features().has_ccaas_builder {
         format!(
-            "remove `chaincode.runtime`: {peers_of_version} support chaincodes as services, without Docker"
+            "remove `chaincode.runtime`: peers of Fabric {} support chaincodes as services, \
+             without Docker",
+            cx.version
         )
     } else {
         let default_version = versions::DEFAULT_VERSION;
@@ -119,25 +120,23 @@ fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
         }
         RuntimeKind::None => ChaincodeRuntime::None,
         RuntimeKind::Ccaas if is_ccaas_explicit && !supports_ccaas => {
-            let message = format!(
-                "peers of Fabric {} do not support `chaincode.runtime: ccaas`",
-                cx.version
-            );
-            let help = format!(
-                "remove `chaincode.runtime`, or use Fabric 2.4.1 or later: `fabric: {{version: \
-                 {}}}`",
-                versions::DEFAULT_VERSION
-            );
-            cx.report_at(
-                Code::UnsupportedRuntime,
-                &runtime_setting.place,
-                message,
-                help,
-            );
+            report_unsupported_ccaas(cx, &runtime_setting.place);
             ChaincodeRuntime::None
         }
         RuntimeKind::Ccaas => ChaincodeRuntime::Ccaas,
     }
+}
+
+fn report_unsupported_ccaas(cx: &Context<'_>, place: &Place) {
+    let message = format!(
+        "peers of Fabric {} do not support `chaincode.runtime: ccaas`",
+        cx.version
+    );
+    let help = format!(
+        "remove `chaincode.runtime`, or use Fabric 2.4.1 or later: `fabric: {{version: {}}}`",
+        versions::DEFAULT_VERSION
+    );
+    cx.report_at(Code::UnsupportedRuntime, place, message, help);
 }
 
 /// The Pod Security level that a peer's pod needs with this runtime.

@@ -46,7 +46,8 @@ impl ChaincodeReader<'_> {
             .map(|install| &self.orgs[install.org.index()])
             .collect();
         let Some(first_org) = orgs_with_servers.first() else {
-            if !chaincode.installs.is_empty() {
+            let is_started_by_peers = !chaincode.installs.is_empty();
+            if is_started_by_peers {
                 self.report_unused_settings();
             }
             return Vec::new();
@@ -78,11 +79,11 @@ impl ChaincodeReader<'_> {
         }
 
         let Some(path) = non_empty_text(&self.entry.path) else {
-            let name =
+            let server_name =
                 names::chaincode_server(&first_org.name, &chaincode.name, &chaincode.version);
             let message = format!(
                 "the chaincode `{}` has no `path` and no `image`, so fabkube cannot run its \
-                 server `{name}`",
+                 server `{server_name}`",
                 chaincode.name
             );
             let help = format!(
@@ -117,7 +118,7 @@ impl ChaincodeReader<'_> {
     /// Reports settings for servers in a chaincode that has none.
     fn report_unused_settings(&self) {
         let entry = self.entry;
-        let places = [
+        let server_settings = [
             (
                 "extraEnv",
                 entry.extra_env.first().map(|variable| &variable.place),
@@ -132,7 +133,7 @@ impl ChaincodeReader<'_> {
             ),
         ];
 
-        for (key, place) in places {
+        for (key, place) in server_settings {
             let Some(place) = place else { continue };
             let message = format!(
                 "`{key}` of the chaincode `{}` has no effect: peers start this chaincode \
@@ -178,7 +179,7 @@ impl ServerBuilder<'_> {
         let suffix = name_suffix(self.cx, org, name, version);
         server_owners(org, &settings)
             .into_iter()
-            .map(|owner| format!("{owner}{suffix}"))
+            .map(|prefix| format!("{prefix}{suffix}"))
             .filter(|server_name| self.check_server_name(server_name, org, &settings))
             .map(|server_name| {
                 self.build_server(&server_name, revision, org, &settings, &pod_settings)
@@ -292,8 +293,8 @@ impl ServerBuilder<'_> {
         let package_id_placeholders =
             ChaincodeServer::ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
         let mut reserved_env = [env.as_slice(), &package_id_placeholders].concat();
-        // Node needs `[::]` for IPv6. That cannot be the default: it fails on machines without
-        // IPv6.
+        // Users may override this one, because Node.js needs `[::]` for IPv6. That cannot be the
+        // default: it fails on machines without IPv6.
         reserved_env.retain(|variable| variable.name != "CORE_CHAINCODE_ADDRESS");
 
         env.extend(self.logging_env(org));
@@ -384,11 +385,11 @@ pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version:
     } else {
         names::MAX_LABEL_LENGTH
     };
-    let max_owner_length = server_owners(org, &settings)
+    let max_prefix_length = server_owners(org, &settings)
         .into_iter()
         .map(str::len)
         .max();
-    let max_suffix_length = max_name_length.saturating_sub(max_owner_length.unwrap_or_default());
+    let max_suffix_length = max_name_length.saturating_sub(max_prefix_length.unwrap_or_default());
     names::server_suffix(
         name,
         version,
@@ -473,24 +474,25 @@ fn build_arguments(cx: &Context<'_>, settings: &ChaincodeSettings) -> BTreeMap<S
 fn has_credentials(name: &str, value: &str) -> bool {
     let name = name.to_lowercase();
     let secret_suffixes = ["token", "_auth", "_key"];
-    let has_user_info = |word: &str| {
-        let Some((before_at, _)) = word.split_once('@') else {
-            return false;
-        };
-        let is_user_and_password = |text: &str| text.contains(':') && !text.contains('=');
-        match before_at.split_once("://") {
-            Some((_, after_scheme)) => {
-                let is_at_sign_in_path = after_scheme.contains('/');
-                is_user_and_password(after_scheme) || !is_at_sign_in_path
-            }
-            None => is_user_and_password(before_at),
-        }
-    };
-
     guard::may_hold_password(&name)
         || secret_suffixes.iter().any(|suffix| name.ends_with(suffix))
         || value.to_lowercase().contains("password=")
         || value.split([' ', ',', '|']).any(has_user_info)
+}
+
+/// Whether a word is a URL with a user or a token, or has the form `user:password@host`.
+fn has_user_info(word: &str) -> bool {
+    let Some((before_at_sign, _)) = word.split_once('@') else {
+        return false;
+    };
+    let is_user_and_password = |text: &str| text.contains(':') && !text.contains('=');
+    match before_at_sign.split_once("://") {
+        Some((_, after_scheme)) => {
+            let is_at_sign_in_authority = !after_scheme.contains('/');
+            is_at_sign_in_authority || is_user_and_password(after_scheme)
+        }
+        None => is_user_and_password(before_at_sign),
+    }
 }
 
 fn read_replicas(cx: &Context<'_>, setting: &Spanned<i64>) -> u32 {

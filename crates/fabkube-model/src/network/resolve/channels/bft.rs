@@ -40,10 +40,10 @@ impl ProfileReader<'_> {
             let Some(bft_consenter) = self.read_bft_consenter(entry) else {
                 continue;
             };
-            let with_same_id = consenters
+            let consenter_with_same_id = consenters
                 .iter()
                 .find(|earlier| earlier.id == bft_consenter.id);
-            if let Some(duplicate) = with_same_id {
+            if let Some(duplicate) = consenter_with_same_id {
                 let message = format!("two consenters have the ID {}", bft_consenter.id);
                 let help = "give each consenter its own ID";
                 let places = [&entry.id.place, &duplicate.consenter.place];
@@ -80,13 +80,13 @@ impl ProfileReader<'_> {
             client_tls_cert,
             server_tls_cert,
         } = &entry.value;
-        let common_entry = configtx::ConsenterEntry {
+        let consenter_entry = configtx::ConsenterEntry {
             host: host.clone(),
             port: port.clone(),
             client_tls_cert: client_tls_cert.clone(),
             server_tls_cert: server_tls_cert.clone(),
         };
-        let bft_keys = [
+        let required_bft_keys = [
             RequiredKey {
                 name: "an ID above 0",
                 is_set: id.value != 0,
@@ -114,8 +114,10 @@ impl ProfileReader<'_> {
         } else {
             None
         };
-        let consenter =
-            self.read_consenter(&Spanned::new(common_entry, entry.place.clone()), &bft_keys)?;
+        let consenter = self.read_consenter(
+            &Spanned::new(consenter_entry, entry.place.clone()),
+            &required_bft_keys,
+        )?;
         // Failing only now lets `read_consenter` report its problems, too.
         let identity_source = identity_source?;
         if let Some(node) = consenter.node() {
@@ -184,7 +186,7 @@ impl RequiredOptions<'_> {
 /// orderers refuse an incomplete one (fabric `orderer/consensus/smartbft/util/util.go`; they take
 /// the batch's count and bytes from `BatchSize`).
 fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
-    let mut required = RequiredOptions {
+    let mut required_options = RequiredOptions {
         cx,
         missing_keys: Vec::new(),
     };
@@ -192,44 +194,45 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
     let options = BftOptions {
         request_batch_max_count: read_number(cx, section.request_batch_max_count.as_ref()),
         request_batch_max_bytes: read_number(cx, section.request_batch_max_bytes.as_ref()),
-        request_batch_max_interval: required.read_duration(
+        request_batch_max_interval: required_options.read_duration(
             "RequestBatchMaxInterval",
             section.request_batch_max_interval.as_ref(),
         ),
-        incoming_message_buffer_size: required.read_number(
+        incoming_message_buffer_size: required_options.read_number(
             "IncomingMessageBufferSize",
             section.incoming_message_buffer_size.as_ref(),
         ),
-        request_pool_size: required
+        request_pool_size: required_options
             .read_number("RequestPoolSize", section.request_pool_size.as_ref()),
-        request_forward_timeout: required.read_duration(
+        request_forward_timeout: required_options.read_duration(
             "RequestForwardTimeout",
             section.request_forward_timeout.as_ref(),
         ),
-        request_complain_timeout: required.read_duration(
+        request_complain_timeout: required_options.read_duration(
             "RequestComplainTimeout",
             section.request_complain_timeout.as_ref(),
         ),
-        request_auto_remove_timeout: required.read_duration(
+        request_auto_remove_timeout: required_options.read_duration(
             "RequestAutoRemoveTimeout",
             section.request_auto_remove_timeout.as_ref(),
         ),
         request_max_bytes: read_number(cx, section.request_max_bytes.as_ref()),
-        view_change_resend_interval: required.read_duration(
+        view_change_resend_interval: required_options.read_duration(
             "ViewChangeResendInterval",
             section.view_change_resend_interval.as_ref(),
         ),
-        view_change_timeout: required
+        view_change_timeout: required_options
             .read_duration("ViewChangeTimeout", section.view_change_timeout.as_ref()),
-        leader_heartbeat_timeout: required.read_duration(
+        leader_heartbeat_timeout: required_options.read_duration(
             "LeaderHeartbeatTimeout",
             section.leader_heartbeat_timeout.as_ref(),
         ),
-        leader_heartbeat_count: required.read_number(
+        leader_heartbeat_count: required_options.read_number(
             "LeaderHeartbeatCount",
             section.leader_heartbeat_count.as_ref(),
         ),
-        collect_timeout: required.read_duration("CollectTimeout", section.collect_timeout.as_ref()),
+        collect_timeout: required_options
+            .read_duration("CollectTimeout", section.collect_timeout.as_ref()),
         sync_on_start: is_enabled(section.sync_on_start.as_deref()),
         speed_up_view_change: is_enabled(section.speed_up_view_change.as_deref()),
         leader_rotation: read_leader_rotation(cx, section.leader_rotation.as_ref()),
@@ -237,7 +240,7 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
     };
 
     let place = &section.place;
-    let missing_keys = required.missing_keys;
+    let missing_keys = required_options.missing_keys;
     if !missing_keys.is_empty() {
         let message = "the `SmartBFT` section is incomplete: orderers refuse it";
         let help = format!(
@@ -253,27 +256,24 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
 /// Reports SmartBFT options that contradict each other, such as timeouts in the wrong order
 /// (SmartBFT `pkg/types/config.go`, `Validate`).
 fn check_option_conflicts(cx: &Context<'_>, options: &BftOptions, place: &Place) {
-    let ordered_timeouts = [
-        (
-            "RequestForwardTimeout",
-            &options.request_forward_timeout,
-            "RequestComplainTimeout",
-            &options.request_complain_timeout,
-        ),
-        (
-            "RequestComplainTimeout",
-            &options.request_complain_timeout,
-            "RequestAutoRemoveTimeout",
-            &options.request_auto_remove_timeout,
-        ),
-        (
-            "ViewChangeResendInterval",
-            &options.view_change_resend_interval,
-            "ViewChangeTimeout",
-            &options.view_change_timeout,
-        ),
+    let forward = ("RequestForwardTimeout", &options.request_forward_timeout);
+    let complain = ("RequestComplainTimeout", &options.request_complain_timeout);
+    let auto_remove = (
+        "RequestAutoRemoveTimeout",
+        &options.request_auto_remove_timeout,
+    );
+    let resend = (
+        "ViewChangeResendInterval",
+        &options.view_change_resend_interval,
+    );
+    let view_change = ("ViewChangeTimeout", &options.view_change_timeout);
+
+    let ascending_pairs = [
+        (forward, complain),
+        (complain, auto_remove),
+        (resend, view_change),
     ];
-    for (lower_key, lower_text, upper_key, upper_text) in ordered_timeouts {
+    for ((lower_key, lower_text), (upper_key, upper_text)) in ascending_pairs {
         if let Ok(lower) = units::parse_go_duration(lower_text)
             && let Ok(upper) = units::parse_go_duration(upper_text)
             && lower > upper

@@ -14,6 +14,7 @@ pub(super) fn assign_cluster_ports(
     exposures: &Exposures,
     mut channels: Vec<Channel>,
 ) -> Vec<Channel> {
+    // Consenters always use TLS, so they need a separate port only if clients do not.
     if cx.tls == Tls::On {
         return channels;
     }

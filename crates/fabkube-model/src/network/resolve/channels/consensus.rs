@@ -95,16 +95,16 @@ impl ProfileReader<'_> {
             return brokers.to_vec();
         };
 
-        let service = format!("kafka.{}:9092", org.namespace);
+        let service_address = format!("kafka.{}:9092", org.namespace);
         let message = format!(
             "`{first_broker}` is in the Domain of an org of this network, so fabkube runs Kafka, \
-             as `{service}`"
+             as `{service_address}`"
         );
         let help =
             "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
         self.cx
             .report_at(Code::AmbiguousBrokers, &first_broker.place, message, help);
-        vec![Spanned::new(service, first_broker.place.clone())]
+        vec![Spanned::new(service_address, first_broker.place.clone())]
     }
 
     /// The org whose Domain follows the first label of a broker's host.
@@ -132,8 +132,8 @@ impl ProfileReader<'_> {
 
         let mut consenters: Vec<Consenter> = Vec::new();
         for entry in &raft.consenters {
-            let extra_keys = [];
-            let Some(consenter) = self.read_consenter(entry, &extra_keys) else {
+            let no_extra_keys = [];
+            let Some(consenter) = self.read_consenter(entry, &no_extra_keys) else {
                 continue;
             };
             check_duplicate_consenter(self.cx, &consenter, consenters.iter());
@@ -160,6 +160,10 @@ fn read_raft_options(
     place: &Place,
     default_snapshot_size: u32,
 ) -> RaftOptions {
+    const DEFAULT_ELECTION_TICK: u32 = 10;
+    const DEFAULT_HEARTBEAT_TICK: u32 = 1;
+    const DEFAULT_MAX_INFLIGHT_BLOCKS: u32 = 5;
+
     let options = RaftOptions {
         tick_interval: match non_empty_text(&section.tick_interval) {
             None => "500ms".to_owned(),
@@ -169,9 +173,13 @@ fn read_raft_options(
             }
         },
         // Fabric reads each of these 32-bit numbers as a size, too.
-        election_tick: read_size_or(cx, section.election_tick.as_ref(), 10),
-        heartbeat_tick: read_size_or(cx, section.heartbeat_tick.as_ref(), 1),
-        max_inflight_blocks: read_size_or(cx, section.max_inflight_blocks.as_ref(), 5),
+        election_tick: read_size_or(cx, section.election_tick.as_ref(), DEFAULT_ELECTION_TICK),
+        heartbeat_tick: read_size_or(cx, section.heartbeat_tick.as_ref(), DEFAULT_HEARTBEAT_TICK),
+        max_inflight_blocks: read_size_or(
+            cx,
+            section.max_inflight_blocks.as_ref(),
+            DEFAULT_MAX_INFLIGHT_BLOCKS,
+        ),
         snapshot_interval_size: read_size_or(
             cx,
             section.snapshot_interval_size.as_ref(),

@@ -43,23 +43,24 @@ impl ProfileReader<'_> {
             return None;
         }
 
-        let server_source = self.tls_certificate_source(server_tls_cert);
+        let server_cert_source = self.tls_certificate_source(server_tls_cert);
         let uses_server_cert_as_client = client_tls_cert.value == server_tls_cert.value
             || self.warn_if_client_cert_is_ca(client_tls_cert, server_tls_cert);
-        let client_source = if uses_server_cert_as_client {
-            server_source.clone()
+        let client_cert_source = if uses_server_cert_as_client {
+            server_cert_source.clone()
         } else {
             self.tls_certificate_source(client_tls_cert)
         };
-        let server_source = server_source?;
-        let client_source = client_source?;
+
+        let server_cert_source = server_cert_source?;
+        let client_cert_source = client_cert_source?;
 
         let written_address = HostPort::new(host.value.clone(), port_number);
-        let address = if let CertificateSource::NodeTls(node) = &server_source {
+        let address = if let CertificateSource::NodeTls(node) = &server_cert_source {
             self.check_host_matches_certificate(&written_address, *node, &host.place);
             self.check_certificate_owner(
                 "ClientTLSCert",
-                &client_source,
+                &client_cert_source,
                 *node,
                 &client_tls_cert.place,
             );
@@ -72,8 +73,8 @@ impl ProfileReader<'_> {
         };
         Some(Consenter {
             address,
-            client_tls_cert: client_source,
-            server_tls_cert: server_source,
+            client_tls_cert: client_cert_source,
+            server_tls_cert: server_cert_source,
             place: entry.place.clone(),
         })
     }
@@ -126,22 +127,23 @@ impl ProfileReader<'_> {
         certificate_node: NodeId,
         place: &Place,
     ) {
-        match self.hosts.resolve_host(&address.host, Role::Orderer) {
-            ResolvedHost::Node(host_node) | ResolvedHost::OtherNamespace(host_node)
-                if host_node != certificate_node =>
-            {
-                let message = format!(
-                    "the consenter `{address}` has the certificate of `{}`, but its host belongs \
-                     to `{}`",
-                    self.common_name(certificate_node),
-                    self.common_name(host_node)
-                );
-                let help = "Host and ServerTLSCert must belong to the same node";
-                self.cx
-                    .report_at(Code::MixedConsenter, place, message, help);
-            }
-            _ => {}
+        let (ResolvedHost::Node(host_node) | ResolvedHost::OtherNamespace(host_node)) =
+            self.hosts.resolve_host(&address.host, Role::Orderer)
+        else {
+            return;
+        };
+        if host_node == certificate_node {
+            return;
         }
+
+        let message = format!(
+            "the consenter `{address}` has the certificate of `{}`, but its host belongs to `{}`",
+            self.common_name(certificate_node),
+            self.common_name(host_node)
+        );
+        let help = "Host and ServerTLSCert must belong to the same node";
+        self.cx
+            .report_at(Code::MixedConsenter, place, message, help);
     }
 
     /// Checks a consenter whose certificate is not the TLS certificate of one of our nodes. Reports
@@ -261,6 +263,7 @@ impl ProfileReader<'_> {
             {
                 return None;
             }
+            // The subpath has the form `orderers/NAME/…` or `peers/NAME/…`.
             if let Some(node_name) = subpath.split('/').nth(1)
                 && self.report_if_orderer_is_peer(node_name)
             {

@@ -51,22 +51,23 @@ impl ProfileReader<'_> {
     /// Our members of a followed channel: the orgs that the entry lists, or else all orgs with
     /// peers. `None` if configtx.yaml does not define one of them, which is reported.
     fn local_members(&self, entry: &Spanned<ChannelEntry>) -> Option<Vec<MemberOrg>> {
-        let name = &entry.name;
+        let channel_name = &entry.name;
         let mut local_orgs: Vec<&OrgDraft> =
             self.orgs.iter().filter(|org| org.has_peers()).collect();
         if let Some(org_names) = &entry.orgs {
             let listed_ids: Vec<_> = org_names
                 .iter()
-                .filter_map(|org_name| self.resolve_peer_org(name, org_name))
+                .filter_map(|org_name| self.resolve_peer_org(channel_name, org_name))
                 .collect();
             local_orgs.retain(|org| listed_ids.contains(&org.id));
         }
 
-        let mut definitions = Vec::new();
+        let mut org_entries = Vec::new();
         for org in local_orgs {
-            let Some(definition) = self.configtx_entry_for(org) else {
+            let Some(org_entry) = self.configtx_entry_for(org) else {
                 let message = format!(
-                    "`{}` cannot follow `{name}`: `Organizations` in configtx.yaml does not define it",
+                    "`{}` cannot follow `{channel_name}`: `Organizations` in configtx.yaml does \
+                     not define it",
                     org.short_name
                 );
                 let help = format!(
@@ -75,12 +76,12 @@ impl ProfileReader<'_> {
                     org.kind.dir(&org.domain).display()
                 );
                 self.cx
-                    .report_at(Code::NotAMember, &name.place, message, help);
+                    .report_at(Code::NotAMember, &channel_name.place, message, help);
                 return None;
             };
-            definitions.push(definition.clone());
+            org_entries.push(org_entry.clone());
         }
-        Some(self.read_member_orgs(&definitions, Section::Application(CreatedBy::Block)))
+        Some(self.read_member_orgs(&org_entries, Section::Application(CreatedBy::Block)))
     }
 
     fn configtx_entry_for(&self, org: &OrgDraft) -> Option<&Spanned<OrganizationEntry>> {

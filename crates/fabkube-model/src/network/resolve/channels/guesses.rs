@@ -58,20 +58,19 @@ impl ProfileReader<'_> {
     /// that no other organization uses. If so, it is reported.
     pub(super) fn report_if_misspelt_msp_dir(&self, organization: &OrganizationEntry) -> bool {
         let dir = &organization.msp_dir;
-        if self.roster_completeness == Completeness::Incomplete
-            || self
-                .parse_store_path(dir)
-                .is_some_and(|store_path| store_path.is_msp())
-        {
+        let is_local_msp_dir = self
+            .parse_store_path(dir)
+            .is_some_and(|store_path| store_path.is_msp());
+        if is_local_msp_dir || self.roster_completeness == Completeness::Incomplete {
             return false;
         }
 
         let path = dir.replace('\\', "/");
         let parts: Vec<&str> = path.trim_end_matches('/').split('/').collect();
-        let [parent_parts @ .., section, domain, msp] = parts.as_slice() else {
+        let [parent_parts @ .., orgs_folder, domain, msp_folder] = parts.as_slice() else {
             return false;
         };
-        let written_suffix = format!("{section}/{domain}/{msp}");
+        let written_suffix = format!("{orgs_folder}/{domain}/{msp_folder}");
         let intended_suffix = self
             .orgs
             .iter()
@@ -157,10 +156,10 @@ impl ProfileReader<'_> {
         client_path: &Spanned<String>,
         server_path: &Spanned<String>,
     ) -> bool {
-        let is_ca = client_path
+        let is_ca_beside_server_cert = client_path
             .strip_suffix("/ca.crt")
-            .is_some_and(|dir| server_path.strip_suffix("/server.crt") == Some(dir))
-            && self.node_of_certificate(server_path).is_some();
+            .is_some_and(|dir| server_path.strip_suffix("/server.crt") == Some(dir));
+        let is_ca = is_ca_beside_server_cert && self.node_of_certificate(server_path).is_some();
         if is_ca {
             let message =
                 "ClientTLSCert is a CA certificate, so the certificate of the node is used instead";

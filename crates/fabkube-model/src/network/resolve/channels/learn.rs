@@ -38,7 +38,7 @@ impl ProfileReader<'_> {
     /// Records the MSP IDs of a profile's ordering orgs for each consortium that the profile
     /// defines.
     pub(super) fn record_ordering_orgs(&mut self, profile: &Profile) {
-        let msp_ids: Vec<String> = profile
+        let orderer_msp_ids: Vec<String> = profile
             .orderer
             .iter()
             .flat_map(|orderer| &orderer.organizations)
@@ -51,7 +51,7 @@ impl ProfileReader<'_> {
             self.orderer_msps_by_consortium
                 .entry(consortium.value.clone())
                 .or_default()
-                .extend(msp_ids.iter().cloned());
+                .extend(orderer_msp_ids.iter().cloned());
         }
     }
 
@@ -132,7 +132,7 @@ impl ProfileReader<'_> {
             );
         }
 
-        let mut matches: Vec<(HostPort, NodeId, &Place)> = Vec::new();
+        let mut local_endpoints: Vec<(HostPort, NodeId, &Place)> = Vec::new();
         for (endpoint, declaring_org) in endpoints_with_org {
             let Ok(address) = endpoint.parse::<HostPort>() else {
                 continue;
@@ -143,15 +143,15 @@ impl ProfileReader<'_> {
             };
             let may_be_local =
                 declaring_org.is_none_or(|declaring_org| self.owns_node(declaring_org, node));
-            let is_new = matches
+            let is_duplicate = local_endpoints
                 .iter()
-                .all(|(matched_address, ..)| *matched_address != address);
-            if may_be_local && is_new {
-                matches.push((address, node, &endpoint.place));
+                .any(|(earlier_address, ..)| *earlier_address == address);
+            if may_be_local && !is_duplicate {
+                local_endpoints.push((address, node, &endpoint.place));
             }
         }
 
-        for (address, node, place) in matches {
+        for (address, node, place) in local_endpoints {
             self.warn_of_other_namespace(&address.host, node, HostFallback::LocalNode, place);
             self.hosts.record_orderer_address(address, node);
         }

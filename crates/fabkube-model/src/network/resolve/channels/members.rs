@@ -39,31 +39,12 @@ impl ProfileReader<'_> {
             };
 
             let duplicate = members.iter().find(|earlier| {
-                let is_either_foreign =
-                    earlier.skip_as_foreign.is_some() || member.skip_as_foreign.is_some();
+                let is_either_foreign = earlier.is_foreign() || member.is_foreign();
                 earlier.name == member.name
                     || (earlier.msp_id == member.msp_id && !is_either_foreign)
             });
             if let Some(duplicate) = duplicate {
-                let (message, help) = if duplicate.name == member.name {
-                    (
-                        format!("duplicate organization `{}` in one section", member.name),
-                        "list it only once in `Organizations`; if these are two orgs, give each \
-                         its own Name",
-                    )
-                } else {
-                    let both_names = format!("`{}` and `{}`", duplicate.name, member.name);
-                    (
-                        format!(
-                            "the organizations {both_names} have the same MSP ID `{}`",
-                            member.msp_id
-                        ),
-                        "give each organization its own ID",
-                    )
-                };
-                let places = [&member.place, &duplicate.place];
-                self.cx
-                    .report_at_both(Code::DuplicateOrg, places, message, help);
+                report_duplicate_member(self.cx, &member, duplicate);
                 continue;
             }
             members.push(member);
@@ -142,9 +123,9 @@ impl ProfileReader<'_> {
     fn read_org_policies(&self, org: &OrganizationEntry, place: &Place) -> Vec<(String, Policy)> {
         let group_description = format!("the organization `{}`", org.name.value);
         // Fabric 1.4 looks for exactly this word, and treats any other as a member.
-        let is_admin = non_empty_text(&org.admin_principal)
+        let requires_admin_role = non_empty_text(&org.admin_principal)
             .is_none_or(|principal| principal.value == "Role.ADMIN");
-        let admin_role = if is_admin {
+        let admin_role = if requires_admin_role {
             PrincipalRole::Admin
         } else {
             PrincipalRole::Member
@@ -166,23 +147,27 @@ impl ProfileReader<'_> {
     }
 
     fn msp_source(&self, org: &OrganizationEntry) -> Option<MspSource> {
-        match non_empty_text(&org.msp_type) {
-            Some(kind) if kind.value == "idemix" => {
-                Some(MspSource::Idemix(self.resolve_path(&org.msp_dir)))
+        if let Some(msp_type) = non_empty_text(&org.msp_type) {
+            match msp_type.as_str() {
+                "bccsp" => {}
+                "idemix" => return Some(MspSource::Idemix(self.resolve_path(&org.msp_dir))),
+                _ => {
+                    let message = format!("unknown MSPType `{msp_type}`");
+                    let help = "write `bccsp` or `idemix`";
+                    self.cx
+                        .report_at(Code::UnknownMspType, &msp_type.place, message, help);
+                    return None;
+                }
             }
-            Some(kind) if kind.value != "bccsp" => {
-                let message = format!("unknown MSPType `{kind}`");
-                let help = "write `bccsp` or `idemix`";
-                self.cx
-                    .report_at(Code::UnknownMspType, &kind.place, message, help);
-                None
-            }
-            _ if self.report_if_misspelt_msp_dir(org) => None,
-            _ => Some(match self.parse_store_path(&org.msp_dir) {
-                Some(store_path) if store_path.is_msp() => MspSource::Org(store_path.org.id),
-                _ => MspSource::Folder(self.resolve_path(&org.msp_dir)),
-            }),
         }
+        if self.report_if_misspelt_msp_dir(org) {
+            return None;
+        }
+
+        Some(match self.parse_store_path(&org.msp_dir) {
+            Some(store_path) if store_path.is_msp() => MspSource::Org(store_path.org.id),
+            _ => MspSource::Folder(self.resolve_path(&org.msp_dir)),
+        })
     }
 
     /// Whether the Application section has only the orderers' MSP of a company that also has peers.
@@ -356,7 +341,7 @@ pub(super) fn check_unique_msp_ids(cx: &Context<'_>, config: &ChannelConfig) {
     let orgs: Vec<&MemberOrg> = config
         .orgs()
         .map(|(_, org)| org)
-        .filter(|org| org.skip_as_foreign.is_none())
+        .filter(|org| !org.is_foreign())
         .collect();
 
     for (index, member) in orgs.iter().enumerate() {
@@ -373,4 +358,23 @@ pub(super) fn check_unique_msp_ids(cx: &Context<'_>, config: &ChannelConfig) {
             cx.report_at_both(Code::DuplicateMspId, places, message, help);
         }
     }
+}
+
+fn report_duplicate_member(cx: &Context<'_>, member: &MemberOrg, earlier_member: &MemberOrg) {
+    let (message, help) = if earlier_member.name == member.name {
+        (
+            format!("duplicate organization `{}` in one section", member.name),
+            "list it only once in `Organizations`; if these are two orgs, give each its own Name",
+        )
+    } else {
+        (
+            format!(
+                "the organizations `{}` and `{}` have the same MSP ID `{}`",
+                earlier_member.name, member.name, member.msp_id
+            ),
+            "give each organization its own ID",
+        )
+    };
+    let places = [&member.place, &earlier_member.place];
+    cx.report_at_both(Code::DuplicateOrg, places, message, help);
 }

@@ -60,23 +60,7 @@ struct ProfileReader<'a> {
 /// user's order, and followed channels last. Channels that cannot be read are left out.
 pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures) -> Vec<Channel> {
     let Some(configtx) = &cx.inputs.configtx else {
-        let entries = cx
-            .inputs
-            .network
-            .iter()
-            .flat_map(|network| &network.content.network.channels);
-        for entry in entries {
-            let message = format!(
-                "configtx.yaml was not found, but the channel `{}` needs a profile from it",
-                entry.name.value
-            );
-            cx.report_at(
-                Code::UnknownProfile,
-                &entry.name.place,
-                message,
-                MISSING_CONFIGTX_HELP,
-            );
-        }
+        report_channels_without_configtx(cx);
         return Vec::new();
     };
 
@@ -117,6 +101,24 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
         }
     }
     clusters::assign_cluster_ports(cx, exposures, channels)
+}
+
+fn report_channels_without_configtx(cx: &Context<'_>) {
+    let Some(network_file) = &cx.inputs.network else {
+        return;
+    };
+    for entry in &network_file.content.network.channels {
+        let message = format!(
+            "configtx.yaml was not found, but the channel `{}` needs a profile from it",
+            entry.name.value
+        );
+        cx.report_at(
+            Code::UnknownProfile,
+            &entry.name.place,
+            message,
+            MISSING_CONFIGTX_HELP,
+        );
+    }
 }
 
 /// Reads the organization `org_name` of configtx.yaml without a channel, from `profile` if one is
@@ -227,28 +229,24 @@ impl ProfileReader<'_> {
             .filter(|part| !part.is_empty() && *part != ".")
             .collect();
 
-        parts
-            .windows(2)
-            .enumerate()
-            .rev()
-            .find_map(|(index, window)| {
-                let [section, domain] = *window else {
-                    return None;
-                };
-                let kind = match section {
-                    "ordererOrganizations" => OrgKind::Orderer,
-                    "peerOrganizations" => OrgKind::Peer,
-                    _ => return None,
-                };
-                let org = self
-                    .orgs
-                    .iter()
-                    .find(|org| org.kind == kind && org.domain == domain)?;
-                Some(StorePath {
-                    org,
-                    subpath: parts[index + 2..].join("/"),
-                })
+        (0..parts.len()).rev().find_map(|start| {
+            let [orgs_folder, domain, subpath_parts @ ..] = &parts[start..] else {
+                return None;
+            };
+            let kind = match *orgs_folder {
+                "ordererOrganizations" => OrgKind::Orderer,
+                "peerOrganizations" => OrgKind::Peer,
+                _ => return None,
+            };
+            let org = self
+                .orgs
+                .iter()
+                .find(|org| org.kind == kind && org.domain == *domain)?;
+            Some(StorePath {
+                org,
+                subpath: subpath_parts.join("/"),
             })
+        })
     }
 
     /// A path as Fabric reads it: from the folder of configtx.yaml.
@@ -265,7 +263,7 @@ impl ProfileReader<'_> {
     fn resolve_address(&self, written_address: HostPort, role: Role, place: &Place) -> Address {
         let node = match self.hosts.resolve(&written_address, role) {
             ResolvedHost::Node(node) => Some(node),
-            // fabkube does not decide who is dialled: the host stays as it is written.
+            // Like configtxgen, keep the host as it is written.
             _ if self.cx.mimics_configtxgen() => None,
             ResolvedHost::External => {
                 if let Some(declared_address) = self
@@ -297,11 +295,11 @@ impl ProfileReader<'_> {
                 self.report_loopback(&written_address, role, place);
                 None
             }
-            ResolvedHost::Ambiguous(nodes) => {
+            ResolvedHost::Ambiguous(node_names) => {
                 let message = format!(
                     "the host `{}` is ambiguous: it can mean `{}`",
                     written_address.host,
-                    nodes.join("`, `")
+                    node_names.join("`, `")
                 );
                 let help = "write one of these names";
                 self.cx.report_at(Code::AmbiguousHost, place, message, help);

@@ -45,6 +45,7 @@ impl ProfileReader<'_> {
                 &section.place,
             ),
             orgs: self.read_member_orgs(&section.organizations, Section::Orderer),
+            // Failing only now lets the other fields report their problems, too.
             consensus: consensus?,
         };
 
@@ -173,7 +174,7 @@ impl ProfileReader<'_> {
         }
 
         for org in &config.orgs {
-            if org.skip_as_foreign.is_some() || !org.orderer_endpoints.is_empty() {
+            if org.is_foreign() || !org.orderer_endpoints.is_empty() {
                 continue;
             }
             let first_orderer = org
@@ -213,8 +214,8 @@ pub(super) fn read_duration(
     example: &str,
 ) -> String {
     let is_positive = units::parse_go_duration(text).is_ok_and(|nanoseconds| nanoseconds > 0);
-    let has_unit = units::parse_integer(text).is_none();
-    if !is_positive || !has_unit {
+    let is_bare_number = units::parse_integer(text).is_some();
+    if !is_positive || is_bare_number {
         let message = format!("invalid {key} `{text}`");
         let help = format!("write a duration such as {example}");
         cx.report_at(Code::InvalidNumber, &text.place, message, help);
@@ -243,11 +244,27 @@ pub(super) fn read_size_or(
 }
 
 fn read_batch_size(cx: &Context<'_>, section: &Spanned<configtx::OrdererSection>) -> BatchSize {
+    const DEFAULT_MAX_MESSAGE_COUNT: u32 = 500;
+    const DEFAULT_ABSOLUTE_MAX_BYTES: u32 = 10 * MIB;
+    const DEFAULT_PREFERRED_MAX_BYTES: u32 = 2 * MIB;
+
     let settings = &section.batch_size;
     let limits = BatchSize {
-        max_message_count: read_size_or(cx, settings.max_message_count.as_ref(), 500),
-        absolute_max_bytes: read_size_or(cx, settings.absolute_max_bytes.as_ref(), 10 * MIB),
-        preferred_max_bytes: read_size_or(cx, settings.preferred_max_bytes.as_ref(), 2 * MIB),
+        max_message_count: read_size_or(
+            cx,
+            settings.max_message_count.as_ref(),
+            DEFAULT_MAX_MESSAGE_COUNT,
+        ),
+        absolute_max_bytes: read_size_or(
+            cx,
+            settings.absolute_max_bytes.as_ref(),
+            DEFAULT_ABSOLUTE_MAX_BYTES,
+        ),
+        preferred_max_bytes: read_size_or(
+            cx,
+            settings.preferred_max_bytes.as_ref(),
+            DEFAULT_PREFERRED_MAX_BYTES,
+        ),
     };
 
     if limits.preferred_max_bytes > limits.absolute_max_bytes {
@@ -279,7 +296,7 @@ fn check_sizes(
     let setting = section.batch_size.absolute_max_bytes.as_ref();
     let place = setting.map_or(&section.place, |text| &text.place);
 
-    // A block is larger than its transaction.
+    // Even the limit itself is too much, because a block is larger than its transaction.
     if max_bytes >= GRPC_MAX_BYTES {
         let message = format!(
             "`AbsoluteMaxBytes` allows {max_bytes} bytes, but peers cannot receive blocks above \

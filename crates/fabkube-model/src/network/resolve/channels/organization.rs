@@ -95,9 +95,12 @@ impl ProfileReader<'_> {
     /// if it has no orderer endpoints; up to 1.4 an org without endpoints.
     fn standalone_org(&self, org: &Spanned<OrganizationEntry>) -> Option<StandaloneOrg> {
         let version = self.cx.version;
-        if Self::skip_as_foreign_place(org).is_some() {
+        let is_foreign = Self::skip_as_foreign_place(org).is_some();
+        if is_foreign {
             return Some(StandaloneOrg::Foreign);
         }
+
+        // Each release of configtxgen prints an org in a different form.
         if version.major >= 3 && org.orderer_endpoints.is_empty() {
             return self
                 .read_member(org, Section::Application(CreatedBy::Block))

@@ -80,9 +80,9 @@ impl ProfileReader<'_> {
         };
         members::check_unique_msp_ids(self.cx, &config);
         // Parts that could not be read would seem to be missing.
-        if !self.cx.has_errors_since(checkpoint)
-            && self.roster_completeness == Completeness::Complete
-        {
+        let is_fully_read = !self.cx.has_errors_since(checkpoint)
+            && self.roster_completeness == Completeness::Complete;
+        if is_fully_read {
             self.check_policies_and_consenters(&config, profile);
         }
 
@@ -104,17 +104,16 @@ impl ProfileReader<'_> {
             name,
             profile_name,
             profile,
-            created_by,
             place,
             ..
         } = wanted_channel;
         // Only orderers with a system channel create a channel from a transaction.
-        let needs_block =
+        let lacks_system_channel =
             self.cx.stage == Stage::Deployment && !self.cx.wanted_channels.has_system_channel;
-        let created_by = if needs_block {
+        let created_by = if lacks_system_channel {
             CreatedBy::Block
         } else {
-            *created_by
+            wanted_channel.created_by
         };
 
         let mut missing_keys = Vec::new();
@@ -138,18 +137,18 @@ impl ProfileReader<'_> {
         }
 
         let lacks_only_consortium = missing_keys == ["Consortium"];
-        let suffix = if lacks_only_consortium {
+        let section_suffix = if lacks_only_consortium {
             ""
         } else {
             " section"
         };
-        let missing_text = format!("no `{}`{suffix}", missing_keys.join("` and no `"));
+        let missing_text = format!("no `{}`{section_suffix}", missing_keys.join("` and no `"));
         let message = format!(
             "cannot create the channel `{name}` from the profile `{profile_name}`: it has \
              {missing_text}"
         );
         let mut help = format!("add to the profile: {}", remedies.join(" and "));
-        if needs_block && wanted_channel.created_by == CreatedBy::Transaction {
+        if lacks_system_channel && wanted_channel.created_by == CreatedBy::Transaction {
             help += "; or, for a system channel, name a profile with `Consortiums` in \
                      network.yaml: `network: {genesisProfile: NAME}`";
         }
@@ -180,11 +179,11 @@ impl ProfileReader<'_> {
             );
         }
         if let Some(orderer) = &profile.orderer
-            && let Some(kind) = &orderer.orderer_type
-            && kind.value == "solo"
+            && let Some(orderer_type) = &orderer.orderer_type
+            && orderer_type.value == "solo"
             && !versions::SOLO_ORDERER_RELEASES.contains(version)
         {
-            report_unsupported("`OrdererType: solo`", &kind.place);
+            report_unsupported("`OrdererType: solo`", &orderer_type.place);
         }
     }
 
@@ -211,14 +210,14 @@ impl ProfileReader<'_> {
         profile: &str,
         created_by: CreatedBy,
     ) -> ApplicationConfig {
-        let section_name = format!("the Application section of `{profile}`");
+        let section_description = format!("the Application section of `{profile}`");
         let capabilities = self.read_capabilities(
             CapabilityLevel::Application,
             application.capabilities.as_ref(),
         );
         let policies = self.read_policies(
             application.policies.as_ref(),
-            &section_name,
+            &section_description,
             Group::Section,
             &application.place,
         );
@@ -228,7 +227,8 @@ impl ProfileReader<'_> {
         let has_endorsement_policy = policies.iter().any(|(name, _)| name == "Endorsement");
         if needs_endorsement_policy && !has_endorsement_policy && !policies.is_empty() {
             let message = format!(
-                "{section_name} has no policy `Endorsement`, so chaincodes cannot be committed"
+                "{section_description} has no policy `Endorsement`, so chaincodes cannot be \
+                 committed"
             );
             let help = "add `Endorsement: {Type: ImplicitMeta, Rule: \"MAJORITY Endorsement\"}` to \
                         its `Policies`, and `Endorsement: {Type: Signature, Rule: \
@@ -238,35 +238,44 @@ impl ProfileReader<'_> {
                 .report_at(Code::NoEndorsementPolicy, &application.place, message, help);
         }
 
+        ApplicationConfig {
+            acls: self.read_acls(application, &capabilities),
+            orgs: self
+                .read_member_orgs(&application.organizations, Section::Application(created_by)),
+            capabilities,
+            policies,
+        }
+    }
+
+    fn read_acls(
+        &self,
+        application: &configtx::Application,
+        capabilities: &Capabilities,
+    ) -> Vec<Acl> {
         let acls = application
             .acls
             .as_ref()
             .map(|acls| acls.as_slice())
             .unwrap_or_default();
+
         // fabric `common/capabilities/application.go`: ACLs.
         let has_v1_2_or_later = capabilities.iter().flatten().any(|name| name != "V1_1");
         if !has_v1_2_or_later && let Some((resource, _)) = acls.first() {
             let message = "`ACLs` need the application capability `V1_2` or later";
             let help =
                 "add `Capabilities: {V2_0: true}` to the Application section, or remove the ACLs";
-            let problem = Problem::new(Code::NeedsCapability, message).at(&resource.place);
-            self.cx
-                .report(self.as_warning_in_configtxgen_mode(problem.help(help)));
+            let problem = Problem::new(Code::NeedsCapability, message)
+                .at(&resource.place)
+                .help(help);
+            self.cx.report(self.as_warning_in_configtxgen_mode(problem));
         }
 
-        ApplicationConfig {
-            acls: acls
-                .iter()
-                .map(|(resource, policy)| Acl {
-                    resource: resource.value.clone(),
-                    policy_ref: policy.value.clone(),
-                })
-                .collect(),
-            orgs: self
-                .read_member_orgs(&application.organizations, Section::Application(created_by)),
-            capabilities,
-            policies,
-        }
+        acls.iter()
+            .map(|(resource, policy)| Acl {
+                resource: resource.value.clone(),
+                policy_ref: policy.value.clone(),
+            })
+            .collect()
     }
 
     /// The enabled capabilities of one section; `None` if the section lists none. Reports those
@@ -281,7 +290,8 @@ impl ProfileReader<'_> {
         let suggestion = if version.major < 2 { "V1_4_2" } else { "V2_0" };
         for (name, is_enabled) in flags.iter() {
             let releases = versions::releases_with_capability(level, name);
-            if !is_enabled || releases.is_some_and(|releases| releases.contains(version)) {
+            let is_supported = releases.is_some_and(|releases| releases.contains(version));
+            if !is_enabled || is_supported {
                 continue;
             }
             let message = format!("Fabric {version} has no {level:?} capability `{name}`");
@@ -336,7 +346,7 @@ impl ProfileReader<'_> {
             return Vec::new();
         }
 
-        let ids_in_profile: Vec<OrgId> = self
+        let peer_orgs_in_profile: Vec<OrgId> = self
             .orgs
             .iter()
             .filter(|org| org.kind == OrgKind::Peer)
@@ -348,7 +358,7 @@ impl ProfileReader<'_> {
             })
             .collect();
         let Some(listed_names) = wanted_channel.members else {
-            return ids_in_profile;
+            return peer_orgs_in_profile;
         };
 
         let channel = &wanted_channel.name;
@@ -358,12 +368,12 @@ impl ProfileReader<'_> {
             .application
             .as_ref()
             .is_some_and(|section| section.organizations.len() == application_orgs.len());
-        let mut joining_ids = Vec::new();
+        let mut joining_orgs = Vec::new();
         for name in listed_names {
-            let Some(org) = self.resolve_peer_org(channel, name) else {
+            let Some(org_id) = self.resolve_peer_org(channel, name) else {
                 continue;
             };
-            if are_all_orgs_read && !ids_in_profile.contains(&org) {
+            if are_all_orgs_read && !peer_orgs_in_profile.contains(&org_id) {
                 let message = format!(
                     "the channel `{channel}` lists the org `{name}`, but its profile does not"
                 );
@@ -371,15 +381,15 @@ impl ProfileReader<'_> {
                             it here: only members can join";
                 self.cx
                     .report_at(Code::NotAMember, &name.place, message, help);
-            } else if !joining_ids.contains(&org) {
-                joining_ids.push(org);
+            } else if !joining_orgs.contains(&org_id) {
+                joining_orgs.push(org_id);
             }
         }
 
-        let unlisted_names: Vec<&str> = ids_in_profile
+        let unlisted_names: Vec<&str> = peer_orgs_in_profile
             .iter()
             .map(|id| &self.orgs[id.index()])
-            .filter(|org| org.has_peers() && !joining_ids.contains(&org.id))
+            .filter(|org| org.has_peers() && !joining_orgs.contains(&org.id))
             .map(|org| org.short_name.as_str())
             .collect();
         if let Some(first_name) = listed_names.first()
@@ -393,7 +403,7 @@ impl ProfileReader<'_> {
             self.cx
                 .report_at(Code::PeersDoNotJoin, &first_name.place, message, help);
         }
-        joining_ids
+        joining_orgs
     }
 
     /// The peer org that an entry in a channel's `orgs` names. Reports an unknown one.

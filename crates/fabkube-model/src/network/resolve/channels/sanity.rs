@@ -63,7 +63,7 @@ impl ProfileReader<'_> {
                 "the consenter `{}` has the MSPID `{msp_id}`",
                 consenter.address.written
             );
-            let correct_id = owner_org.map_or_else(
+            let suggested_ids = owner_org.map_or_else(
                 || orderer_msp_ids.join("` or `"),
                 |owner_org| owner_org.msp_id.clone(),
             );
@@ -78,7 +78,7 @@ impl ProfileReader<'_> {
             };
             let problem = Problem::new(Code::ConsenterOutsideOrgs, message).at(&consenter.place);
             self.cx.report(self.as_warning_in_configtxgen_mode(
-                problem.help(format!("use the MSPID `{correct_id}`")),
+                problem.help(format!("use the MSPID `{suggested_ids}`")),
             ));
         }
     }
@@ -189,20 +189,20 @@ fn warn_of_missing_sub_policies(
 
     let mut parents = Vec::new();
     if let Some(orderer) = &config.orderer {
-        let mut subgroups = vec![policy_names(&orderer.policies)];
+        let mut policy_names_by_subgroup = vec![policy_names(&orderer.policies)];
         if let Some(application) = application {
-            subgroups.push(policy_names(&application.policies));
+            policy_names_by_subgroup.push(policy_names(&application.policies));
         }
         // Consortiums only have the policy Admins.
         if is_system_channel {
-            subgroups.push(BTreeSet::from(["Admins"]));
+            policy_names_by_subgroup.push(BTreeSet::from(["Admins"]));
         }
         parents.push(ParentGroup {
             description: "the channel",
             subgroup_noun: "sections",
             policies: &config.policies,
             specs: &profile.policies,
-            policy_names_by_subgroup: subgroups,
+            policy_names_by_subgroup,
             place: &profile.place,
         });
     }
@@ -217,10 +217,7 @@ fn warn_of_missing_sub_policies(
         });
     }
     if let (Some(application), Some(section)) = (&config.application, &profile.application)
-        && !application
-            .orgs
-            .iter()
-            .any(|org| org.skip_as_foreign.is_some())
+        && !application.orgs.iter().any(MemberOrg::is_foreign)
     {
         parents.push(ParentGroup {
             description: "the Application section",
@@ -259,9 +256,10 @@ impl ParentGroup<'_> {
             subgroup_noun,
             policies,
             specs,
-            policy_names_by_subgroup: subgroups,
+            policy_names_by_subgroup,
             place,
         } = self;
+        let subgroup_count = policy_names_by_subgroup.len();
 
         // One report for each missing policy, even if several others need it.
         let mut reported_policies = BTreeSet::new();
@@ -270,21 +268,24 @@ impl ParentGroup<'_> {
                 continue;
             };
             let is_unused = unused_policies.contains(&sub_policy.as_str());
-            let defining_count = subgroups
+            let defining_count = policy_names_by_subgroup
                 .iter()
                 .filter(|names| names.contains(sub_policy.as_str()))
                 .count();
-            let is_met = defining_count >= rule.threshold(subgroups.len());
-            if is_met || is_unused || !reported_policies.insert(sub_policy) {
+            let is_satisfiable = defining_count >= rule.threshold(subgroup_count);
+            if is_satisfiable || is_unused {
+                continue;
+            }
+            let is_first_report = reported_policies.insert(sub_policy);
+            if !is_first_report {
                 continue;
             }
 
             let spec = specs.as_ref().and_then(|specs| specs.get(name));
-            let lacking_count = subgroups.len() - defining_count;
+            let lacking_count = subgroup_count - defining_count;
             let message = format!(
                 "the policy `{name}` of {description} can never be satisfied: {lacking_count} of \
-                 {} {subgroup_noun} have no policy `{sub_policy}`",
-                subgroups.len()
+                 {subgroup_count} {subgroup_noun} have no policy `{sub_policy}`"
             );
             let rule_place = spec.map_or(place, |spec| &spec.rule.place);
             let is_channel_group = subgroup_noun == "sections";

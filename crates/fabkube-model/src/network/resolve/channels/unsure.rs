@@ -20,14 +20,14 @@ impl ProfileReader<'_> {
     pub(super) fn warn_of_other_namespace(
         &self,
         host: &str,
-        node: NodeId,
+        node_id: NodeId,
         fallback: HostFallback,
         place: &Place,
     ) {
-        let draft = self.node(node);
-        let name = &draft.common_name;
-        let role = draft.role.as_str();
-        let namespace = &draft.namespace;
+        let node = self.node(node_id);
+        let name = &node.common_name;
+        let role = node.role.as_str();
+        let namespace = &node.namespace;
 
         let message = match fallback {
             HostFallback::LocalNode => format!(

@@ -47,15 +47,17 @@ fn blocked_partner_warning(
         .collect();
     let any_source_has = |key: &str| source_texts.iter().any(|source| source.contains(key));
     let may_allow_proxy = any_source_has("namespaceSelector") && network.nodes().any(is_proxied);
-    if any_source_has("ipBlock") || may_allow_proxy {
+    let may_allow_external_traffic = any_source_has("ipBlock") || may_allow_proxy;
+    if may_allow_external_traffic {
         return None;
     }
 
+    let may_be_allowed = |namespace: Option<&str>| {
+        namespace.is_some_and(|name| may_select_namespace(&source_texts, name))
+    };
     let (partner, namespace) = partners_with_namespaces(network, channel)
         .into_iter()
-        .find(|(_, namespace)| {
-            namespace.is_none_or(|name| !may_select_namespace(&source_texts, name))
-        })?;
+        .find(|(_, namespace)| !may_be_allowed(*namespace))?;
 
     let suggested_source = match namespace {
         Some(name) => format!(
@@ -94,7 +96,8 @@ fn partners_with_namespaces<'a>(
     let is_imported = channel.followed.is_some();
     if is_imported {
         for msp_id in channel.external_msp_ids() {
-            partners.push((msp_id, None));
+            let unknown_namespace = None;
+            partners.push((msp_id, unknown_namespace));
         }
     }
     partners
@@ -166,9 +169,10 @@ fn bft_halt_warning(channel: &Channel) -> Option<Problem> {
     let total = consenters.len();
     let tolerated_faults = total.saturating_sub(1) / 3;
     let quorum = (total + tolerated_faults + 1).div_ceil(2);
-    let (largest_company, &count) = counts_by_company.iter().max_by_key(|&(_, count)| count)?;
-    let others_have_quorum = total - count >= quorum;
-    if counts_by_company.len() == 1 || others_have_quorum {
+    let (largest_company, &max_count) = counts_by_company.iter().max_by_key(|&(_, count)| count)?;
+    let others_have_quorum = total - max_count >= quorum;
+    let is_only_company = counts_by_company.len() == 1;
+    if is_only_company || others_have_quorum {
         return None;
     }
 
@@ -177,7 +181,7 @@ fn bft_halt_warning(channel: &Channel) -> Option<Problem> {
         Company::Partner { msp_id } => format!("`{msp_id}`"),
     };
     let message = format!(
-        "{company} can halt `{}` alone, because it has {count} of its {total} consenters",
+        "{company} can halt `{}` alone, because it has {max_count} of its {total} consenters",
         channel.name
     );
     let help =

@@ -237,7 +237,7 @@ fn check_leaders(cx: &Context<'_>, org: &Org) {
         let can_lead = gossip.is_static_leader || gossip.uses_election;
         can_lead && gossip.gossips_blocks && gossip.transfers_state
     });
-    let candidate_count = org
+    let election_candidate_count = org
         .nodes
         .iter()
         .filter(|node| gossip_of(node).uses_election)
@@ -245,7 +245,7 @@ fn check_leaders(cx: &Context<'_>, org: &Org) {
 
     for node in &org.nodes {
         let gossip = gossip_of(node);
-        let is_only_candidate = gossip.uses_election && candidate_count == 1;
+        let is_only_candidate = gossip.uses_election && election_candidate_count == 1;
         let always_leads = gossip.is_static_leader || is_only_candidate;
         let gets_blocks_from_leader = has_gossiping_leader && gossip.transfers_state;
         if gossip.is_static_leader && gossip.uses_election {
@@ -269,7 +269,7 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
         return;
     };
 
-    let other_peers = org.nodes.len().saturating_sub(1);
+    let other_peer_count = org.nodes.len().saturating_sub(1);
     if let Some(max_count) = overrides.number(MAX_PEERS)
         && max_count < required_count
     {
@@ -284,15 +284,15 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
             &message,
             help,
         );
-    } else if required_count > other_peers as u64 {
+    } else if required_count > other_peer_count as u64 {
         let message = format!(
             "`requiredPeerCount` is {required_count}, but a peer has {} in its org, so writes to \
              the implicit collection fail",
-            count(other_peers, "other peer")
+            count(other_peer_count, "other peer")
         );
         let problem = Problem::new(Code::ContradictorySetting, message)
             .at_all(overrides.places(&[REQUIRED_PEERS]));
-        let help = format!("write `requiredPeerCount: {other_peers}`, or add peers");
+        let help = format!("write `requiredPeerCount: {other_peer_count}`, or add peers");
         cx.report_grouped(problem.help(help), &format!("`{}`", org.msp_id));
     }
 }
@@ -359,7 +359,9 @@ fn check_plugins(cx: &Context<'_>, chaincode: &Chaincode, overrides: &Overrides)
         };
         let library_key = format!("peer.handlers.{section}.{plugin}.library");
         let name_key = format!("peer.handlers.{section}.{plugin}.name");
-        if overrides.get(&library_key).is_none() && overrides.get(&name_key).is_none() {
+        let is_configured =
+            overrides.get(&library_key).is_some() || overrides.get(&name_key).is_some();
+        if !is_configured {
             let message = format!(
                 "the chaincode `{name}` needs the plugin `{plugin}`, which not all of its peers \
                  have"

@@ -45,22 +45,26 @@ fn check_fabric_version(cx: &Context<'_>) {
 }
 
 fn check_tls_enabled(cx: &Context<'_>) {
-    if let Some(tls_enabled) = tls_setting(cx.inputs)
-        && !tls_enabled.value
-    {
+    let Some(tls_enabled) = tls_setting(cx.inputs) else {
+        return;
+    };
+    if tls_enabled.value {
+        return;
+    }
+
+    let mutual_tls = &cx.inputs.values.settings.mutual_tls;
+    let problem = if mutual_tls.value {
+        let message = "`mutualTls` needs TLS, which is disabled";
+        Problem {
+            severity: Severity::Error,
+            ..Problem::new(Code::NoTls, message).at(&mutual_tls.place)
+        }
+    } else {
         let message = "TLS is disabled: anyone between clients, peers and orderers can read and \
                        change their messages";
-        let mut problem = Problem::new(Code::NoTls, message).at(&tls_enabled.place);
-        let mutual_tls = &cx.inputs.values.settings.mutual_tls;
-        if mutual_tls.value {
-            problem = Problem::new(Code::NoTls, "`mutualTls` needs TLS, which is disabled")
-                .at(&mutual_tls.place)
-                .at(&tls_enabled.place);
-            problem.severity = Severity::Error;
-        }
-        cx.report(problem.help(
-            "write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube \
-             explain versions`)",
-        ));
-    }
+        Problem::new(Code::NoTls, message)
+    };
+    let help = "write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube \
+                explain versions`)";
+    cx.report(problem.at(&tls_enabled.place).help(help));
 }

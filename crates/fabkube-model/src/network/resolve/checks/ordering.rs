@@ -61,7 +61,9 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
     for address in channel_addresses.chain(org_endpoints) {
         let is_external = address.node.is_none();
         let is_consenter = consenters.iter().any(|consenter| {
-            consenter.node() == address.node || consenter.address.node == address.node
+            let has_its_certificate = consenter.node() == address.node;
+            let has_its_address = consenter.address.node == address.node;
+            has_its_certificate || has_its_address
         });
         if is_external || is_consenter {
             continue;

@@ -34,10 +34,10 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             })
             .filter_map(|channel| absolute_max_bytes(channel).or(inherited_max_bytes))
             .max();
-        if let Some(transaction_bytes) = max_bytes {
+        if let Some(max_transaction_bytes) = max_bytes {
             let checker = SizeChecker {
                 cx,
-                max_transaction_bytes: transaction_bytes,
+                max_transaction_bytes,
             };
             for node in &org.nodes {
                 checker.check_node(org, node);
@@ -46,12 +46,12 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
     }
 
     if network.kafka.is_some()
-        && let Some(transaction_bytes) = inherited_max_bytes
+        && let Some(max_transaction_bytes) = inherited_max_bytes
     {
         let config = cx.inputs.values.pod_settings("kafka").config;
         let checker = SizeChecker {
             cx,
-            max_transaction_bytes: transaction_bytes,
+            max_transaction_bytes,
         };
         checker.check_keys(&config, &["log.segment.bytes"]);
     }
@@ -112,14 +112,14 @@ impl SizeChecker<'_> {
     }
 
     fn check_limit(&self, key: &str, text: &str, place: &Place) {
-        let bytes = self.max_transaction_bytes;
+        let max_bytes = self.max_transaction_bytes;
         // Fabric replaces 0 with its default.
         if let Ok(limit) = units::parse_size(text)
             && limit != 0
-            && limit < bytes
+            && limit < max_bytes
         {
             let message = format!(
-                "`{key}` allows {limit} bytes, but a transaction can have {bytes} \
+                "`{key}` allows {limit} bytes, but a transaction can have {max_bytes} \
                  (`AbsoluteMaxBytes`)"
             );
             let help = "remove this setting, or lower `AbsoluteMaxBytes` in configtx.yaml";

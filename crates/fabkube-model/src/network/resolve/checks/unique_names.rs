@@ -128,16 +128,16 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
         admin_msp,
         admin_tls,
     } = &org.secrets;
-    let mut objects = vec![
+    let mut object_names = vec![
         secret_name(msp),
         secret_name(admin_msp),
         secret_name(admin_tls),
     ];
     if let Some(service) = &org.service {
-        objects.push(workload_name(&service.name));
+        object_names.push(workload_name(&service.name));
     }
     if let Some(profile_name) = &org.connection_profile {
-        objects.push(workload_name(profile_name));
+        object_names.push(workload_name(profile_name));
     }
 
     if let Some(ca) = &org.fabric_ca {
@@ -147,32 +147,32 @@ fn org_object_names(org: &Org) -> Vec<(NameScope, String)> {
             bootstrap,
             config,
         } = &ca.secrets;
-        objects.extend([keys, tls, bootstrap, config].map(|name| secret_name(name)));
-        objects.push(workload_name(&ca.name));
+        object_names.extend([keys, tls, bootstrap, config].map(|name| secret_name(name)));
+        object_names.push(workload_name(&ca.name));
         if let Some(exposure) = &ca.exposure {
-            objects.push(workload_name(&exposure.name));
+            object_names.push(workload_name(&exposure.name));
         }
     }
     if let Some(cli) = &org.cli {
-        objects.extend([workload_name(&cli.name), secret_name(&cli.roots_secret)]);
+        object_names.extend([workload_name(&cli.name), secret_name(&cli.roots_secret)]);
     }
     if let Some(docker) = &org.docker {
-        objects.push(workload_name(&docker.name));
+        object_names.push(workload_name(&docker.name));
     }
 
     if !org.chaincodes.is_empty() {
-        objects.push(workload_name(&names::chaincode_network_policy(&org.name)));
+        object_names.push(workload_name(&names::chaincode_network_policy(&org.name)));
     }
     for server in &org.chaincodes {
-        objects.push(workload_name(&server.name));
+        object_names.push(workload_name(&server.name));
         if let Some(tls) = &server.tls {
-            objects.push(secret_name(&tls.secret));
+            object_names.push(secret_name(&tls.secret));
         }
     }
     if let Some(exposure) = &org.exposure {
-        objects.push(workload_name(&exposure.name));
+        object_names.push(workload_name(&exposure.name));
     }
-    objects
+    object_names
 }
 
 fn node_object_names(node: &Node) -> Vec<(NameScope, String)> {

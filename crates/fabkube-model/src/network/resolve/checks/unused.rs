@@ -27,6 +27,7 @@ fn report_no_channel(cx: &Context<'_>) {
              channel, add a profile with both sections",
         )
     } else if cx.problems.borrow().has_code(Code::UnreadFile) {
+        // The warning about the unread file already names the likely cause.
         return;
     } else {
         (
@@ -100,7 +101,9 @@ fn check_peers(cx: &Context<'_>, network: &Network) {
         // A note `PeersDoNotJoin` about this org would describe the same mistake.
         let quoted_name = format!("`{}`", org.short_name);
         cx.problems.borrow_mut().retain(|problem| {
-            problem.code != Code::PeersDoNotJoin || !problem.message.contains(&quoted_name)
+            let is_about_org =
+                problem.code == Code::PeersDoNotJoin && problem.message.contains(&quoted_name);
+            !is_about_org
         });
         let message = "organizations whose peers join no channel";
         let help = "add them to `Application.Organizations` of a channel's profile in \

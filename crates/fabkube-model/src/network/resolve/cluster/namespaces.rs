@@ -144,7 +144,9 @@ fn required_pod_security(
         .filter(|workload| workload.namespace == namespace)
         .map(|workload| workload.pod.security)
         .collect();
-    levels.extend(job_pods.get(namespace).map(|job| job.pod.security));
+    if let Some(job_template) = job_pods.get(namespace) {
+        levels.push(job_template.pod.security);
+    }
 
     let has_chaincode_jobs = orgs
         .iter()
@@ -230,7 +232,7 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
              Security level `{level}`",
             namespace.name
         );
-        let place = if !settings.create.value {
+        let cause_place = if !settings.create.value {
             Some(settings.create.place.clone())
         } else if let Some(cli_namespace) = &cx.inputs.namespace {
             Some(Place::option(&format!("-n {cli_namespace}")))
@@ -249,7 +251,7 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         );
         cx.report(
             Problem::new(Code::PodSecurityLevel, message)
-                .at_all(place)
+                .at_all(cause_place)
                 .help(help),
         );
     }

@@ -32,20 +32,25 @@ impl StatefulSetSpec<'_> {
         pod_settings: &NodeSettings,
     ) -> PodSet {
         let selector = names::node_selector(self.name);
-        let labels = names::network_wide_labels(&cx.network_name, self.component, self.component);
-        let base = pod::Base {
+        let app_name = self.component;
+        let labels = names::network_wide_labels(&cx.network_name, app_name, self.component);
+        let image = settings::image(cx, &pod_settings.image, settings::NO_DEFAULT_TAG);
+        let managed_parts = pod::Base {
             siblings: Some(pod::Siblings {
                 selector: selector.clone(),
                 namespaces: AffinityNamespaces::Namespace,
             }),
-            ..pod::Base::new(
-                labels.clone(),
-                settings::image(cx, &pod_settings.image, settings::NO_DEFAULT_TAG),
-            )
+            ..pod::Base::new(labels.clone(), image)
         };
 
         PodSet {
-            workload: pod::workload(cx, self.name, &layout.namespace, pod_settings, base),
+            workload: pod::workload(
+                cx,
+                self.name,
+                &layout.namespace,
+                pod_settings,
+                managed_parts,
+            ),
             headless: self.headless_service.to_owned(),
             replicas: self.replicas,
             heap: read_heap(cx, heap),
@@ -62,7 +67,7 @@ impl StatefulSetSpec<'_> {
 
 /// Reads the size for Java's `-Xmx`, and reports one with which Java does not start.
 fn read_heap(cx: &Context<'_>, setting: &Spanned<String>) -> String {
-    const MIN_BYTES: u64 = 2 << 20;
+    const MIN_BYTES: u64 = 2 * 1024 * 1024;
     const UNITS: [(char, u64); 3] = [('k', 1 << 10), ('m', 1 << 20), ('g', 1 << 30)];
 
     let size = setting.to_ascii_lowercase();
@@ -121,8 +126,10 @@ pub(super) fn with_user_properties(
             continue;
         };
 
+        let is_managed =
+            reserved_keys.contains(&key.as_str()) || properties.contains_key(&key.value);
         let is_placeholder = text.starts_with("${");
-        if reserved_keys.contains(&key.as_str()) || properties.contains_key(&key.value) {
+        if is_managed {
             let message = format!("`{key}` cannot be set in `{component}.config`");
             let help = "remove it: fabkube chooses this value so that channels lose no messages";
             cx.report_at(Code::ManagedSetting, &key.place, message, help);

@@ -60,24 +60,25 @@ pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft])
     };
     let layout = brokers::layout(cx, &broker_addresses, network_names)?;
 
-    let replicas = resolve_broker_count(cx, &layout, &settings.replicas);
+    let broker_count = resolve_broker_count(cx, &layout, &settings.replicas);
     let is_count_automatic = settings.replicas.value == 0;
     let count_place = if is_count_automatic {
         &layout.place
     } else {
         &settings.replicas.place
     };
-    warn_of_few_brokers(cx, replicas, count_place);
+    warn_of_few_brokers(cx, broker_count, count_place);
 
     let zookeeper = zookeeper::resolve(cx, &layout);
-    let (replication_factor, min_in_sync) = replication_and_min_in_sync(replicas);
-    let managed_properties = server_properties(cx, &layout, max_block_bytes, replicas, &zookeeper);
+    let (replication_factor, min_in_sync) = replication_and_min_in_sync(broker_count);
+    let managed_properties =
+        server_properties(cx, &layout, max_block_bytes, broker_count, &zookeeper);
     let pod_settings = cx.inputs.values.pod_settings("kafka");
     let stateful_set = StatefulSetSpec {
         component: "kafka",
         name: &layout.name,
         headless_service: &layout.headless_service,
-        replicas,
+        replicas: broker_count,
         max_unavailable: replication_factor - min_in_sync,
     };
     let pods = stateful_set.build_pods(cx, &layout, &settings.heap, &pod_settings);
@@ -152,18 +153,22 @@ fn replication_and_min_in_sync(brokers: usize) -> (usize, usize) {
 
 /// The number of brokers: at least as many as the channels name. Clients learn about more of them
 /// from the others.
-fn resolve_broker_count(cx: &Context<'_>, layout: &KafkaLayout, setting: &Spanned<i64>) -> usize {
-    let is_automatic = setting.value == 0;
+fn resolve_broker_count(
+    cx: &Context<'_>,
+    layout: &KafkaLayout,
+    replicas_setting: &Spanned<i64>,
+) -> usize {
+    let is_automatic = replicas_setting.value == 0;
     if is_automatic {
         return layout.listed_broker_count.unwrap_or(DEFAULT_POD_COUNT);
     }
 
     let minimum = layout.listed_broker_count.unwrap_or(1);
-    let count = replica_count(cx, setting, "brokers");
+    let count = replica_count(cx, replicas_setting, "brokers");
     if count < minimum {
         let message = format!("`kafka.replicas` is {count}, but channels name {minimum} brokers");
         let help = "remove `kafka.replicas`: the default is the number of brokers in the channels";
-        let places = [&setting.place, &layout.place];
+        let places = [&replicas_setting.place, &layout.place];
         cx.report_at_both(Code::InvalidBrokers, places, message, help);
     }
     count.max(minimum)

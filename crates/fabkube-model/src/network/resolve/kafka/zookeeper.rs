@@ -110,10 +110,12 @@ fn server_properties(ports: ZooKeeperPorts, hosts: &[String]) -> BTreeMap<String
         .map(|(key, value)| (key.to_owned(), value)),
     );
 
-    if hosts.len() > 1 {
-        for (i, host) in hosts.iter().enumerate() {
+    let is_ensemble = hosts.len() > 1;
+    if is_ensemble {
+        for (ordinal, host) in hosts.iter().enumerate() {
+            let server_id = ordinal + 1;
             properties.insert(
-                format!("server.{}", i + 1),
+                format!("server.{server_id}"),
                 format!("{host}:{}:{}", ports.peer, ports.election),
             );
         }

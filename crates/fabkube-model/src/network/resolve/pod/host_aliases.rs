@@ -10,32 +10,38 @@ use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-/// A pod's `hostAliases`: the user's own, and the `extra_hosts` (IP address by host) that the user
-/// does not set. Reports invalid addresses and hosts.
+/// A pod's `hostAliases`: the user's own, and the `extra_ips_by_host` (IP address by host) that the
+/// user does not set. Reports invalid addresses and hosts.
 pub(crate) fn resolve(
     cx: &Context<'_>,
     settings: &[Spanned<HostAliasSettings>],
-    extra_hosts: Option<&BTreeMap<String, String>>,
+    extra_ips_by_host: Option<&BTreeMap<String, String>>,
 ) -> Vec<HostAlias> {
     let mut aliases: Vec<HostAlias> = Vec::new();
-    for alias in settings {
-        if alias.ip.parse::<IpAddr>().is_err() {
-            let message = format!("invalid IP address `{}` in `hostAliases`", alias.ip);
+    for setting in settings {
+        if setting.ip.parse::<IpAddr>().is_err() {
+            let message = format!("invalid IP address `{}` in `hostAliases`", setting.ip);
             let help = "write one address, such as `ip: 203.0.113.7`";
             cx.report_at(
                 Code::InvalidAddress,
-                place_or(&alias.ip, &alias.place),
+                place_or(&setting.ip, &setting.place),
                 message,
                 help,
             );
         }
-        for host in &alias.hostnames {
-            add_host(&mut aliases, &alias.ip, read_host(cx, host), &alias.place);
+        for host in &setting.hostnames {
+            add_host(
+                &mut aliases,
+                &setting.ip,
+                read_host(cx, host),
+                &setting.place,
+            );
         }
     }
 
-    for (host, ip) in extra_hosts.into_iter().flatten() {
-        if !aliases.iter().any(|alias| alias.hostnames.contains(host)) {
+    for (host, ip) in extra_ips_by_host.into_iter().flatten() {
+        let has_alias = aliases.iter().any(|alias| alias.hostnames.contains(host));
+        if !has_alias {
             add_host(&mut aliases, ip, host.clone(), &lock::place());
         }
     }

@@ -66,33 +66,38 @@ impl Base<'_> {
     }
 }
 
-/// Builds a workload whose pods are selected by its name, from fabkube's `base` and the user's
-/// `settings`. Reports invalid settings.
+/// Builds a workload whose pods are selected by its name, from fabkube's `managed_parts` and the
+/// user's `settings`. Reports invalid settings.
 pub(super) fn workload(
     cx: &Context<'_>,
     name: &str,
     namespace: &str,
     settings: &NodeSettings,
-    mut base: Base<'_>,
+    mut managed_parts: Base<'_>,
 ) -> Workload {
     let selector = names::node_selector(name);
-    base.labels.extend(selector.clone());
+    managed_parts.labels.extend(selector.clone());
     Workload {
         name: name.to_owned(),
         namespace: namespace.to_owned(),
         selector,
-        template: template(cx, settings, base),
+        template: template(cx, settings, managed_parts),
     }
 }
 
-/// Builds a pod template from fabkube's `base` and the user's `settings`. Reports invalid settings.
-pub(super) fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>) -> PodTemplate {
-    let pod = pod_options(cx, settings, &base);
-    settings::check_architecture(cx, &settings.node_selector, &base.image);
+/// Builds a pod template from fabkube's `managed_parts` and the user's `settings`. Reports invalid
+/// settings.
+pub(super) fn template(
+    cx: &Context<'_>,
+    settings: &NodeSettings,
+    managed_parts: Base<'_>,
+) -> PodTemplate {
+    let pod = pod_options(cx, settings, &managed_parts);
+    settings::check_architecture(cx, &settings.node_selector, &managed_parts.image);
     PodTemplate {
         pod,
-        labels: base.labels,
-        image: base.image,
+        labels: managed_parts.labels,
+        image: managed_parts.image,
         pull_secrets: settings::pull_secrets(cx),
         resources: settings::resources(cx, &settings.resources),
         node_selector: labels::checked_labels(cx, &settings.node_selector),
@@ -101,18 +106,19 @@ pub(super) fn template(cx: &Context<'_>, settings: &NodeSettings, base: Base<'_>
 }
 
 /// The user's part of a pod.
-fn pod_options(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> PodOptions {
+fn pod_options(cx: &Context<'_>, settings: &NodeSettings, managed_parts: &Base<'_>) -> PodOptions {
     check_fields(cx, settings);
-    check_reserved_names(cx, settings, base);
+    check_reserved_names(cx, settings, managed_parts);
     references::check(cx, settings);
     security_context::check(cx, settings);
 
-    let security = base
+    // The greater level is the more permissive one.
+    let security_level = managed_parts
         .security_level
         .max(level_for_user_settings(cx, settings));
 
-    let mut labels = base.labels.clone();
-    labels.extend(user_labels(cx, &settings.pod_labels, &base.labels));
+    let mut labels = managed_parts.labels.clone();
+    labels.extend(user_labels(cx, &settings.pod_labels, &managed_parts.labels));
     PodOptions {
         labels,
         annotations: labels::checked_annotations(cx, &settings.pod_annotations),
@@ -122,9 +128,9 @@ fn pod_options(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Po
         ),
         priority_class: settings::priority_class(cx, &settings.priority_class_name),
         affinity: settings.affinity.to_value(),
-        anti_affinity: anti_affinity(cx, settings, base.siblings.as_ref()),
-        topology_spread_constraints: spread_constraints(settings, base),
-        host_aliases: host_aliases::resolve(cx, &settings.host_aliases, base.extra_hosts),
+        anti_affinity: anti_affinity(cx, settings, managed_parts.siblings.as_ref()),
+        topology_spread_constraints: spread_constraints(settings, managed_parts),
+        host_aliases: host_aliases::resolve(cx, &settings.host_aliases, managed_parts.extra_hosts),
         containers: containers_with_registry(cx, &settings.extra_containers),
         init_containers: containers_with_registry(cx, &settings.extra_init_containers),
         volumes: to_values(&settings.extra_volumes),
@@ -134,24 +140,24 @@ fn pod_options(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) -> Po
         container_security_context: security_context::container_overrides(
             &settings.security_context,
         ),
-        security,
+        security: security_level,
     }
 }
 
 /// The Pod Security level that the user's additions to a pod need. Reports each that needs more
 /// than `restricted`.
 fn level_for_user_settings(cx: &Context<'_>, settings: &NodeSettings) -> PodSecurity {
-    let mut level = pod_security::level_for_removed_fields(cx, settings);
+    let mut loosest_level = pod_security::level_for_removed_fields(cx, settings);
     for container in references::user_containers(settings) {
-        level = level.max(pod_security::level_for_container(cx, container));
+        loosest_level = loosest_level.max(pod_security::level_for_container(cx, container));
     }
     for volume in &settings.extra_volumes {
-        level = level.max(pod_security::level_for_volume(cx, volume));
+        loosest_level = loosest_level.max(pod_security::level_for_volume(cx, volume));
     }
-    for context in [&settings.pod_security_context, &settings.security_context] {
-        level = level.max(pod_security::level_for_overrides(cx, context));
+    for security_context in [&settings.pod_security_context, &settings.security_context] {
+        loosest_level = loosest_level.max(pod_security::level_for_overrides(cx, security_context));
     }
-    level.max(pod_security::level_for_annotations(
+    loosest_level.max(pod_security::level_for_annotations(
         cx,
         &settings.pod_annotations,
     ))
@@ -162,7 +168,7 @@ fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
     cx.check_structure("Affinity", &settings.affinity);
     cx.check_structure("PodSecurityContext", &settings.pod_security_context);
     cx.check_structure("SecurityContext", &settings.security_context);
-    let lists = [
+    let lists_by_item_type = [
         ("Container", &settings.extra_init_containers),
         ("Container", &settings.extra_containers),
         ("Volume", &settings.extra_volumes),
@@ -172,7 +178,7 @@ fn check_fields(cx: &Context<'_>, settings: &NodeSettings) {
             &settings.topology_spread_constraints,
         ),
     ];
-    for (kubernetes_type, list) in lists {
+    for (kubernetes_type, list) in lists_by_item_type {
         for item in list {
             cx.check_structure(kubernetes_type, item);
         }
@@ -193,7 +199,7 @@ fn containers_with_registry(cx: &Context<'_>, list: &[Spanned<FreeMap>]) -> Vec<
 }
 
 /// Reports names that fabkube uses in the pod itself.
-fn check_reserved_names(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'_>) {
+fn check_reserved_names(cx: &Context<'_>, settings: &NodeSettings, managed_parts: &Base<'_>) {
     for container in references::user_containers(settings) {
         if let Some(name) = text_field(container, "name") {
             check_not_reserved(cx, &name, "container name", RESERVED_CONTAINERS);
@@ -214,7 +220,7 @@ fn check_reserved_names(cx: &Context<'_>, settings: &NodeSettings, base: &Base<'
             // Normalizes the path: `//tmp/` is `/tmp`.
             let absolute_path: PathBuf = Path::new("/").join(&path.value).components().collect();
             let path = Spanned::new(absolute_path.display().to_string(), path.place);
-            check_not_reserved(cx, &path, "mount path", &base.mount_paths);
+            check_not_reserved(cx, &path, "mount path", &managed_parts.mount_paths);
         }
     }
     for (key, _) in settings.pod_annotations.iter() {
@@ -266,18 +272,7 @@ pub(super) fn extra_env(
             value,
             value_from,
         } = &variable.value;
-        let has_literal_value = value.is_some();
-        let secret_remedy = if has_literal_value {
-            managed::remedy_for_secret(name)
-        } else {
-            None
-        };
-        let remedy = managed::remedy_for_variable(name, managed_env).or(secret_remedy);
-        if let Some(remedy) = remedy {
-            let message = format!("the variable `{name}` cannot be set here");
-            cx.report_at(Code::ManagedSetting, &name.place, message, remedy);
-        }
-
+        check_not_managed_or_secret(cx, &variable.value, managed_env);
         check_variable(cx, variable);
         env.push(EnvVar {
             name: name.value.clone(),
@@ -286,6 +281,21 @@ pub(super) fn extra_env(
         });
     }
     env
+}
+
+/// Reports a variable that fabkube manages, or a secret with a literal value.
+fn check_not_managed_or_secret(cx: &Context<'_>, variable: &EnvSettings, managed_env: &[EnvVar]) {
+    let name = &variable.name;
+    let has_literal_value = variable.value.is_some();
+    let secret_remedy = if has_literal_value {
+        managed::remedy_for_secret(name)
+    } else {
+        None
+    };
+    if let Some(remedy) = managed::remedy_for_variable(name, managed_env).or(secret_remedy) {
+        let message = format!("the variable `{name}` cannot be set here");
+        cx.report_at(Code::ManagedSetting, &name.place, message, remedy);
+    }
 }
 
 /// Reports an environment variable that Kubernetes refuses. Names follow the rule of Kubernetes
@@ -328,13 +338,13 @@ fn check_variable(cx: &Context<'_>, variable: &Spanned<EnvSettings>) {
 }
 
 /// The user's additional labels for an object. Reports invalid ones, and those that fabkube sets
-/// itself in `base`.
+/// itself in `managed_labels`.
 pub(super) fn user_labels(
     cx: &Context<'_>,
     settings: &OrderedMap<Spanned<String>>,
-    base: &Labels,
+    managed_labels: &Labels,
 ) -> Labels {
-    let reserved_keys: Vec<&str> = base.keys().map(String::as_str).collect();
+    let reserved_keys: Vec<&str> = managed_labels.keys().map(String::as_str).collect();
     for (key, _) in settings.iter() {
         check_not_reserved(cx, key, "label", &reserved_keys);
     }
@@ -350,26 +360,27 @@ pub(super) fn to_string_map(map: &OrderedMap<Spanned<String>>) -> BTreeMap<Strin
 
 /// The user's spread constraints. One without a selector would count no pods, so it selects the
 /// pod's siblings, or else the pods of its component.
-fn spread_constraints(settings: &NodeSettings, base: &Base<'_>) -> Vec<Value> {
-    let to_entry = |(key, value): (&String, &String)| {
+fn spread_constraints(settings: &NodeSettings, managed_parts: &Base<'_>) -> Vec<Value> {
+    let to_yaml_entry = |(key, value): (&String, &String)| {
         (Value::String(key.clone()), Value::String(value.clone()))
     };
-    let group: Mapping = match &base.siblings {
-        Some(siblings) => siblings.selector.iter().map(to_entry).collect(),
-        None => base
+    let match_labels: Mapping = match &managed_parts.siblings {
+        Some(siblings) => siblings.selector.iter().map(to_yaml_entry).collect(),
+        None => managed_parts
             .labels
             .get_key_value(names::COMPONENT_LABEL)
             .into_iter()
-            .map(to_entry)
+            .map(to_yaml_entry)
             .collect(),
     };
-    let selector = Mapping::from_iter([(Value::from("matchLabels"), Value::Mapping(group))]);
+    let default_selector =
+        Mapping::from_iter([(Value::from("matchLabels"), Value::Mapping(match_labels))]);
 
     let mut constraints = to_values(&settings.topology_spread_constraints);
     for constraint in constraints.iter_mut().filter_map(Value::as_mapping_mut) {
         constraint
             .entry("labelSelector".into())
-            .or_insert_with(|| Value::Mapping(selector.clone()));
+            .or_insert_with(|| Value::Mapping(default_selector.clone()));
     }
     constraints
 }
@@ -381,8 +392,8 @@ fn anti_affinity(
     settings: &NodeSettings,
     siblings: Option<&Siblings>,
 ) -> Option<AntiAffinity> {
-    let mode = settings::parse_choice(cx, &settings.pod_anti_affinity, "anti-affinity");
-    let strength = match mode.unwrap_or(PodAntiAffinity::Soft) {
+    let choice = settings::parse_choice(cx, &settings.pod_anti_affinity, "anti-affinity");
+    let strength = match choice.unwrap_or(PodAntiAffinity::Soft) {
         PodAntiAffinity::None => return None,
         PodAntiAffinity::Hard => AffinityMode::Hard,
         PodAntiAffinity::Soft => AffinityMode::Soft,

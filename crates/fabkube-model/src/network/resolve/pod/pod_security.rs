@@ -40,27 +40,24 @@ pub(crate) fn level_for_overrides(cx: &Context<'_>, fields: &FreeMap) -> PodSecu
 /// The Pod Security level that a pod needs without the fields that nulls remove from its
 /// `securityContext`. Warns if it is not `restricted`.
 pub(crate) fn level_for_removed_fields(cx: &Context<'_>, settings: &NodeSettings) -> PodSecurity {
-    let built_in_context = FreeForm::Map(settings.security_context.clone());
-    let mut container_contexts = vec![&built_in_context];
+    let main_container_context = FreeForm::Map(settings.security_context.clone());
+    let mut container_contexts = vec![&main_container_context];
     for container in user_containers(settings) {
         container_contexts.push(pod_security::context_of(container));
     }
 
-    let mut level = PodSecurity::Restricted;
+    let mut loosest_level = PodSecurity::Restricted;
     for (key, field) in settings.pod_security_context.iter() {
-        if field.value == FreeForm::Null {
+        let is_removed = field.value == FreeForm::Null;
+        if is_removed {
             let violations = pod_security::missing_field_violations(key, &container_contexts);
             let help = format!("remove `{key}: null`: fabkube's default meets `restricted`");
-            level = level.max(report_required_level(
-                cx,
-                &violations,
-                "the pod",
-                &key.place,
-                &help,
-            ));
+            let required_level =
+                report_required_level(cx, &violations, "the pod", &key.place, &help);
+            loosest_level = loosest_level.max(required_level);
         }
     }
-    level
+    loosest_level
 }
 
 /// The Pod Security level that a pod needs with the user's AppArmor annotations. Warns if it is not
@@ -69,7 +66,7 @@ pub(crate) fn level_for_annotations(
     cx: &Context<'_>,
     annotations: &OrderedMap<Spanned<String>>,
 ) -> PodSecurity {
-    let mut level = PodSecurity::Restricted;
+    let mut loosest_level = PodSecurity::Restricted;
     for (key, profile) in annotations.iter() {
         if !key.starts_with(APPARMOR_ANNOTATION) {
             continue;
@@ -78,9 +75,9 @@ pub(crate) fn level_for_annotations(
         let violations = pod_security::apparmor_violations(profile);
         let subject = format!("the annotation `{key}`");
         let required_level = report_required_level(cx, &violations, &subject, &key.place, help);
-        level = level.max(required_level);
+        loosest_level = loosest_level.max(required_level);
     }
-    level
+    loosest_level
 }
 
 /// The Pod Security level that a user's volume needs. Warns if it is not `restricted`.

@@ -12,25 +12,18 @@ pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
     let mut containers = without_spans(&settings.extra_init_containers);
     containers.extend(without_spans(&settings.extra_containers));
     check_unique(cx, "container", field_values(&containers, "name"));
-    check_unique(
-        cx,
-        "volume",
-        field_values(&without_spans(&settings.extra_volumes), "name"),
-    );
+
+    let volumes = without_spans(&settings.extra_volumes);
+    check_unique(cx, "volume", field_values(&volumes, "name"));
     for mounts in mounts_per_container(settings) {
         check_unique(cx, "mount path", field_values(&mounts, "mountPath"));
     }
+
     for container in containers {
-        check_unique(
-            cx,
-            "variable",
-            field_values(&maps_in_list(container, "env"), "name"),
-        );
-        check_unique(
-            cx,
-            "port",
-            field_values(&maps_in_list(container, "ports"), "name"),
-        );
+        let variables = maps_in_list(container, "env");
+        check_unique(cx, "variable", field_values(&variables, "name"));
+        let ports = maps_in_list(container, "ports");
+        check_unique(cx, "port", field_values(&ports, "name"));
     }
 }
 

@@ -38,35 +38,35 @@ pub(super) fn container_overrides(container: &FreeMap) -> Value {
 /// Reports fields that contradict each other (kubernetes `pkg/apis/core/validation`,
 /// ValidateSecurityContext, and `pkg/kubelet/kuberuntime`, verifyRunAsNonRoot).
 pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
-    let pod = &settings.pod_security_context;
-    check_profiles(cx, pod);
+    let pod_context = &settings.pod_security_context;
+    check_profiles(cx, pod_context);
     check_removed_user(cx, settings);
 
-    for container in container_contexts(settings) {
-        check_profiles(cx, container);
+    for container_context in container_contexts(settings) {
+        check_profiles(cx, container_context);
 
-        if let Some(user) = root_user(container, pod)
-            && let Some(non_root) = effective_field(container, pod, NON_ROOT)
-            && non_root.value == FreeForm::Bool(true)
+        if let Some(run_as_user) = root_user(container_context, pod_context)
+            && let Some(run_as_non_root) = effective_field(container_context, pod_context, NON_ROOT)
+            && run_as_non_root.value == FreeForm::Bool(true)
         {
             let message = "a container cannot start with `runAsUser: 0` and `runAsNonRoot: true`";
             let help = "choose another user, or remove `runAsNonRoot`";
             cx.report_at_both(
                 Code::UnusableSetting,
-                [&user.place, &non_root.place],
+                [&run_as_user.place, &run_as_non_root.place],
                 message,
                 help,
             );
         }
 
-        if let Some(privilege) = escalating_privilege(container)
-            && let Some(escalation) = field(container, ESCALATION)
-            && escalation.value == FreeForm::Bool(false)
+        if let Some(privilege) = escalating_privilege(container_context)
+            && let Some(allow_escalation) = field(container_context, ESCALATION)
+            && allow_escalation.value == FreeForm::Bool(false)
         {
             let message = format!("Kubernetes refuses `{ESCALATION}: false` with `{privilege}`");
             cx.report_at(
                 Code::UnusableSetting,
-                &escalation.place,
+                &allow_escalation.place,
                 message,
                 "remove one of the two",
             );
@@ -77,21 +77,28 @@ pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
 /// Warns if a null leaves one of Fabric's images with its own user, root, which fabkube's
 /// `runAsNonRoot` forbids. This is only a warning, because the cluster may assign another user.
 fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
-    let pod = &settings.pod_security_context;
-    let is_unset = |key: &str| effective_field(&settings.security_context, pod, key).is_none();
-    let has_default_non_root = pod.get(NON_ROOT).is_none() && is_unset(NON_ROOT);
-    let is_root_by_default = settings.image.repository.starts_with("hyperledger/")
+    let pod_context = &settings.pod_security_context;
+    let is_unset =
+        |key: &str| effective_field(&settings.security_context, pod_context, key).is_none();
+    let requires_non_root_by_default = pod_context.get(NON_ROOT).is_none() && is_unset(NON_ROOT);
+    let image_runs_as_root = settings.image.repository.starts_with("hyperledger/")
         && !cx.inputs.values.settings.openshift.enabled;
 
-    if let Some(user) = pod.get("runAsUser")
+    // A field that is written but counts as unset is a null, which removes fabkube's default.
+    if let Some(removed_user) = pod_context.get("runAsUser")
         && is_unset("runAsUser")
-        && has_default_non_root
-        && is_root_by_default
+        && requires_non_root_by_default
+        && image_runs_as_root
     {
         let message = "pods cannot start without `runAsUser`, because Fabric's images run as root";
         let help =
             "write `runAsUser: 7051`; if your cluster assigns users, add `runAsNonRoot: true`";
-        cx.report_at(Code::ContradictorySetting, &user.place, message, help);
+        cx.report_at(
+            Code::ContradictorySetting,
+            &removed_user.place,
+            message,
+            help,
+        );
     }
 }
 
@@ -99,17 +106,17 @@ fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
 fn check_profiles(cx: &Context<'_>, context: &FreeMap) {
     for key in ["seccompProfile", "appArmorProfile"] {
         // `check_structure` reports a value that is not a map.
-        let Some(profile) = context.get(key).filter(|value| value.entries().is_some()) else {
+        let is_map = |value: &&Spanned<FreeForm>| value.entries().is_some();
+        let Some(profile) = context.get(key).filter(is_map) else {
             continue;
         };
 
-        let is_valid = matches!(
-            (
-                profile.get("type").text(),
-                profile.get("localhostProfile").text()
-            ),
-            (Some("Localhost"), Some(_)) | (Some("RuntimeDefault" | "Unconfined"), None)
-        );
+        let has_localhost_profile = profile.get("localhostProfile").text().is_some();
+        let is_valid = match profile.get("type").text() {
+            Some("Localhost") => has_localhost_profile,
+            Some("RuntimeDefault" | "Unconfined") => !has_localhost_profile,
+            _ => false,
+        };
         if !is_valid {
             let message = format!("Kubernetes refuses this `{key}`");
             let help = "write `{type: RuntimeDefault}`, `{type: Unconfined}` or `{type: Localhost, \

@@ -76,34 +76,24 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
     } else {
         &global_settings.registry
     };
-    let host = registry.trim_end_matches('/');
+    let registry_host = registry.trim_end_matches('/');
     let has_valid_registry = check_registry(cx, registry);
     let repository = require_non_empty(cx, &image.repository, "image.repository");
-    let name = if host.is_empty() {
+    let name = if registry_host.is_empty() {
         repository
     } else {
-        format!("{host}/{repository}")
+        format!("{registry_host}/{repository}")
     };
-
-    // A digest identifies the image exactly, so it needs no tag.
-    let version = if is_non_empty(&image.digest) {
-        format!("@{}", image.digest)
-    } else if image.tag.starts_with("sha256:") {
-        format!("@{}", image.tag)
-    } else if is_non_empty(&image.tag) || default_tag == NO_DEFAULT_TAG {
-        format!(":{}", require_non_empty(cx, &image.tag, "image.tag"))
-    } else {
-        format!(":{default_tag}")
-    };
-    let reference = format!("{name}{version}");
+    let reference = format!("{name}{}", tag_or_digest_suffix(cx, image, default_tag));
 
     // The whole reference decides, because users of Helm also write `repository: a@sha256`.
     let is_invalid = !ImageReference::split(&reference).is_valid();
     if let Some((other_host, path)) =
-        image_reference::split_nested_registry(&image.repository, host)
+        image_reference::split_nested_registry(&image.repository, registry_host)
     {
         let message = format!(
-            "`{}` cannot be pulled from `{host}`: it begins with another registry, `{other_host}`",
+            "`{}` cannot be pulled from `{registry_host}`: it begins with another registry, \
+             `{other_host}`",
             image.repository
         );
         let help = format!("write `image: {{registry: {other_host}, repository: {path}}}`");
@@ -121,14 +111,28 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
     }
 }
 
+/// The end of an image reference: `:tag` or `@digest`.
+fn tag_or_digest_suffix(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) -> String {
+    // A digest identifies the image exactly, so it needs no tag.
+    if is_non_empty(&image.digest) {
+        format!("@{}", image.digest)
+    } else if image.tag.starts_with("sha256:") {
+        format!("@{}", image.tag)
+    } else if image.tag.is_empty() && default_tag != NO_DEFAULT_TAG {
+        format!(":{default_tag}")
+    } else {
+        format!(":{}", require_non_empty(cx, &image.tag, "image.tag"))
+    }
+}
+
 /// Reads an image reference that is written as one string, and adds `image.registry` if it names no
 /// registry. Reports an invalid reference, and one without a tag or digest.
 pub(crate) fn parse_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     let ImageReference { name, tag, digest } = ImageReference::split(text);
     let (registry_path, _) = text.rsplit_once('/').unwrap_or_default();
-    if check_no_credentials(cx, registry_path, &text.place)
-        && check_image_name(cx, name, &text.place)
-    {
+    let has_valid_name = check_no_credentials(cx, registry_path, &text.place)
+        && check_image_name(cx, name, &text.place);
+    if has_valid_name {
         match (tag, digest) {
             (_, Some(digest)) => check_digest(cx, digest, &text.place),
             // A tag from a variable that is not set leaves only the colon.
@@ -174,16 +178,17 @@ pub(crate) fn with_registry(cx: &Context<'_>, image: &str) -> String {
 /// Reports an official Fabric image whose tag belongs to another release line than the network.
 /// Custom tags are accepted.
 pub(crate) fn check_image_version(cx: &Context<'_>, image: &ImageSettings) {
-    let version = cx.version;
+    let network_version = cx.version;
     if image.digest.is_empty()
         && let Some(tag_version) =
             image_reference::fabric_release_in_tag(&image.repository, &image.tag)
         && let Ok(image_version) = tag_version.parse::<FabricVersion>()
-        && (image_version.major, image_version.minor) != (version.major, version.minor)
+        && (image_version.major, image_version.minor)
+            != (network_version.major, network_version.minor)
     {
         let message = format!(
             "the tag `{}` belongs to Fabric {}.{}, but the network is configured for Fabric \
-             {version}",
+             {network_version}",
             image.tag.value, image_version.major, image_version.minor
         );
         let help = format!(
@@ -197,23 +202,24 @@ pub(crate) fn check_image_version(cx: &Context<'_>, image: &ImageSettings) {
 /// Warns of pods on ARM machines whose Fabric image exists only for other machines.
 pub(crate) fn check_architecture(
     cx: &Context<'_>,
-    selector: &OrderedMap<Spanned<String>>,
+    node_selector: &OrderedMap<Spanned<String>>,
     image: &Image,
 ) {
-    let Some((_, arm_selector)) = selector
+    let Some((_, architecture)) = node_selector
         .iter()
         .find(|(key, value)| key.value == "kubernetes.io/arch" && value.value == "arm64")
     else {
         return;
     };
 
-    if cx.version < versions::OLDEST_ON_ARM && image.reference.contains("/hyperledger/fabric-") {
+    let is_fabric_image = image.reference.contains("/hyperledger/fabric-");
+    if is_fabric_image && cx.version < versions::OLDEST_ON_ARM {
         let message = format!("Fabric {} has no images for ARM machines", cx.version);
         let help = format!(
             "use Fabric {} or later, or remove `kubernetes.io/arch: arm64`",
             versions::OLDEST_ON_ARM
         );
-        cx.report_at(Code::NoArmImages, &arm_selector.place, message, help);
+        cx.report_at(Code::NoArmImages, &architecture.place, message, help);
     }
 }
 

@@ -20,7 +20,8 @@ pub(super) fn resolve(
         place,
     } in settings
     {
-        if check_fields(cx, toleration) {
+        let has_valid_fields = check_fields(cx, toleration);
+        if has_valid_fields {
             check_combination(cx, toleration, place);
         }
         tolerations.push(Toleration {
@@ -37,7 +38,7 @@ pub(super) fn resolve(
 /// Reports each invalid field, and returns whether all are valid.
 fn check_fields(cx: &Context<'_>, toleration: &TolerationSettings) -> bool {
     let mut is_valid = true;
-    let mut report = |field: &str, text: &Spanned<String>, help: &str| {
+    let mut report_invalid = |field: &str, text: &Spanned<String>, help: &str| {
         let message = format!("invalid {field} `{text}` in a toleration");
         cx.report_at(Code::UnusableSetting, &text.place, message, help);
         is_valid = false;
@@ -46,7 +47,7 @@ fn check_fields(cx: &Context<'_>, toleration: &TolerationSettings) -> bool {
     if let Some(key) = non_empty_text(&toleration.key)
         && names::check_qualified_name(key).is_err()
     {
-        report(
+        report_invalid(
             "key",
             key,
             "write only the taint's key, such as `example.com/dedicated`",
@@ -55,17 +56,17 @@ fn check_fields(cx: &Context<'_>, toleration: &TolerationSettings) -> bool {
     if let Some(operator) = non_empty_text(&toleration.operator)
         && !["Equal", "Exists"].contains(&operator.as_str())
     {
-        report("operator", operator, "write `Equal` or `Exists`");
+        report_invalid("operator", operator, "write `Equal` or `Exists`");
     }
     if let Some(value) = non_empty_text(&toleration.value)
         && names::check_label_value(value).is_err()
     {
-        report("value", value, labels::RULES);
+        report_invalid("value", value, labels::RULES);
     }
     if let Some(effect) = non_empty_text(&toleration.effect)
         && !["NoSchedule", "PreferNoSchedule", "NoExecute"].contains(&effect.as_str())
     {
-        report(
+        report_invalid(
             "effect",
             effect,
             "write `NoSchedule`, `PreferNoSchedule` or `NoExecute`",
@@ -80,13 +81,15 @@ fn check_combination(cx: &Context<'_>, toleration: &TolerationSettings, place: &
         non_empty_text(&toleration.operator).is_some_and(|operator| operator.value == "Exists");
     let is_for_eviction =
         non_empty_text(&toleration.effect).is_some_and(|effect| effect.value == "NoExecute");
+    let has_key = non_empty_text(&toleration.key).is_some();
+    let has_value = non_empty_text(&toleration.value).is_some();
 
-    let (fault, help) = if !matches_any_value && non_empty_text(&toleration.key).is_none() {
+    let (fault, help) = if !matches_any_value && !has_key {
         (
             "without a `key`",
             "add the taint's `key`, or write `{operator: Exists}` to tolerate all taints",
         )
-    } else if matches_any_value && non_empty_text(&toleration.value).is_some() {
+    } else if matches_any_value && has_value {
         (
             "with both `operator: Exists` and a `value`",
             "remove `value`",

@@ -37,8 +37,8 @@ impl ExternalNodes {
             }
         }
 
-        for (org_folder, nodes) in &cx.lock.external_nodes {
-            let is_local_org = orgs.iter().any(|org| org.crypto_dir() == *org_folder);
+        for (org_dir, nodes) in &cx.lock.external_nodes {
+            let is_local_org = orgs.iter().any(|org| org.crypto_dir() == *org_dir);
             if is_local_org {
                 continue;
             }
@@ -46,10 +46,10 @@ impl ExternalNodes {
                 let address = &node.address;
                 if let Some(real_address) = &node.at
                     && let Err(reason) =
-                        external_nodes.add_redirect(cx, org_folder, address, real_address)
+                        external_nodes.add_redirect(cx, org_dir, address, real_address)
                 {
                     let message = format!(
-                        "pods cannot reach `{address}` of `{org_folder}` at `{real_address}`: \
+                        "pods cannot reach `{address}` of `{org_dir}` at `{real_address}`: \
                          {reason}"
                     );
                     let help = "ask the other company to set `expose` with a `host` that your DNS \
@@ -74,7 +74,11 @@ impl ExternalNodes {
 
         let mut reported_namespaces = BTreeSet::new();
         for (namespace, service) in &self.services {
-            if !declared_namespaces.contains(namespace) && reported_namespaces.insert(namespace) {
+            if declared_namespaces.contains(namespace) {
+                continue;
+            }
+            let is_first_in_namespace = reported_namespaces.insert(namespace);
+            if is_first_in_namespace {
                 let message = format!(
                     "another company's node needs the Service `{}` in the namespace \
                      `{namespace}`, which your files do not name",
@@ -91,12 +95,12 @@ impl ExternalNodes {
     }
 
     /// Adds the Service or hosts file entry that redirects `address` to `real_address`, or returns
-    /// why that is impossible. `org_folder` is the folder of the node's org, such as
+    /// why that is impossible. `org_dir` is the folder of the node's org, such as
     /// `peerOrganizations/example.com`.
     fn add_redirect(
         &mut self,
         cx: &Context<'_>,
-        org_folder: &str,
+        org_dir: &str,
         address: &str,
         real_address: &str,
     ) -> Result<(), String> {
@@ -120,17 +124,18 @@ impl ExternalNodes {
                 self.services.push((namespace, service));
             }
             Redirect::HostsFile { ip, host } => {
-                let org_domain = org_folder
+                let org_domain = org_dir
                     .rsplit('/')
                     .next()
-                    .unwrap_or(org_folder)
+                    .unwrap_or(org_dir)
                     .to_ascii_lowercase();
                 if !host.ends_with(&format!(".{org_domain}")) {
                     return Err(format!(
                         "only its hosts in `{org_domain}` can be redirected"
                     ));
                 }
-                if self.ips_by_host.insert(host, ip.to_string()).is_some() {
+                let is_duplicate = self.ips_by_host.insert(host, ip.to_string()).is_some();
+                if is_duplicate {
                     return Err("another external node has the same name".to_owned());
                 }
             }

@@ -98,15 +98,17 @@ impl HostIndex {
         }
 
         let resolved_host = self.resolve_host(&address.host, role);
-        let may_be_consenter = role == Role::Orderer
-            && matches!(
-                resolved_host,
-                ResolvedHost::External | ResolvedHost::OtherNamespace(_) | ResolvedHost::Unknown
-            );
-        match self.only_consenter_at(&address.host) {
-            Some(consenter) if may_be_consenter => ResolvedHost::Node(consenter),
-            _ => resolved_host,
+        let names_no_node = matches!(
+            resolved_host,
+            ResolvedHost::External | ResolvedHost::OtherNamespace(_) | ResolvedHost::Unknown
+        );
+        if role == Role::Orderer
+            && names_no_node
+            && let Some(consenter) = self.only_consenter_at(&address.host)
+        {
+            return ResolvedHost::Node(consenter);
         }
+        resolved_host
     }
 
     /// The only consenter with a host, at any port: its entry may have the cluster port, and its

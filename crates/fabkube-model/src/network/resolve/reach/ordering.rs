@@ -52,7 +52,7 @@ impl OrderingService {
         let system_channel = channels
             .iter()
             .find(|channel| channel.created_by == CreatedBy::SystemBlock);
-        // Without a system channel, an orderer can always become one of several.
+        // Without a system channel, any orderer may join a cluster later, so it needs the port.
         let cluster_port = match (system_channel.and_then(WantedChannel::orderer_type), cx.tls) {
             (Some("solo" | "kafka"), _) => ClusterPort::None,
             (_, Tls::On) => ClusterPort::Shared,

@@ -62,7 +62,7 @@ impl Endpoints {
         let external_addresses = exposures.addresses();
         let addresses_by_node = collect_node_addresses(channels, ordering, &external_addresses);
 
-        let mut endpoints = Vec::new();
+        let mut endpoints_by_org = Vec::new();
         for org in &roster.orgs {
             let org_endpoints = org
                 .nodes
@@ -75,9 +75,9 @@ impl Endpoints {
                     build_endpoint(cx, org, node, ordering, addresses)
                 })
                 .collect();
-            endpoints.push(org_endpoints);
+            endpoints_by_org.push(org_endpoints);
         }
-        Self(endpoints)
+        Self(endpoints_by_org)
     }
 
     /// The host and ports by which a node is reached in the cluster.
@@ -101,7 +101,7 @@ fn build_endpoint(
         addresses.push(ListenerAddress::new(address, Listener::Grpc));
     }
 
-    let (ports, service_ports) =
+    let (container_ports, service_ports) =
         container_and_service_ports(listeners(cx, node.role, ordering), &addresses);
     let mut dialled_hosts = vec![host.clone()];
     for ListenerAddress { address, .. } in addresses {
@@ -119,7 +119,7 @@ fn build_endpoint(
         address: grpc_address,
         host,
         dialled_hosts,
-        ports,
+        ports: container_ports,
         service_ports,
     }
 }
@@ -239,21 +239,21 @@ fn add_dialled_ports(
     // An IP address never leads to the Service.
     let dialled_ports: BTreeSet<(u16, &str)> = addresses
         .iter()
-        .filter(|entry| entry.address.host.parse::<IpAddr>().is_err())
-        .map(|entry| (entry.address.port, entry.listener.as_str()))
+        .filter(|dialled| dialled.address.host.parse::<IpAddr>().is_err())
+        .map(|dialled| (dialled.address.port, dialled.listener.as_str()))
         .collect();
 
-    for (port, listener_name) in dialled_ports {
-        let listener = listeners
+    for (dialled_port, listener_name) in dialled_ports {
+        let Some(&(target, container_port)) = listeners
             .iter()
-            .find(|(listener, _)| listener.as_str() == listener_name);
-        if let Some(&(target, container_port)) = listener
-            && container_port != port
-            && is_port_free(service_ports, port)
-        {
+            .find(|(listener, _)| listener.as_str() == listener_name)
+        else {
+            continue;
+        };
+        if dialled_port != container_port && is_port_free(service_ports, dialled_port) {
             service_ports.push(ServicePort {
-                name: format!("{listener_name}-{port}"),
-                port,
+                name: format!("{listener_name}-{dialled_port}"),
+                port: dialled_port,
                 target,
             });
         }

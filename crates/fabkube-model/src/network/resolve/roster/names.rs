@@ -35,11 +35,12 @@ pub(super) fn msp_id(
     short_name: &str,
     configtx: Option<&ConfigTx>,
 ) -> String {
-    let msp_path = format!("{}/msp", kind.dir(domain).to_string_lossy());
+    let cryptogen_msp_dir = format!("{}/msp", kind.dir(domain).to_string_lossy());
     for organization in configtx.into_iter().flat_map(ConfigTx::organizations) {
-        let dir = organization.msp_dir.replace('\\', "/");
-        let dir = dir.trim_end_matches('/');
-        let is_same_org = dir == msp_path || dir.ends_with(&format!("/{msp_path}"));
+        let msp_dir = organization.msp_dir.replace('\\', "/");
+        let msp_dir = msp_dir.trim_end_matches('/');
+        let is_same_org =
+            msp_dir == cryptogen_msp_dir || msp_dir.ends_with(&format!("/{cryptogen_msp_dir}"));
         if is_same_org && is_non_empty(&organization.id) {
             return organization.id.value.clone();
         }

@@ -31,26 +31,26 @@ impl OrgExpander<'_> {
         let prefix = org.role().as_str();
         for offset in 0..self.read_count(&template.count, "Template.Count") {
             let index = offset.saturating_add(template.start).to_string();
-            let pattern = non_empty_or(&template.hostname, "{{.Prefix}}{{.Index}}");
+            let hostname_pattern = non_empty_or(&template.hostname, "{{.Prefix}}{{.Index}}");
             let fields = [
                 ("Prefix", prefix),
                 ("Index", index.as_str()),
                 ("Domain", org.domain.as_str()),
             ];
-            let hostname = match go_template::fill(pattern, &fields) {
+            let hostname = match go_template::fill(hostname_pattern, &fields) {
                 Ok(hostname) => hostname,
                 Err(error) => {
                     report_invalid_template(self.cx, error, &template.hostname.place);
                     return;
                 }
             };
-            let node = NodeSpec {
+            let node_spec = NodeSpec {
                 hostname: Spanned::new(hostname, template.count.place.clone()),
                 sans: template.sans.clone(),
                 public_key_algorithm: template.public_key_algorithm.clone(),
                 ..NodeSpec::default()
             };
-            self.add_node(org, &node, Source::Template, &template.count.place);
+            self.add_node(org, &node_spec, Source::Template, &template.count.place);
         }
     }
 
@@ -193,11 +193,11 @@ impl OrgExpander<'_> {
             problem.severity = Severity::Warning;
         }
 
-        let names = if has_same_common_name {
+        let quoted_names = if has_same_common_name {
             format!("`{common_name}`")
         } else {
             format!("`{}` and `{common_name}`", existing_node.common_name)
         };
-        self.cx.report_grouped(problem, &names);
+        self.cx.report_grouped(problem, &quoted_names);
     }
 }

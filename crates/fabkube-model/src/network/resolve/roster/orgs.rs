@@ -110,14 +110,14 @@ impl OrgExpander<'_> {
     fn check_domain_and_name(&self) -> Result<(), Stop> {
         let spec = &self.spec.value;
         if spec.domain.is_empty() {
-            let name = short_name(spec).to_ascii_lowercase();
+            let label = short_name(spec).to_ascii_lowercase();
             let message = match spec.name.value.as_str() {
                 "" => "an org has no Domain".to_owned(),
                 org_name => format!("the org `{org_name}` has no Domain"),
             };
             let help = format!(
-                "add a Domain, such as `{name}.example.com`: the names of all nodes of the org end \
-                 with it"
+                "add a Domain, such as `{label}.example.com`: the names of all nodes of the org \
+                 end with it"
             );
             self.cx
                 .report_at(Code::MissingDomain, &self.spec.place, message, help);
@@ -147,13 +147,10 @@ impl OrgExpander<'_> {
         let kubernetes_name = self.kubernetes_name(&short_name);
         let ca = self.certificate_authority()?;
         let node_ous = self.node_ous();
+        let configtx = self.cx.inputs.configtx.as_ref().map(|file| &file.content);
+
         let mut org = OrgDraft {
-            msp_id: msp_id(
-                self.kind,
-                &domain,
-                &short_name,
-                self.cx.inputs.configtx.as_ref().map(|file| &file.content),
-            ),
+            msp_id: msp_id(self.kind, &domain, &short_name, configtx),
             id: self.id,
             kind: self.kind,
             namespace: self
@@ -247,8 +244,8 @@ impl OrgExpander<'_> {
 
     fn certificate_authority(&self) -> Option<CertificateAuthority> {
         let ca = &self.spec.ca;
-        let common_name =
-            self.expand_common_name(&ca.common_name, non_empty_or(&ca.hostname, "ca"))?;
+        let hostname = non_empty_or(&ca.hostname, "ca");
+        let common_name = self.expand_common_name(&ca.common_name, hostname)?;
         check_file_name(
             self.cx,
             &common_name,
@@ -295,19 +292,20 @@ impl OrgExpander<'_> {
     /// template is invalid, which is reported.
     pub(super) fn expand_common_name(
         &self,
-        pattern: &Spanned<String>,
+        setting: &Spanned<String>,
         hostname: &str,
     ) -> Option<String> {
-        let template = non_empty_or(pattern, "{{.Hostname}}.{{.Domain}}");
+        let template = non_empty_or(setting, "{{.Hostname}}.{{.Domain}}");
         let fields = [
             ("Hostname", hostname),
             ("Domain", self.spec.domain.value.as_str()),
+            // The template may name this field, but it has no value yet.
             ("CommonName", ""),
         ];
         match go_template::fill(template, &fields) {
             Ok(name) => Some(name),
             Err(error) => {
-                report_invalid_template(self.cx, error, &pattern.place);
+                report_invalid_template(self.cx, error, &setting.place);
                 None
             }
         }
@@ -316,11 +314,11 @@ impl OrgExpander<'_> {
     /// Reads a `PublicKeyAlgorithm`; ECDSA by default. Reports an unknown one. Before Fabric 3,
     /// keys are always ECDSA, and any other value is reported as ignored.
     pub(super) fn key_algorithm(&self, setting: &Spanned<String>) -> KeyAlgorithm {
-        let is_configurable = self.cx.version.major >= 3;
+        let supports_ed25519 = self.cx.version.major >= 3;
         match setting.value.as_str() {
             "" | "ecdsa" => KeyAlgorithm::Ecdsa,
-            "ed25519" if is_configurable => KeyAlgorithm::Ed25519,
-            name if is_configurable => {
+            "ed25519" if supports_ed25519 => KeyAlgorithm::Ed25519,
+            name if supports_ed25519 => {
                 let message = format!("unknown PublicKeyAlgorithm `{name}`");
                 let help = "write `ecdsa` or `ed25519`";
                 self.cx

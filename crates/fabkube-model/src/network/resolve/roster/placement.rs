@@ -42,7 +42,7 @@ impl<'a> Placement<'a> {
         let NamespaceSettings {
             partners: _,
             mode,
-            name,
+            name: common_namespace,
             by_org: namespaces_by_org,
             create: _,
         } = &cx.inputs.values.settings.namespaces;
@@ -64,7 +64,7 @@ impl<'a> Placement<'a> {
             return Self::PerOrg(namespaces_by_org);
         }
 
-        let namespace = cli_namespace.as_ref().unwrap_or(name);
+        let namespace = cli_namespace.as_ref().unwrap_or(common_namespace);
         check_namespace_name(cx, namespace);
         Self::Single(namespace.value.clone())
     }
@@ -120,14 +120,16 @@ impl<'a> Placement<'a> {
         for org in orgs {
             let mut entries = entries_for_org(namespaces_by_org, &org.short_name, &org.domain);
             let Some((key, namespace)) = entries.next() else {
+                // An org may use a system namespace only if `namespaces.of` names it.
                 if is_system_namespace(&org.namespace) {
                     cx.report(system_namespace_problem(org));
                 }
                 continue;
             };
 
-            let conflicts = entries.filter(|(_, other)| other.value != namespace.value);
-            for (other_key, other_namespace) in conflicts {
+            let conflicting_entries =
+                entries.filter(|(_, other_namespace)| other_namespace.value != namespace.value);
+            for (other_key, other_namespace) in conflicting_entries {
                 let message = format!(
                     "`namespaces.of` has two namespaces for the same org: `{namespace}` for \
                      `{key}`, and `{other_namespace}` for `{other_key}`"

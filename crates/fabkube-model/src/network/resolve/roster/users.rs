@@ -1,7 +1,7 @@
 //! The users of an org: those of cryptogen, and the named ones of values.yaml.
 
 use super::orgs::{OrgExpander, check_file_name, report_ignored};
-use crate::diag::Code;
+use crate::diag::{Code, Place};
 use crate::input::choices::UserRole;
 use crate::input::is_non_empty;
 use crate::input::values::UserSettings;
@@ -47,28 +47,33 @@ impl OrgExpander<'_> {
 
         let org_settings = self.cx.inputs.values.settings.orgs.get(domain);
         for (name, settings) in org_settings.iter().flat_map(|org| org.users.iter()) {
-            // The name is only reported, so that the user's other settings are checked too.
+            // An invalid name does not skip the user, so that its other settings are checked too.
             let _ = check_file_name(self.cx, name, "user name", &name.place);
             let user = User {
                 named: Some(self.named_user(name, settings, node_ous)),
                 ..new_user(name, user_key_algorithm)
             };
-            // Some file systems ignore case.
-            let duplicate = users.iter().chain([&admin]).find(|existing_user| {
-                existing_user
-                    .common_name
-                    .eq_ignore_ascii_case(&user.common_name)
-            });
-            if let Some(existing_user) = duplicate {
-                let message = format!("the user `{}` already exists", existing_user.common_name);
-                let help = "choose another name";
-                self.cx
-                    .report_at(Code::DuplicateNode, &name.place, message, help);
-            }
+            self.check_unique_user(&user, users.iter().chain([&admin]), &name.place);
             users.push(user);
         }
         users.push(admin);
         users
+    }
+
+    fn check_unique_user<'u>(
+        &self,
+        user: &User,
+        mut existing_users: impl Iterator<Item = &'u User>,
+        place: &Place,
+    ) {
+        // Some file systems ignore case.
+        let duplicate = existing_users
+            .find(|existing| existing.common_name.eq_ignore_ascii_case(&user.common_name));
+        if let Some(existing_user) = duplicate {
+            let message = format!("the user `{}` already exists", existing_user.common_name);
+            let help = "choose another name";
+            self.cx.report_at(Code::DuplicateNode, place, message, help);
+        }
     }
 
     fn named_user(
@@ -93,10 +98,10 @@ impl OrgExpander<'_> {
         }
 
         let namespace = &settings.secret_namespace;
-        let label_check = names::check_label(namespace, names::MAX_LABEL_LENGTH)
-            .and_then(|()| names::check_label(&name.to_lowercase(), names::MAX_LABEL_LENGTH));
+        let check_label = |label: &str| names::check_label(label, names::MAX_LABEL_LENGTH);
         if is_non_empty(namespace)
-            && let Err(reason) = label_check
+            && let Err(reason) =
+                check_label(namespace).and_then(|()| check_label(&name.to_lowercase()))
         {
             let message =
                 format!("the user `{name}` cannot have a Secret in `{namespace}`: {reason}");

@@ -55,18 +55,20 @@ impl<'a> WantedChannels<'a> {
             .network
             .iter()
             .flat_map(|file| &file.content.network.channels);
-        let mut followed: Vec<&Spanned<ChannelEntry>> = Vec::new();
+        let mut partner_channels: Vec<&Spanned<ChannelEntry>> = Vec::new();
         for entry in entries {
             let name = &entry.name.value;
-            let is_duplicate = followed.iter().any(|earlier| earlier.name.value == *name)
+            let is_duplicate = partner_channels
+                .iter()
+                .any(|earlier| earlier.name.value == *name)
                 || channels.iter().any(|channel| channel.name == *name);
             if is_partner_channel(entry, &configtx.content, lock) && !is_duplicate {
-                followed.push(entry);
+                partner_channels.push(entry);
             }
         }
 
         Self {
-            partner_channels: followed,
+            partner_channels,
             has_system_channel: system_channel.is_some() || has_system_block,
             with_profile: channels,
             problems,
@@ -85,10 +87,12 @@ impl<'a> WantedChannels<'a> {
                 .into_iter()
                 .any(|org| Path::new(&org.msp_dir.value).ends_with(&msp_dir))
         };
+        let has_genesis_block =
+            |channel: &WantedChannel<'_>| channel.created_by != CreatedBy::Transaction;
 
         self.with_profile
             .iter()
-            .filter(|channel| channel.created_by != CreatedBy::Transaction && has_org(channel))
+            .filter(|channel| has_genesis_block(channel) && has_org(channel))
             .map(|channel| {
                 let channel_capabilities = channel
                     .capabilities()
@@ -241,12 +245,13 @@ fn channels_from_profiles<'a>(
     let is_default_name_free = !candidates
         .iter()
         .any(|(name, _)| name.value == DEFAULT_CHANNEL);
+    let can_use_default_name = invalid_profile_names.len() == 1 && is_default_name_free;
 
     let mut channels: Vec<WantedChannel> = Vec::new();
     for (profile_name, profile) in candidates {
         let name = if check_channel_name(profile_name).is_ok() {
             profile_name.value.clone()
-        } else if invalid_profile_names.len() == 1 && is_default_name_free {
+        } else if can_use_default_name {
             DEFAULT_CHANNEL.to_owned()
         } else {
             derive_channel_name(profile_name)
@@ -264,7 +269,8 @@ fn channels_from_profiles<'a>(
     let has_only_default_profile = channels
         .iter()
         .all(|channel| channel.profile_name.eq_ignore_ascii_case(DEFAULT_CHANNEL));
-    if !invalid_profile_names.is_empty() && !has_only_default_profile {
+    let has_derived_names = !invalid_profile_names.is_empty();
+    if has_derived_names && !has_only_default_profile {
         let genesis_profile =
             system_channel.map(|system_channel| system_channel.profile_name.as_str());
         let derived_names = DerivedNames {

@@ -132,11 +132,12 @@ fn needs_fabric_3(configtx: &ConfigTx) -> bool {
             .is_some_and(|kind| kind.value == "BFT");
         has_bft_type || orderer.consenter_mapping.is_some() || orderer.smart_bft.is_some()
     });
+    let channel_defaults = configtx.channel.as_ref();
     let has_v3_capability = configtx
         .profiles
         .iter()
         .map(|(_, profile)| &profile.value)
-        .chain(&configtx.channel)
+        .chain(channel_defaults)
         .filter_map(|profile| profile.capabilities.as_ref())
         .any(|capabilities| capabilities.get("V3_0") == Some(&true));
     is_bft || has_v3_capability

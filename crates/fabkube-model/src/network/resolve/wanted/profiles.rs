@@ -34,24 +34,23 @@ impl WantedChannel<'_> {
     /// The enabled capabilities in all sections of the channel's profile, each with its level.
     pub(crate) fn capabilities(&self) -> impl Iterator<Item = (CapabilityLevel, &str)> {
         let profile = self.profile;
-        let channel_flags = profile
-            .capabilities
-            .iter()
-            .map(|flags| (CapabilityLevel::Channel, flags));
         let orderer_flags = profile
             .orderer
-            .iter()
-            .flat_map(|section| &section.capabilities)
-            .map(|flags| (CapabilityLevel::Orderer, flags));
+            .as_ref()
+            .and_then(|orderer| orderer.capabilities.as_ref());
         let application_flags = profile
             .application
-            .iter()
-            .flat_map(|section| &section.capabilities)
-            .map(|flags| (CapabilityLevel::Application, flags));
+            .as_ref()
+            .and_then(|application| application.capabilities.as_ref());
+        let flags_by_level = [
+            (CapabilityLevel::Channel, profile.capabilities.as_ref()),
+            (CapabilityLevel::Orderer, orderer_flags),
+            (CapabilityLevel::Application, application_flags),
+        ];
 
-        channel_flags
-            .chain(orderer_flags)
-            .chain(application_flags)
+        flags_by_level
+            .into_iter()
+            .filter_map(|(level, flags)| Some((level, flags?)))
             .flat_map(|(level, flags)| {
                 flags
                     .iter()
@@ -126,11 +125,11 @@ pub(super) fn invalid_name_problem(name: &str, reason: &str, place: &Place) -> P
         .help(help)
 }
 
-/// The problem for a channel whose profile is not in configtx.yaml. `key` is the setting that names
-/// the profile.
+/// The problem for a channel whose profile is not in configtx.yaml. `profile_key` is the setting
+/// that names the profile.
 pub(super) fn unknown_profile_problem(
     channel: &Spanned<String>,
-    key: &str,
+    profile_key: &str,
     profile: &Spanned<String>,
     configtx: &ConfigTx,
 ) -> Problem {
@@ -143,7 +142,7 @@ pub(super) fn unknown_profile_problem(
         "the channel `{channel}` uses the profile `{profile}`, which configtx.yaml does not define"
     );
     let help = list_names_or(
-        &format!("set `{key}` to a profile in configtx.yaml:"),
+        &format!("set `{profile_key}` to a profile in configtx.yaml:"),
         &profile_names,
         "configtx.yaml has no profiles: check whether the file is complete",
     );

@@ -37,15 +37,15 @@ impl RequiredFeatures {
                     versions::releases_with_capability(level, name),
                 );
             }
-            if let Some(section) = &channel.profile.orderer
-                && let Some(kind) = &section.orderer_type
+            if let Some(orderer) = &channel.profile.orderer
+                && let Some(orderer_type) = &orderer.orderer_type
             {
-                let releases = if is_for_deployment && kind.value == "solo" {
+                let releases = if is_for_deployment && orderer_type.value == "solo" {
                     Some(versions::SOLO_ORDERER_RELEASES)
                 } else {
-                    versions::releases_with_orderer_type(kind)
+                    versions::releases_with_orderer_type(orderer_type)
                 };
-                require(format!("the OrdererType `{kind}`"), releases);
+                require(format!("the OrdererType `{orderer_type}`"), releases);
             }
             let needs_system_channel = channel.created_by != CreatedBy::Block;
             if is_for_deployment && needs_system_channel {
@@ -85,7 +85,7 @@ impl RequiredFeatures {
                 format!("{feature}, which needs Fabric {major}.{minor} or later")
             })
             .unwrap_or_default();
-        let removed_feature = self
+        let first_removed_feature = self
             .features
             .iter()
             .filter_map(|(feature, range)| Some((feature, range.until?)))
@@ -94,7 +94,7 @@ impl RequiredFeatures {
                 format!("{feature}, which works only up to Fabric {major}.{minor}")
             })
             .unwrap_or_default();
-        format!("change either {removed_feature}, or {newest_feature}")
+        format!("change either {first_removed_feature}, or {newest_feature}")
     }
 }
 

@@ -31,13 +31,10 @@ pub(super) fn find_system_channel<'a>(
     lock: &Lock,
     problems: &mut Problems,
 ) -> Option<SystemChannel<'a>> {
-    let section = inputs.network.as_ref().map(|file| &file.content.network);
-    let name = section.and_then(|section| section.system_channel_id.as_ref());
-    if let Some(profile) = section.and_then(|section| section.genesis_profile.as_ref()) {
-        return Some(SystemChannel {
-            profile_name: profile,
-            name,
-        });
+    let network = inputs.network.as_ref().map(|file| &file.content.network);
+    let name = network.and_then(|network| network.system_channel_id.as_ref());
+    if let Some(profile_name) = network.and_then(|network| network.genesis_profile.as_ref()) {
+        return Some(SystemChannel { profile_name, name });
     }
 
     let configtx = &inputs.configtx.as_ref()?.content;
@@ -48,10 +45,10 @@ pub(super) fn find_system_channel<'a>(
         .collect();
     let orderer_count = count_orderers(&inputs.crypto_config);
 
-    let entries = section
-        .map(|section| section.channels.as_slice())
+    let channel_entries = network
+        .map(|network| network.channels.as_slice())
         .unwrap_or_default();
-    let is_needed = if entries.is_empty() {
+    let is_needed = if channel_entries.is_empty() {
         !profiles
             .iter()
             .any(|(_, profile)| is_standalone_channel(profile))
@@ -59,17 +56,14 @@ pub(super) fn find_system_channel<'a>(
         // Without orderers, the system channel belongs to another company.
         candidates.len() == 1
             && orderer_count > 0
-            && all_need_system_channel(entries, configtx, lock)
+            && all_need_system_channel(channel_entries, configtx, lock)
     };
     if !is_needed {
         return None;
     }
 
-    let profile = choose_profile(&candidates, orderer_count, problems)?;
-    Some(SystemChannel {
-        profile_name: profile,
-        name,
-    })
+    let profile_name = choose_profile(&candidates, orderer_count, problems)?;
+    Some(SystemChannel { profile_name, name })
 }
 
 /// Whether network.yaml lists channels of this network, and each needs a system channel.
@@ -102,10 +96,12 @@ fn choose_profile<'a>(
     problems: &mut Problems,
 ) -> Option<&'a Spanned<String>> {
     let (first_name, first_profile) = *candidates.first()?;
-    let is_first_usable = orderer_count <= 1 || orderer_type(first_profile) != Some("solo");
-    if is_first_usable {
+    let is_solo_with_several_orderers =
+        orderer_count > 1 && orderer_type(first_profile) == Some("solo");
+    if !is_solo_with_several_orderers {
         return Some(first_name);
     }
+
     let raft_candidate = candidates
         .iter()
         .copied()

@@ -54,21 +54,25 @@ pub(crate) fn job_pods(
         .collect()
 }
 
-fn job_pod(cx: &Context<'_>, domains: &[&str], hosts: &BTreeMap<String, String>) -> PodTemplate {
+fn job_pod(
+    cx: &Context<'_>,
+    org_domains: &[&str],
+    ips_by_host: &BTreeMap<String, String>,
+) -> PodTemplate {
     let image = settings::image(
         cx,
         &cx.inputs.values.settings.jobs.image,
         settings::NO_DEFAULT_TAG,
     );
     let labels = names::network_wide_labels(&cx.network_name, "fabric-flow", names::FLOW);
-    let base = pod::Base {
-        extra_hosts: Some(hosts),
+    let managed_parts = pod::Base {
+        extra_hosts: Some(ips_by_host),
         ..pod::Base::new(labels, image)
     };
     let mut template = pod::template(
         cx,
-        &cx.inputs.values.agent_pod_settings(domains, "jobs"),
-        base,
+        &cx.inputs.values.agent_pod_settings(org_domains, "jobs"),
+        managed_parts,
     );
 
     // A Job has only one pod.
@@ -93,18 +97,18 @@ pub(crate) fn resolve(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
     let image = has_image.then(|| settings::image(cx, image_settings, settings::NO_DEFAULT_TAG));
     let operator_enabled = &values.operator.enabled;
     let schedule = &values.backup.schedule;
-    if image.is_none() && operator_enabled.value {
+    if !has_image && operator_enabled.value {
         cx.report(
             missing_image_problem("the operator", &command::apply()).at(&operator_enabled.place),
         );
-    } else if image.is_none() && is_non_empty(schedule) {
+    } else if !has_image && is_non_empty(schedule) {
         let problem =
             missing_image_problem("`backup.schedule`", &command::on_cluster("backup create"));
         cx.report(problem.at(&schedule.place));
     }
 
-    for entry in &values.operator.allow {
-        check_change_id(cx, entry);
+    for change_id in &values.operator.allow {
+        check_change_id(cx, change_id);
     }
 
     let has_jobs = values.jobs.enabled.unwrap_or(true) && !operator_enabled.value;
@@ -168,10 +172,11 @@ fn check_placement(cx: &Context<'_>, orgs: &[Org], component: &str) {
 }
 
 /// Reports a network name that is valid itself, but makes the name of an agent too long.
-fn check_name_length(cx: &Context<'_>, agent_name: &str, limit: usize) {
+fn check_name_length(cx: &Context<'_>, agent_name: &str, max_length: usize) {
     let network_name = &cx.inputs.values.settings.network.name;
+    // An invalid name of the network itself is already reported.
     if names::check_label(network_name, names::MAX_LABEL_LENGTH).is_ok()
-        && let Err(reason) = names::check_label(agent_name, limit)
+        && let Err(reason) = names::check_label(agent_name, max_length)
     {
         let message = format!("invalid name `{agent_name}`: {reason}");
         let help = "shorten `network.name`";
@@ -195,8 +200,8 @@ fn build_operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
             .inputs
             .values
             .agent_pod_settings(&domains, names::OPERATOR);
-        let base = pod::Base::new(labels.clone(), image.clone());
-        let mut workload = pod::workload(cx, &name, namespace, &settings, base);
+        let managed_parts = pod::Base::new(labels.clone(), image.clone());
+        let mut workload = pod::workload(cx, &name, namespace, &settings, managed_parts);
         // The operator has only one pod in each namespace.
         workload.template.pod.topology_spread_constraints.clear();
         workloads.insert(namespace.to_owned(), workload);
@@ -256,15 +261,20 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         ..
     } = backup_settings;
     settings::check_name(cx, claim, "a PersistentVolumeClaim", EXISTING_OBJECT_HELP);
-    for (setting, url) in [
+    for (store_setting, store_url) in [
         (&s3.region, &s3.url),
         (&s3.secret, &s3.url),
         (&azure.secret, &azure.url),
     ] {
-        if is_non_empty(setting) && url.is_empty() {
+        if is_non_empty(store_setting) && store_url.is_empty() {
             let message = "this store for backups has no `url`";
             let help = "add `url`, or remove this setting";
-            cx.report_at(Code::InvalidBackupSettings, &setting.place, message, help);
+            cx.report_at(
+                Code::InvalidBackupSettings,
+                &store_setting.place,
+                message,
+                help,
+            );
         }
     }
 
@@ -320,7 +330,9 @@ fn read_store_url(cx: &Context<'_>, url: &Spanned<String>) -> String {
     let without_scheme = url.strip_prefix("https://").or(url.strip_prefix("http://"));
     let is_valid = without_scheme.is_some_and(|host_and_path| {
         let has_bucket = host_and_path.trim_end_matches('/').contains('/');
-        has_bucket && !host_and_path.contains(['@', '?', '{', '<', ' '])
+        let has_credentials_or_query = host_and_path.contains(['@', '?']);
+        let has_placeholder_or_space = host_and_path.contains(['{', '<', ' ']);
+        has_bucket && !has_credentials_or_query && !has_placeholder_or_space
     });
     if is_non_empty(url) && !is_valid {
         let without_query = url.split('?').next().unwrap_or_default();

@@ -16,11 +16,50 @@ pub(super) fn chaincode_build_images(
     env: &[EnvVar],
     config: &mut Value,
 ) -> BTreeMap<&'static str, String> {
-    let version = cx.version;
+    let mut images = BTreeMap::new();
+    for BuildImage {
+        name,
+        config_key,
+        default_image,
+    } in build_images_for(cx.version)
+    {
+        let configured_image = overrides
+            .get(config_key)
+            .filter(|image| is_non_empty(image));
+        let Some(configured_image) = configured_image else {
+            let image = settings::with_registry(cx, &format!("hyperledger/fabric-{default_image}"));
+            images.insert(name, image);
+            continue;
+        };
+
+        let mut image = expand_placeholders(configured_image, cx.version);
+        // A variable overrides the file, and reaches the peer as it is.
+        let is_set_by_variable = env
+            .iter()
+            .any(|variable| variable.value.as_ref() == Some(&configured_image.value));
+        if !is_set_by_variable {
+            image = settings::with_registry(cx, &image);
+            set_config_value(config, config_key, image.as_str().into());
+        }
+        images.insert(name, image);
+    }
+    images
+}
+
+/// An image with which peers build or run chaincodes.
+struct BuildImage {
+    name: &'static str,
+    /// The key of core.yaml that sets the image.
+    config_key: &'static str,
+    /// Fabric's own image, without the prefix `hyperledger/fabric-`.
+    default_image: String,
+}
+
+fn build_images_for(version: FabricVersion) -> [BuildImage; 4] {
     let release_line = format!("{}.{}", version.major, version.minor);
     let base_version = version.base_image_version();
     // Fabric 3 has no images of its own for Java and Node.js.
-    let java_and_node_tag = if version.major > 2 {
+    let java_and_node_tag = if version.major >= 3 {
         "2.5"
     } else {
         &release_line
@@ -36,44 +75,29 @@ pub(super) fn chaincode_build_images(
             format!("baseimage:amd64-{base_version}"),
         )
     };
-    let defaults = [
-        (
-            "builder",
-            "chaincode.builder",
-            format!("ccenv:{release_line}"),
-        ),
-        ("golang", "chaincode.golang.runtime", go_image),
-        (
-            "java",
-            "chaincode.java.runtime",
-            format!("javaenv:{java_and_node_tag}"),
-        ),
-        ("node", "chaincode.node.runtime", node_image),
-    ];
 
-    let mut images = BTreeMap::new();
-    for (name, key, default_image) in defaults {
-        let Some(configured_image) = overrides
-            .get(key)
-            .filter(|configured_image| is_non_empty(configured_image))
-        else {
-            let image = settings::with_registry(cx, &format!("hyperledger/fabric-{default_image}"));
-            images.insert(name, image);
-            continue;
-        };
-
-        let mut image = expand_placeholders(configured_image, version);
-        // A variable overrides the file, and reaches the peer as it is.
-        let is_set_by_variable = env
-            .iter()
-            .any(|variable| variable.value.as_ref() == Some(&configured_image.value));
-        if !is_set_by_variable {
-            image = settings::with_registry(cx, &image);
-            set_config_value(config, key, image.as_str().into());
-        }
-        images.insert(name, image);
-    }
-    images
+    [
+        BuildImage {
+            name: "builder",
+            config_key: "chaincode.builder",
+            default_image: format!("ccenv:{release_line}"),
+        },
+        BuildImage {
+            name: "golang",
+            config_key: "chaincode.golang.runtime",
+            default_image: go_image,
+        },
+        BuildImage {
+            name: "java",
+            config_key: "chaincode.java.runtime",
+            default_image: format!("javaenv:{java_and_node_tag}"),
+        },
+        BuildImage {
+            name: "node",
+            config_key: "chaincode.node.runtime",
+            default_image: node_image,
+        },
+    ]
 }
 
 /// Replaces the placeholders in an image's name, as peers do (fabric

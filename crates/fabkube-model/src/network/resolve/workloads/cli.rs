@@ -29,14 +29,14 @@ pub(crate) fn build_pod(
     let name = names::cli(&org.name);
     org.check_object_name(cx, "CLI pod", &name, names::MAX_STATEFUL_SET_NAME_LENGTH);
     let labels = names::labels(&cx.network_name, "fabric-cli", "cli", Some(&org.name));
-    let base = pod::Base {
+    let managed_parts = pod::Base {
         extra_hosts: Some(&layout.external.ips_by_host),
         ..pod::Base::new(labels, cli_image(cx, &cli_settings))
     };
     let pod_settings = cx.inputs.values.org_pod_settings(&org.domain, "cli");
 
     Some(CliPod {
-        workload: pod::workload(cx, &name, &org.namespace, &pod_settings, base),
+        workload: pod::workload(cx, &name, &org.namespace, &pod_settings, managed_parts),
         roots_secret: names::cli_roots(&name),
         roots: layout
             .roster
@@ -109,7 +109,6 @@ fn cli_env(
     org: &OrgDraft,
     cli_settings: &CliSettings,
 ) -> Vec<EnvVar> {
-    let tls_dir = PATHS.tls;
     let mut env: Vec<EnvVar> = [
         ("FABRIC_CFG_PATH", PATHS.config.to_owned()),
         ("FABRIC_LOGGING_SPEC", cli_settings.log_spec.value.clone()),
@@ -123,15 +122,23 @@ fn cli_env(
     .into();
     env.extend(PATHS.admin_identity_env(&org.msp_id, cx.tls));
 
+    if org.kind == OrgKind::Peer
+        && let Some(bootstrap_peer) = org.bootstrap_node
+    {
+        let address = &layout.endpoints.for_node(bootstrap_peer).address;
+        env.push(EnvVar::plain("CORE_PEER_ADDRESS", address));
+    }
+    env.extend(orderer_env(layout, org));
+    env
+}
+
+/// The variables with which an org's CLI pod reaches an orderer.
+fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
     let bootstrap_endpoint = |org: &OrgDraft| {
         org.bootstrap_node
             .map(|node| layout.endpoints.for_node(node))
     };
-    if org.kind == OrgKind::Peer
-        && let Some(peer) = bootstrap_endpoint(org)
-    {
-        env.push(EnvVar::plain("CORE_PEER_ADDRESS", &peer.address));
-    }
+    let mut env = Vec::new();
 
     // Prefer the org's own orderers.
     let orderer_org = std::iter::once(org)
@@ -149,6 +156,7 @@ fn cli_env(
 
     // Orderers only accept administrators of their own org.
     if let Some(address) = bootstrap_endpoint(org).and_then(admin_address) {
+        let tls_dir = PATHS.tls;
         env.extend([
             EnvVar::plain("ORDERER_ADMIN_ADDRESS", address),
             EnvVar::plain("ORDERER_ADMIN_TLS_SIGN_CERT", format!("{tls_dir}/tls.crt")),
@@ -175,20 +183,29 @@ fn endpoints_script(layout: &NetworkLayout<'_>, cli_org: &OrgDraft) -> String {
 
     let mut lines = Vec::new();
     for org in orgs {
-        let suffix = org_names.variable_suffix(&org.name, &org.namespace);
-        lines.push(export_line(&format!("MSPID_{suffix}"), org.msp_id.as_str()));
+        let org_suffix = org_names.variable_suffix(&org.name, &org.namespace);
         lines.push(export_line(
-            &format!("CA_{suffix}"),
+            &format!("MSPID_{org_suffix}"),
+            org.msp_id.as_str(),
+        ));
+        lines.push(export_line(
+            &format!("CA_{org_suffix}"),
             &root_certificate_path(org),
         ));
         for node in &org.nodes {
-            let suffix = node_names.variable_suffix(&node.name, &node.namespace);
+            let node_suffix = node_names.variable_suffix(&node.name, &node.namespace);
             let endpoint = layout.endpoints.for_node(node.id);
-            lines.push(export_line(&format!("ADDRESS_{suffix}"), &endpoint.address));
+            lines.push(export_line(
+                &format!("ADDRESS_{node_suffix}"),
+                &endpoint.address,
+            ));
             if org.id == cli_org.id
                 && let Some(address) = admin_address(endpoint)
             {
-                lines.push(export_line(&format!("ADMIN_ADDRESS_{suffix}"), &address));
+                lines.push(export_line(
+                    &format!("ADMIN_ADDRESS_{node_suffix}"),
+                    &address,
+                ));
             }
         }
     }

@@ -190,7 +190,7 @@ struct ImpliedSetting {
 fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSetting> {
     const DEFAULT_MAX_PEERS: u64 = 1;
 
-    let mut settings = Vec::new();
+    let mut settings = implied_timers(features, overrides);
     let mut imply = |cause_key, key, value| {
         settings.push(ImpliedSetting {
             cause_key,
@@ -198,29 +198,6 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
             value,
         });
     };
-    let mut scale_timer = |cause: Timer, timer: Timer| {
-        let value = timer.scaled_to_match(cause, cause.effective_nanos(overrides));
-        imply(cause.key, timer.key, FreeForm::Text(value));
-    };
-
-    for pair in TIMER_PAIRS
-        .iter()
-        .filter(|pair| pair.shorter.role == Role::Peer)
-    {
-        let shorter_nanos = pair.shorter.effective_nanos(overrides);
-        let longer_nanos = pair.longer.effective_nanos(overrides);
-        if !pair.allows(shorter_nanos, longer_nanos) {
-            // Only the timer that the user has set takes effect as a cause.
-            scale_timer(pair.shorter, pair.longer);
-            scale_timer(pair.longer, pair.shorter);
-        }
-    }
-    if features.has_gateway
-        && EXECUTE_TIMEOUT.effective_nanos(overrides)
-            > ENDORSEMENT_TIMEOUT.effective_nanos(overrides)
-    {
-        scale_timer(EXECUTE_TIMEOUT, ENDORSEMENT_TIMEOUT);
-    }
 
     if let Some(required_count) = overrides.number(REQUIRED_PEERS)
         && required_count > DEFAULT_MAX_PEERS
@@ -246,6 +223,32 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
         if features.has_gateway {
             imply(LEADER_ELECTION, BLOCK_GOSSIP, FreeForm::Bool(true));
         }
+    }
+    settings
+}
+
+/// The timers of a peer that must be scaled because the user has changed a related timer.
+fn implied_timers(features: &Features, overrides: &Overrides) -> Vec<ImpliedSetting> {
+    let nanos = |timer: Timer| timer.effective_nanos(overrides);
+    let scale_to_match = |timer: Timer, cause: Timer| ImpliedSetting {
+        cause_key: cause.key,
+        key: timer.key,
+        value: FreeForm::Text(timer.scaled_to_match(cause, nanos(cause))),
+    };
+
+    let mut settings = Vec::new();
+    let peer_timer_pairs = TIMER_PAIRS
+        .iter()
+        .filter(|pair| pair.shorter.role == Role::Peer);
+    for pair in peer_timer_pairs {
+        if !pair.allows(nanos(pair.shorter), nanos(pair.longer)) {
+            // Of these two, only the one whose cause the user has set takes effect.
+            settings.push(scale_to_match(pair.longer, pair.shorter));
+            settings.push(scale_to_match(pair.shorter, pair.longer));
+        }
+    }
+    if features.has_gateway && nanos(EXECUTE_TIMEOUT) > nanos(ENDORSEMENT_TIMEOUT) {
+        settings.push(scale_to_match(ENDORSEMENT_TIMEOUT, EXECUTE_TIMEOUT));
     }
     settings
 }

@@ -54,6 +54,10 @@ impl Env {
         self.variables.push(EnvVar::plain(name, value));
     }
 
+    fn push(&mut self, variable: EnvVar) {
+        self.variables.push(variable);
+    }
+
     fn extend(&mut self, variables: impl IntoIterator<Item = EnvVar>) {
         self.variables.extend(variables);
     }
@@ -68,7 +72,7 @@ pub(super) fn for_peer(node: &NodeInputs<'_>, peer: &PeerInputs<'_>) -> Vec<EnvV
         // Chaincodes in a machine's Docker cannot use the cluster's DNS, and reach pods only by IP
         // address.
         Some(DockerHost::Machine(_)) => {
-            env.extend([EnvVar::from_pod_field("POD_IP", "status.podIP")]);
+            env.push(EnvVar::from_pod_field("POD_IP", "status.podIP"));
             format!("$(POD_IP):{}", port::PEER_CHAINCODE)
         }
         Some(DockerHost::Pod(_) | DockerHost::Org) | None => {
@@ -81,16 +85,16 @@ pub(super) fn for_peer(node: &NodeInputs<'_>, peer: &PeerInputs<'_>) -> Vec<EnvV
     env.set("CORE_PEER_NETWORKID", &cx.network_name);
     env.set("CORE_PEER_ADDRESS", peer.address);
     env.set("CORE_PEER_LISTENADDRESS", listen_address(port::PEER_GRPC));
-    env.extend([EnvVar::expanded(
+    env.push(EnvVar::expanded(
         "CORE_PEER_CHAINCODEADDRESS",
         chaincode_address,
-    )]);
+    ));
     env.set(
         "CORE_PEER_CHAINCODELISTENADDRESS",
         listen_address(port::PEER_CHAINCODE),
     );
-    let bootstrap = format!("{}:{}", peer.bootstrap_host, port::PEER_GRPC);
-    env.set("CORE_PEER_GOSSIP_BOOTSTRAP", bootstrap);
+    let bootstrap_address = format!("{}:{}", peer.bootstrap_host, port::PEER_GRPC);
+    env.set("CORE_PEER_GOSSIP_BOOTSTRAP", bootstrap_address);
     env.set("CORE_PEER_GOSSIP_EXTERNALENDPOINT", peer.external_address);
 
     env.set("CORE_PEER_LOCALMSPID", node.msp_id);
@@ -110,21 +114,25 @@ pub(super) fn for_peer(node: &NodeInputs<'_>, peer: &PeerInputs<'_>) -> Vec<EnvV
     env.extend(state_database::address_env(peer.database));
     env.extend(operations::env(node.operations, Role::Peer, &draft.name));
 
-    let runs_chaincodes = !matches!(peer.runtime, ChaincodeRuntime::None);
-    if runs_chaincodes && cx.version.features().has_ccaas_builder {
-        let config = format!("{{\"peername\":\"{}\"}}", draft.name);
+    set_chaincode_runtime(&mut env, node, peer.runtime);
+    env.extend(state_database::credentials_env(peer.database));
+    env.variables
+}
+
+fn set_chaincode_runtime(env: &mut Env, node: &NodeInputs<'_>, runtime: &ChaincodeRuntime) {
+    let runs_chaincodes = !matches!(runtime, ChaincodeRuntime::None);
+    if runs_chaincodes && node.cx.version.features().has_ccaas_builder {
+        let config = format!(r#"{{"peername":"{}"}}"#, node.draft.name);
         env.set("CHAINCODE_AS_A_SERVICE_BUILDER_CONFIG", config);
     }
-    if let Some(docker) = peer.runtime.docker() {
+    if let Some(docker) = runtime.docker() {
         env.set("CORE_VM_ENDPOINT", &docker.endpoint);
     }
-    if let ChaincodeRuntime::K8s(builder) = peer.runtime {
+    if let ChaincodeRuntime::K8s(builder) = runtime {
         env.set("FABRIC_K8S_BUILDER_NAMESPACE", &builder.namespace);
         env.set("FABRIC_K8S_BUILDER_SERVICE_ACCOUNT", &builder.name);
         env.set("FABRIC_K8S_BUILDER_OBJECT_NAME_PREFIX", &builder.prefix);
     }
-    env.extend(state_database::credentials_env(peer.database));
-    env.variables
 }
 
 /// The environment variables that fabkube sets for an orderer.
@@ -224,7 +232,7 @@ fn bootstrap_env(cx: &Context<'_>, ordering: &OrderingService) -> Vec<EnvVar> {
 /// its channels, but needs its own before it joins one.
 pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, overrides: &Overrides) -> Vec<EnvVar> {
     let ca_file = tls_file("ca.crt");
-    let (client_auth_variable, roots_variable, root_cas) = match role {
+    let (client_auth_variable, root_cas_variable, root_cas) = match role {
         Role::Peer => (
             "CORE_PEER_TLS_CLIENTAUTHREQUIRED",
             "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
@@ -249,8 +257,8 @@ pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, overrides: &Overrides) ->
         return env;
     }
 
-    if !is_set_by_user(roots_variable) {
-        env.push(EnvVar::plain(roots_variable, root_cas));
+    if !is_set_by_user(root_cas_variable) {
+        env.push(EnvVar::plain(root_cas_variable, root_cas));
     }
 
     // With Fabric's default, a BFT orderer that lags never catches up: it asks for blocks without

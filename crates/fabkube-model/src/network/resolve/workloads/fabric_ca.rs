@@ -102,13 +102,13 @@ pub(super) fn build(
     check_key_algorithm(cx, org, &ca_settings.enabled.place);
     check_config(cx, &ca_settings.config);
     let log_level = settings::parse_choice(cx, &ca_settings.log_level, "Fabric CA log level");
-    let user = read_bootstrap_user(cx, &ca_settings.user);
+    let bootstrap_user = read_bootstrap_user(cx, &ca_settings.user);
     let name = names::fabric_ca(&org.name);
     org.check_object_name(cx, "Fabric CA", &name, names::MAX_STATEFUL_SET_NAME_LENGTH);
 
     let labels = names::labels(&cx.network_name, "fabric-ca", names::CA, Some(&org.name));
     let image = settings::image(cx, &ca_settings.image, cx.version.fabric_ca_tag());
-    let base = pod::Base::new(labels, image);
+    let managed_parts = pod::Base::new(labels, image);
     let host = cx.service_fqdn(&name, &org.namespace);
     let (ports, service_ports) = ca_ports(exposure);
     let pod_settings = cx.inputs.values.org_pod_settings(&org.domain, "ca");
@@ -124,14 +124,14 @@ pub(super) fn build(
 
     let password = &ca_settings.initial_password.value;
     Some(FabricCa {
-        workload: pod::workload(cx, &name, &org.namespace, &pod_settings, base),
+        workload: pod::workload(cx, &name, &org.namespace, &pod_settings, managed_parts),
         common_name: format!("fabric-ca.{}", org.domain),
         address: format!("{host}:{}", port::FABRIC_CA),
         exposure: exposure.cloned(),
         sans,
         dialled_hosts,
         secrets: names::fabric_ca_secrets(&name),
-        user,
+        user: bootstrap_user,
         password: (!password.is_empty()).then(|| password.clone()),
         affiliation: org.name.clone(),
         log_level: log_level.unwrap_or(CaLogLevel::Info),

@@ -18,23 +18,26 @@ pub(super) struct NodeConfig {
 }
 
 /// Checks the user's part of core.yaml or orderer.yaml, and reports unknown and reserved keys.
-/// Returns it with `env`, minus the variables that it may override and does.
+/// Returns it with `managed_env`, minus the variables that it may override and does.
 pub(super) fn resolve(
     cx: &Context<'_>,
     user_config: &FreeMap,
     role: Role,
-    env: Vec<EnvVar>,
+    managed_env: Vec<EnvVar>,
 ) -> NodeConfig {
     // Most nodes have no such settings, and the list of keys is long.
     if user_config.is_empty() {
         let config = user_config.to_value();
-        return NodeConfig { config, env };
+        return NodeConfig {
+            config,
+            env: managed_env,
+        };
     }
 
     let mut checker = Checker {
         role,
         valid_keys: ConfigKeys::for_role(role, cx.version),
-        managed_env: env,
+        managed_env,
         cx,
     };
     let mut path = Vec::new();
@@ -102,14 +105,14 @@ impl Checker<'_> {
             return;
         }
 
-        let Some(keys) = &self.valid_keys else {
+        let Some(valid_keys) = &self.valid_keys else {
             // Without a list of valid keys, only managed settings can be reported.
             if let FreeForm::Map(section) = value {
                 self.check_map(path, section);
             }
             return;
         };
-        match (keys.look_up(path), value) {
+        match (valid_keys.look_up(path), value) {
             (KeyMatch::Unknown, _) => self.report_unknown_key(path, place),
             (KeyMatch::Section, FreeForm::Map(section)) => self.check_map(path, section),
             (KeyMatch::Key, _) | (KeyMatch::Section, FreeForm::Null) => {}
@@ -144,7 +147,8 @@ impl Checker<'_> {
     /// Reports an unknown key. Peers ignore it, but orderers do not start (`ErrorUnused` in
     /// Fabric's viperutil).
     fn report_unknown_key(&mut self, path: &[&str], place: &Place) {
-        let (Some(keys), Some((last_segment, section))) = (&self.valid_keys, path.split_last())
+        let (Some(valid_keys), Some((last_segment, section))) =
+            (&self.valid_keys, path.split_last())
         else {
             return;
         };
@@ -153,7 +157,7 @@ impl Checker<'_> {
         let key = path.join(".");
         let message = format!("unknown key `{key}` for {file} of Fabric {major}.{minor}");
 
-        let section_keys = keys.names_in_section(section);
+        let section_keys = valid_keys.names_in_section(section);
         let settable_keys = self.settable_keys(section);
         let help = if last_segment.contains('.') {
             let nested_keys = last_segment.replace('.', ": {");
@@ -161,13 +165,13 @@ impl Checker<'_> {
             format!("write nested maps: `{nested_keys}: …{closing_braces}`")
         } else if let Some(name) = closest_match(last_segment, &settable_keys) {
             format!("did you mean `{name}`?")
-        } else if let Some(name) = closest_match(last_segment, &section_keys) {
-            let suggested_path = [section, &[name]].concat();
-            let variable = self.variable_name(&suggested_path);
+        } else if let Some(managed_key) = closest_match(last_segment, &section_keys) {
+            let managed_path = [section, &[managed_key]].concat();
+            let variable = self.variable_name(&managed_path);
             let remedy =
                 managed::remedy_for_variable(&variable, &self.managed_env).unwrap_or_default();
-            format!("if you mean `{name}`, {remedy}")
-        } else if let Some(path_elsewhere) = keys.path_ending_with(last_segment)
+            format!("if you mean `{managed_key}`, {remedy}")
+        } else if let Some(path_elsewhere) = valid_keys.path_ending_with(last_segment)
             && self.is_settable(&path_elsewhere.split('.').collect::<Vec<_>>())
         {
             format!("did you mean `{path_elsewhere}`?")

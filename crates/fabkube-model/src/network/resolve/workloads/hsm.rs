@@ -16,16 +16,22 @@ pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar
         label,
         pin_secret,
     } = hsm;
-    let keys = [
+    let required_settings = [
         ("library", library),
         ("label", label),
         ("pinSecret", pin_secret),
     ];
-    let Some((_, first_set_value)) = keys.iter().find(|(_, value)| is_non_empty(value)) else {
+    let Some((_, first_set_value)) = required_settings
+        .iter()
+        .find(|(_, value)| is_non_empty(value))
+    else {
         return Vec::new();
     };
 
-    for (key, _) in keys.iter().filter(|(_, value)| value.is_empty()) {
+    for (key, _) in required_settings
+        .iter()
+        .filter(|(_, value)| value.is_empty())
+    {
         let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, \
                     pinSecret: hsm}`";
         let message = format!("`hsm` needs `{key}`, which is empty");

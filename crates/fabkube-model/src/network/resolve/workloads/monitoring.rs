@@ -94,8 +94,10 @@ fn check_scrape_times(cx: &Context<'_>, settings: &ServiceMonitorSettings) {
         }
     }
 
-    if let Some(limit @ 1..) = parse_milliseconds(interval)
-        && parse_milliseconds(scrape_timeout).is_some_and(|timeout| timeout > limit)
+    if let Some(interval_millis) = parse_milliseconds(interval)
+        && let Some(timeout_millis) = parse_milliseconds(scrape_timeout)
+        && interval_millis > 0
+        && timeout_millis > interval_millis
     {
         let message =
             format!("the scrape timeout `{scrape_timeout}` exceeds the interval `{interval}`");
@@ -119,16 +121,23 @@ fn parse_milliseconds(text: &str) -> Option<u64> {
         ("y", 365 * DAY),
     ];
 
-    let mut rest = text;
-    let mut total: u64 = 0;
-    for (unit, milliseconds) in UNITS {
-        if let Some(before_unit) = rest.strip_suffix(unit) {
-            rest = before_unit.trim_end_matches(|c: char| c.is_ascii_digit());
-            let count: u64 = before_unit[rest.len()..].parse().ok()?;
-            total = total.checked_add(count.checked_mul(milliseconds)?)?;
+    if text == "0" {
+        return Some(0);
+    }
+
+    // The text is read from its end, where the smallest unit is.
+    let mut unparsed = text;
+    let mut total_millis: u64 = 0;
+    for (unit, unit_millis) in UNITS {
+        if let Some(before_unit) = unparsed.strip_suffix(unit) {
+            let before_digits = before_unit.trim_end_matches(|c: char| c.is_ascii_digit());
+            let digits = &before_unit[before_digits.len()..];
+            let count: u64 = digits.parse().ok()?;
+            total_millis = total_millis.checked_add(count.checked_mul(unit_millis)?)?;
+            unparsed = before_digits;
         }
     }
-    (rest.is_empty() || text == "0").then_some(total)
+    unparsed.is_empty().then_some(total_millis)
 }
 
 /// The network's PrometheusRule, dashboard and PromQL matchers. Reports contradictory `monitoring`
@@ -213,9 +222,8 @@ fn monitored_quorum(orgs: &[Org], channel: &Channel) -> Option<MonitoredQuorum> 
         return None;
     }
 
-    let quorum_size = orderer_names
-        .len()
-        .saturating_sub(consensus.tolerated_failures(orderer_names.len()));
+    let orderer_count = orderer_names.len();
+    let quorum_size = orderer_count.saturating_sub(consensus.tolerated_failures(orderer_count));
     Some(MonitoredQuorum {
         channel: channel.name.clone(),
         nodes: orderer_names.join("|"),
@@ -253,7 +261,7 @@ pub(crate) fn for_org(
 
     let service_monitor = nodes.first().and_then(|first_node| {
         let tls = service.and_then(|service| scrape_tls(cx, org, first_node, service));
-        self::build_service_monitor(cx, name, tls, base_labels)
+        build_service_monitor(cx, name, tls, base_labels)
     });
 
     OrgMonitoring {
@@ -310,8 +318,10 @@ fn build_service_monitor(
         scrape_timeout,
     } = &cx.inputs.values.settings.monitoring.service_monitor;
 
+    let selector_keys = ["org", COMPONENT_LABEL, PART_OF];
     let mut selector = base_labels.clone();
-    selector.retain(|label, _| ["org", COMPONENT_LABEL, PART_OF].contains(&label.as_str()));
+    selector.retain(|key, _| selector_keys.contains(&key.as_str()));
+
     enabled.value.then(|| ServiceMonitor {
         name,
         labels: with_user_labels(cx, base_labels, user_labels),
@@ -372,7 +382,7 @@ fn source_label(label: &str) -> String {
 /// Their names need no escaping.
 fn claims_pattern(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> Option<String> {
     let ca_name = fabric_ca.map(|ca| ca.name.as_str());
-    let names: Vec<&str> = nodes
+    let stateful_sets: Vec<&str> = nodes
         .iter()
         .map(|node| node.name.as_str())
         .chain(ca_name)
@@ -386,7 +396,7 @@ fn claims_pattern(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> Option<String
         "data"
     };
     // A StatefulSet names its claims `<volume>-<name>-<ordinal>`.
-    (!names.is_empty()).then(|| format!("{volume_pattern}-({})-0", names.join("|")))
+    (!stateful_sets.is_empty()).then(|| format!("{volume_pattern}-({})-0", stateful_sets.join("|")))
 }
 
 fn read_dashboard_namespace(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {

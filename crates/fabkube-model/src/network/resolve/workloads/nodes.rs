@@ -67,11 +67,11 @@ impl NodeBuilder<'_> {
 
         let mut env = self.managed_env(draft, &settings, &operations, state_database.as_ref());
         env.extend(hsm_env);
-        let configuration = self.merge_configuration(draft.role, &settings, env);
+        let merged = self.merge_configuration(draft.role, &settings, env);
 
         let endpoint = self.layout.endpoints.for_node(draft.id);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
-        let client_names = self.shared_service_hosts();
+        let shared_service_hosts = self.shared_service_hosts();
         Node {
             id: draft.id,
             role: draft.role,
@@ -82,19 +82,19 @@ impl NodeBuilder<'_> {
             msp_id: self.org.msp_id.clone(),
             secrets,
             hsm: uses_hsm,
-            sans: self.sans(draft, &endpoint.dialled_hosts, &client_names),
+            sans: self.sans(draft, &endpoint.dialled_hosts, &shared_service_hosts),
             host: endpoint.host.clone(),
             address: endpoint.address.clone(),
             dialled_hosts: endpoint.dialled_hosts.clone(),
             ports: endpoint.ports.clone(),
             service_ports: endpoint.service_ports.clone(),
-            client_names,
+            client_names: shared_service_hosts,
             exposure: self.layout.exposures.node(draft.id).cloned(),
-            env: configuration.env,
-            config: configuration.config,
+            env: merged.env,
+            config: merged.config,
             has_own_config: values.has_own_config(&self.org.domain, &draft.hostname),
-            overrides: configuration.overrides,
-            build_images: configuration.build_images,
+            overrides: merged.overrides,
+            build_images: merged.build_images,
             claims: volumes::claims(
                 settings::storage(self.cx, &settings.storage),
                 state_database.as_ref(),
@@ -206,11 +206,12 @@ impl NodeBuilder<'_> {
         operations: &OperationsPort,
     ) -> Workload {
         settings::check_image_version(self.cx, &settings.image);
-        let image = settings::image(self.cx, &settings.image, &self.cx.version.to_string());
+        let default_tag = self.cx.version.to_string();
+        let image = settings::image(self.cx, &settings.image, &default_tag);
         let labels = names::node_labels(&self.cx.network_name, draft.role, Some(&self.org.name));
         let genesis_secret = self.genesis_secret(draft.role);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
-        let base = pod::Base {
+        let managed_parts = pod::Base {
             siblings: Some(self.siblings(draft.role)),
             mount_paths: volumes::mount_paths(
                 draft.role,
@@ -223,7 +224,13 @@ impl NodeBuilder<'_> {
             extra_hosts: Some(&self.layout.external.ips_by_host),
             ..pod::Base::new(labels, image)
         };
-        pod::workload(self.cx, &draft.name, &draft.namespace, settings, base)
+        pod::workload(
+            self.cx,
+            &draft.name,
+            &draft.namespace,
+            settings,
+            managed_parts,
+        )
     }
 
     /// The Secret with the genesis block that an orderer starts with.
@@ -331,7 +338,7 @@ impl NodeBuilder<'_> {
         &self,
         draft: &NodeDraft,
         dialled_hosts: &[String],
-        client_names: &[String],
+        shared_service_hosts: &[String],
     ) -> Vec<String> {
         let namespace = &self.org.namespace;
         let mut extra_names = Vec::new();
@@ -340,7 +347,7 @@ impl NodeBuilder<'_> {
             extra_names.extend(self.cx.service_names(&service.name, namespace));
         }
         extra_names.extend_from_slice(dialled_hosts);
-        extra_names.extend_from_slice(client_names);
+        extra_names.extend_from_slice(shared_service_hosts);
         extra_names.extend(addresses::loopback_hosts());
 
         let mut sans = draft.cryptogen_sans.clone();
@@ -357,7 +364,7 @@ impl NodeBuilder<'_> {
         &self,
         draft: &NodeDraft,
         settings: &NodeSettings,
-        secret: &str,
+        couchdb_secret: &str,
         used_couchdbs: &mut state_database::UsedCouchDbs,
     ) -> Option<StateDatabase> {
         if draft.role == Role::Orderer {
@@ -378,7 +385,7 @@ impl NodeBuilder<'_> {
 
         let values = &self.cx.inputs.values;
         let couchdb = values.couchdb(&self.org.domain, &draft.hostname);
-        let database = state_database::resolve(self.cx, settings, &couchdb, secret);
+        let database = state_database::resolve(self.cx, settings, &couchdb, couchdb_secret);
         if let StateDatabase::External(_) = database {
             used_couchdbs.claim(self.cx, &draft.name, &couchdb.external.address);
         }

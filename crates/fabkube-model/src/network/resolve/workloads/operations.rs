@@ -34,9 +34,8 @@ pub(super) fn check(cx: &Context<'_>) {
 /// Where a node sends its metrics.
 fn metrics_config(cx: &Context<'_>, settings: &MetricsSettings) -> MetricsConfig {
     let MetricsSettings { provider, statsd } = settings;
-    match settings::parse_choice(cx, provider, "metrics provider")
-        .unwrap_or(MetricsProvider::Prometheus)
-    {
+    let provider_kind = settings::parse_choice(cx, provider, "metrics provider");
+    match provider_kind.unwrap_or(MetricsProvider::Prometheus) {
         MetricsProvider::Statsd => {
             check_statsd(cx, provider, &statsd.address);
             MetricsConfig::Statsd {
@@ -72,9 +71,10 @@ pub(super) fn env(operations: &OperationsPort, role: Role, node_name: &str) -> V
         Role::Peer => "CORE",
         Role::Orderer => "ORDERER",
     };
-    let variable = |key: &str, value: &str| EnvVar::plain(&format!("{prefix}_{key}"), value);
+    let prefixed_variable =
+        |key: &str, value: &str| EnvVar::plain(&format!("{prefix}_{key}"), value);
 
-    let mut env = vec![variable(
+    let mut env = vec![prefixed_variable(
         "OPERATIONS_LISTENADDRESS",
         &format!("0.0.0.0:{}", port::OPERATIONS),
     )];
@@ -101,19 +101,19 @@ pub(super) fn env(operations: &OperationsPort, role: Role, node_name: &str) -> V
         };
 
         env.extend([
-            variable("OPERATIONS_TLS_ENABLED", "true"),
-            variable("OPERATIONS_TLS_CLIENTAUTHREQUIRED", "false"),
+            prefixed_variable("OPERATIONS_TLS_ENABLED", "true"),
+            prefixed_variable("OPERATIONS_TLS_CLIENTAUTHREQUIRED", "false"),
         ]);
         for (key, value) in &tls_files {
-            env.push(variable(&format!("OPERATIONS_TLS_{key}"), value));
+            env.push(prefixed_variable(&format!("OPERATIONS_TLS_{key}"), value));
         }
     }
 
-    env.push(variable("METRICS_PROVIDER", metrics.as_str()));
+    env.push(prefixed_variable("METRICS_PROVIDER", metrics.as_str()));
     if let MetricsConfig::Statsd { address } = metrics {
         env.extend([
-            variable("METRICS_STATSD_ADDRESS", address),
-            variable("METRICS_STATSD_PREFIX", node_name),
+            prefixed_variable("METRICS_STATSD_ADDRESS", address),
+            prefixed_variable("METRICS_STATSD_PREFIX", node_name),
         ]);
     }
     env

@@ -33,8 +33,8 @@ fn build_org(
     draft: &OrgDraft,
     used_couchdbs: &mut state_database::UsedCouchDbs,
 ) -> Org {
-    let exposure = layout.exposures.gateway(draft.id);
-    let service = shared_service(cx, draft, exposure);
+    let gateway_exposure = layout.exposures.gateway(draft.id);
+    let service = shared_service(cx, draft, gateway_exposure);
     let builder = NodeBuilder {
         cx,
         layout,
@@ -73,7 +73,7 @@ fn build_org(
         chaincodes: layout.chaincodes.servers_of(draft.id).to_vec(),
         docker: docker::shared_server(cx, draft, layout.runtimes.for_org(draft.id)),
         cli: cli::build_pod(cx, layout, draft),
-        exposure: exposure.cloned(),
+        exposure: gateway_exposure.cloned(),
         fabric_ca,
         nodes,
         service,
@@ -136,7 +136,7 @@ fn shared_service(
         .map(|address| ListenerAddress::new(address, Listener::Grpc))
         .collect();
     let listeners = vec![(Listener::Grpc, port::grpc(org.role()))];
-    let (_, ports) = ports::container_and_service_ports(listeners, &addresses);
+    let (_container_ports, ports) = ports::container_and_service_ports(listeners, &addresses);
 
     Some(SharedService {
         labels: names::node_labels(&cx.network_name, org.role(), Some(&org.name)),

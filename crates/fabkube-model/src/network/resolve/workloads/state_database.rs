@@ -12,26 +12,27 @@ use crate::network::{CouchDb, EnvVar, ExternalCouchDb, HostPort, StateDatabase};
 use crate::yaml::{FreeForm, FreeMap, Spanned, VariantName};
 use std::collections::BTreeMap;
 
-/// The state database of a peer. `secret` is the name of the peer's own Secret for CouchDB.
+/// The state database of a peer. `credentials_secret` is the name of the peer's own Secret for
+/// CouchDB.
 pub(super) fn resolve(
     cx: &Context<'_>,
     settings: &NodeSettings,
     couchdb: &CouchDbSettings,
-    secret: &str,
+    credentials_secret: &str,
 ) -> StateDatabase {
-    let choice = &settings.state_database;
+    let kind_setting = &settings.state_database;
     let kind =
-        settings::parse_choice(cx, choice, "state database").unwrap_or(DatabaseKind::CouchDb);
+        settings::parse_choice(cx, kind_setting, "state database").unwrap_or(DatabaseKind::CouchDb);
     match kind {
         DatabaseKind::LevelDb => StateDatabase::LevelDb,
         DatabaseKind::External => {
-            StateDatabase::External(read_external_couchdb(cx, choice, couchdb))
+            StateDatabase::External(read_external_couchdb(cx, kind_setting, couchdb))
         }
         DatabaseKind::CouchDb => StateDatabase::CouchDb(CouchDb {
             image: settings::image(cx, &couchdb.image, settings::NO_DEFAULT_TAG),
-            env: couchdb_env(cx, couchdb, secret),
+            env: couchdb_env(cx, couchdb, credentials_secret),
             user: read_admin_user(cx, &couchdb.user),
-            secret: secret.to_owned(),
+            secret: credentials_secret.to_owned(),
             port: port::COUCHDB,
             storage: settings::storage(cx, &couchdb.storage),
             resources: settings::resources(cx, &couchdb.resources),
@@ -91,7 +92,7 @@ fn user_ini_sections(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
         for (key, value) in entries.iter() {
             check_ini_text(cx, key, key.as_str(), SPECIAL_IN_KEY);
             if let Some(text) = value.scalar_text() {
-                // A block of YAML ends with a line break.
+                // A YAML block scalar ends with a line break.
                 let text = text.trim_end_matches('\n');
                 check_ini_text(cx, key, text, SPECIAL_IN_VALUE);
                 ini += &format!("{key} = {text}\n");
@@ -165,8 +166,8 @@ fn couchdb_env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec
     ];
     let user_env = pod::extra_env(cx, &couchdb.extra_env, &env);
     if !user_env.iter().any(|variable| variable.name == ERL_FLAGS) {
-        // Erlang allocates memory for every file that the runtime allows to open: 1.5 GB for a
-        // billion. Its idle schedulers would spin, and take CPU from the peer.
+        // `+Q`: Erlang allocates memory for every file that it may open, 1.5 GB for a billion.
+        // `+sbwt*`: its idle schedulers would spin, and take CPU from the peer.
         let mut flags = "+Q 65536 +sbwt none".to_owned();
         if has_erlang_21(couchdb) {
             flags += " +sbwtdcpu none +sbwtdio none";
@@ -231,7 +232,7 @@ fn read_external_couchdb(
     {
         let is_url = address.contains("://");
         let has_user = address.contains('@');
-        let reason = if is_url || has_user {
+        let message = if is_url || has_user {
             format!("`{}` is not `host:port`", redact_userinfo(address))
         } else {
             reason
@@ -243,7 +244,7 @@ fn read_external_couchdb(
         } else {
             "write the address of CouchDB: `couchdb.example.com:5984`"
         };
-        cx.report_at(Code::InvalidAddress, &address.place, reason, help);
+        cx.report_at(Code::InvalidAddress, &address.place, message, help);
     }
 
     let help = "write the name of a Secret that exists in the peer's namespace";

@@ -54,9 +54,9 @@ pub(super) fn mount_paths(
     }
 
     let docker = runtime.and_then(ChaincodeRuntime::docker);
-    let has_socket = docker
+    let has_docker_socket = docker
         .is_some_and(|docker| matches!(docker.host, DockerHost::Pod(_) | DockerHost::Machine(_)));
-    if has_socket {
+    if has_docker_socket {
         mounts.push(paths.docker);
     }
     if let Some(ChaincodeRuntime::K8s(_)) = runtime {

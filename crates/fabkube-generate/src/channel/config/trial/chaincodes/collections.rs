@@ -23,10 +23,12 @@ impl ChaincodeTrial<'_> {
             );
         }
 
-        problems.extend(
-            self.peer_count_problem(collection)
-                .or_else(|| self.outside_endorsers_problem(collection)),
-        );
+        let membership_problem = self
+            .peer_count_problem(collection)
+            .or_else(|| self.outside_endorsers_problem(collection));
+        if let Some(problem) = membership_problem {
+            problems.push(problem);
+        }
         problems
     }
 
@@ -44,7 +46,7 @@ impl ChaincodeTrial<'_> {
 
         let name = &collection.name;
         let channel = &self.channel.name;
-        let Some(other_peer_count) = peers.len().checked_sub(1) else {
+        if peers.is_empty() {
             let message = format!("no peer in `{channel}` is a member of the collection `{name}`");
             let help =
                 "in its `policy`, name an org whose peers join the channel, with the role `member`";
@@ -53,8 +55,9 @@ impl ChaincodeTrial<'_> {
                     .at(&collection.place)
                     .help(help),
             );
-        };
+        }
 
+        let other_peer_count = peers.len() - 1;
         let message = format!(
             "writes to the collection `{name}` fail in `{channel}`: `requiredPeerCount` is \
              {required_peers}, but a member's peer can send the data to {}",
@@ -82,8 +85,8 @@ impl ChaincodeTrial<'_> {
             .as_ref()
             .or(channel_settings.endorsement.as_ref());
         let all_peers = self.endorsers(&channel_settings.orgs);
-        let is_already_reported = self.unsatisfied_policy(&all_peers, endorsement).is_some();
-        if is_already_reported {
+        // A policy that even all peers cannot satisfy is already reported.
+        if self.unsatisfied_policy(&all_peers, endorsement).is_some() {
             return None;
         }
 
@@ -123,11 +126,11 @@ fn endorsement_policy_help(member_peers: &[&ChannelSigner]) -> String {
             .to_owned();
     }
 
-    let mut orgs = msp_ids(member_peers);
-    orgs.dedup();
+    let mut member_msp_ids = msp_ids(member_peers);
+    member_msp_ids.dedup();
     let rule = Rule::OutOf {
-        n: u32::try_from(orgs.len()).unwrap_or(u32::MAX),
-        rules: orgs
+        n: u32::try_from(member_msp_ids.len()).unwrap_or(u32::MAX),
+        rules: member_msp_ids
             .into_iter()
             .map(|msp_id| Rule::SignedBy(Principal::new(msp_id, PrincipalRole::Peer)))
             .collect(),

@@ -34,7 +34,8 @@ const MAX_LISTED_ORGS: usize = 4;
 pub(crate) fn capability_problems(network: &Network, channel: &Channel) -> Vec<Problem> {
     let mut problems = Vec::new();
     for ChaincodeInChannel { chaincode, .. } in defined_chaincodes(network, channel) {
-        if chaincode.lifecycle == Lifecycle::Instantiation || channel.supports_v2_lifecycle() {
+        let needs_v2_lifecycle = chaincode.lifecycle != Lifecycle::Instantiation;
+        if !needs_v2_lifecycle || channel.supports_v2_lifecycle() {
             continue;
         }
 
@@ -231,11 +232,8 @@ impl ChaincodeTrial<'_> {
         }
 
         self.check_any_satisfies(&peers, "peer", READERS)?;
-        self.check_any_satisfies(
-            &self.project_signers(IdentityKind::Admin, &[org]),
-            "administrator",
-            WRITERS,
-        )?;
+        let admins = self.project_signers(IdentityKind::Admin, &[org]);
+        self.check_any_satisfies(&admins, "administrator", WRITERS)?;
         self.check_acl(
             &[org],
             "_lifecycle/CheckCommitReadiness",
@@ -244,12 +242,15 @@ impl ChaincodeTrial<'_> {
         self.check_acl(&[org], "event/FilteredBlock", APPLICATION_READERS)?;
 
         // Without this policy, any member will do (fabric `core/chaincode/lifecycle`).
-        let policy = absolute_policy_path(&["Application", &member.name], "Endorsement");
-        if !self.has_policy(&policy) || self.evaluator.satisfies(&peers, &policy) {
+        let endorsement_policy =
+            absolute_policy_path(&["Application", &member.name], "Endorsement");
+        if !self.has_policy(&endorsement_policy)
+            || self.evaluator.satisfies(&peers, &endorsement_policy)
+        {
             return Ok(());
         }
         Err(Obstacle {
-            reason: unsatisfied_policy_reason("an approval", &policy, &peers),
+            reason: unsatisfied_policy_reason("an approval", &endorsement_policy, &peers),
             help: format!(
                 "give `{}` more peers in crypto-config.yaml, or a policy `Endorsement` in \
                  configtx.yaml that its own peers satisfy",
@@ -258,7 +259,8 @@ impl ChaincodeTrial<'_> {
         })
     }
 
-    fn check_commit(&self) -> Result<(), Obstacle> {
+    /// Checks that the channel has the policies to which the definition refers.
+    fn check_referenced_policies_exist(&self) -> Result<(), Obstacle> {
         let chaincode_endorsement = self.definition.channel.endorsement.as_ref();
         let collection_endorsements = self
             .definition
@@ -279,6 +281,11 @@ impl ChaincodeTrial<'_> {
                 });
             }
         }
+        Ok(())
+    }
+
+    fn check_commit(&self) -> Result<(), Obstacle> {
+        self.check_referenced_policies_exist()?;
 
         let members = &self.channel.members;
         let peers = self.endorsers(members);
@@ -355,7 +362,7 @@ impl ChaincodeTrial<'_> {
         peers: &[&ChannelSigner],
         endorsement: Option<&Endorsement>,
     ) -> Option<String> {
-        let (policy, is_satisfied) = match endorsement {
+        let (policy_text, is_satisfied) = match endorsement {
             Some(Endorsement::Signature(Policy::Signature(rule))) => (
                 rule.to_string(),
                 satisfies_signature_policy(peers, &signature_policy(rule)),
@@ -371,7 +378,7 @@ impl ChaincodeTrial<'_> {
             }
         };
 
-        (!is_satisfied).then_some(policy)
+        (!is_satisfied).then_some(policy_text)
     }
 
     /// The problems that appear only after the deployment: with endorsements and with private data.
@@ -405,15 +412,12 @@ impl ChaincodeTrial<'_> {
         default_policy: &str,
     ) -> Result<(), Obstacle> {
         let policy = acl_policy(self.evaluator.root, resource, default_policy);
-        self.check_any_satisfies(
-            &self.project_signers(IdentityKind::Admin, orgs),
-            "administrator",
-            &policy,
-        )
-        .map_err(|obstacle| Obstacle {
-            reason: format!("{}, the ACL of `{resource}`", obstacle.reason),
-            ..obstacle
-        })
+        let admins = self.project_signers(IdentityKind::Admin, orgs);
+        self.check_any_satisfies(&admins, "administrator", &policy)
+            .map_err(|obstacle| Obstacle {
+                reason: format!("{}, the ACL of `{resource}`", obstacle.reason),
+                ..obstacle
+            })
     }
 
     /// Checks that one of the signers satisfies a policy with only its own signature. Also succeeds

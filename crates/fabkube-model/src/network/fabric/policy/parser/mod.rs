@@ -49,7 +49,9 @@ pub(super) fn signature(text: &str) -> Result<Rule, String> {
     };
     let depth = 0;
     let rule = parser.parse_rule(depth)?;
-    match (parser.next(), rule) {
+
+    let trailing_token = parser.next();
+    match (trailing_token, rule) {
         (Some(token), _) => Err(format!(
             "{} after the end of the rule",
             token.describe_as_unexpected()

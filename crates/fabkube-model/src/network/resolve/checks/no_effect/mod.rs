@@ -77,28 +77,34 @@ fn find_rule(
         "peer" | "orderer" | "nodes" => ignored_by_all(
             setting,
             nodes
-                .filter(|(_, node)| ["nodes", node.role.as_str()].contains(&setting.section))
+                .filter(|(_, node)| {
+                    setting.section == "nodes" || setting.section == node.role.as_str()
+                })
                 .map(|(org, node)| rules::for_node(cx, org, node)),
         ),
         "defaults" if setting.is_in("podAntiAffinity") => {
             let values = &cx.inputs.values;
-            let servers = orgs
+            let node_pods = nodes.map(|(org, node)| {
+                values.node_settings(node.role.as_str(), &org.domain, &node.hostname)
+            });
+            let chaincode_pods = orgs
                 .filter(|org| !org.chaincodes.is_empty())
                 .map(|org| values.org_pod_settings(&org.domain, "chaincode"));
-            let ensembles = ["kafka", "zookeeper"]
-                .into_iter()
-                .filter(|_| network.kafka.is_some() && setting.domain.is_none())
+            let applies_to_kafka = network.kafka.is_some() && setting.domain.is_none();
+            let kafka_components: &[&str] = if applies_to_kafka {
+                &["kafka", "zookeeper"]
+            } else {
+                &[]
+            };
+            let kafka_pods = kafka_components
+                .iter()
                 .map(|component| values.pod_settings(component));
-            ignored_by_all(
-                setting,
-                nodes
-                    .map(|(org, node)| {
-                        values.node_settings(node.role.as_str(), &org.domain, &node.hostname)
-                    })
-                    .chain(servers)
-                    .chain(ensembles)
-                    .map(|pod| vec![rules::for_anti_affinity(&pod)]),
-            )
+
+            let rules_per_pod = node_pods
+                .chain(chaincode_pods)
+                .chain(kafka_pods)
+                .map(|pod| vec![rules::for_anti_affinity(&pod)]);
+            ignored_by_all(setting, rules_per_pod)
         }
         "couchdb" => ignored_by_all(
             setting,

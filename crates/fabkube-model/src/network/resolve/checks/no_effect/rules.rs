@@ -104,7 +104,7 @@ fn for_network_policies(cx: &Context<'_>, network: &Network) -> Vec<Rule> {
         .flat_map(|node| &node.ports)
         .any(|port| port.name == Listener::Admin);
     vec![
-        // These lists look like protection, so only an explicit `false` keeps them quiet.
+        // These lists suggest protection, so only an explicit `false` silences the warning.
         Rule {
             paths: &["clients", "admins", "chaincodes", "consenters"],
             applies: is_default(enabled),
@@ -163,7 +163,7 @@ fn for_chaincode(
     // A chaincode can have `runtime: ccaas` although its org has another runtime.
     let has_servers = runtime == RuntimeKind::Ccaas || !org.chaincodes.is_empty();
     // Orgs can share the namespace of their Jobs, so its LimitRange has the general `resources`.
-    let reaches_limit_range = runtime == RuntimeKind::K8s && setting.domain.is_none();
+    let applies_to_limit_range = runtime == RuntimeKind::K8s && setting.domain.is_none();
     let has_docker_pod = org.docker.is_some();
     // A `path` counts even beside an `image`, which CI may set for only some commands.
     let has_sources = cx
@@ -193,7 +193,7 @@ fn for_chaincode(
         },
         Rule {
             paths: &["resources"],
-            applies: !has_servers && !reaches_limit_range,
+            applies: !has_servers && !applies_to_limit_range,
             reason: "without `runtime: ccaas`",
             help: CHANGE_RUNTIME,
         },
@@ -330,12 +330,12 @@ pub(super) fn for_couchdb(cx: &Context<'_>, org: &Org, peer: &Node) -> Vec<Rule>
 }
 
 fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
-    let kind = &settings.kind;
-    if kind.is(ExposeType::None) {
+    let expose_type = &settings.kind;
+    if expose_type.is(ExposeType::None) {
         // An explicit `none` turns the exposure off.
         return vec![Rule {
             paths: &["expose"],
-            applies: is_default(kind),
+            applies: is_default(expose_type),
             reason: "without a `type`",
             help: "add a type, such as `type: loadBalancer` (`fabkube explain exposure`), or \
                    `type: none` to keep these settings for later",
@@ -345,31 +345,32 @@ fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
     vec![
         Rule {
             paths: &["expose.nodePort"],
-            applies: !kind.is(ExposeType::NodePort),
+            applies: !expose_type.is(ExposeType::NodePort),
             reason: "without `type: nodePort`",
             help: CHANGE_TYPE,
         },
         Rule {
             paths: &["expose.loadBalancerClass"],
-            applies: !kind.is(ExposeType::LoadBalancer),
+            applies: !expose_type.is(ExposeType::LoadBalancer),
             reason: "without `type: loadBalancer`",
             help: CHANGE_TYPE,
         },
         Rule {
             paths: &["expose.externalTrafficPolicy"],
-            applies: !kind.is(ExposeType::LoadBalancer) && !kind.is(ExposeType::NodePort),
+            applies: !expose_type.is(ExposeType::LoadBalancer)
+                && !expose_type.is(ExposeType::NodePort),
             reason: "without `type: loadBalancer` or `type: nodePort`",
             help: CHANGE_TYPE,
         },
         Rule {
             paths: &["expose.className"],
-            applies: !kind.is(ExposeType::Ingress),
+            applies: !expose_type.is(ExposeType::Ingress),
             reason: "without `type: ingress`",
             help: CHANGE_TYPE,
         },
         Rule {
             paths: &["expose.gateway"],
-            applies: !kind.is(ExposeType::TlsRoute),
+            applies: !expose_type.is(ExposeType::TlsRoute),
             reason: "without `type: tlsRoute`",
             help: CHANGE_TYPE,
         },

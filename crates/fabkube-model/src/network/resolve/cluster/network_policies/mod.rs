@@ -142,31 +142,36 @@ impl<'a> PolicyBuilder<'a> {
     /// The policy for all orderers of a namespace, whichever org they belong to; `None` if it has
     /// none.
     fn orderer_policy(&self, orgs: &[&Org]) -> Option<NetworkPolicy> {
-        let nodes: Vec<&Node> = orgs
+        let orderers: Vec<&Node> = orgs
             .iter()
             .flat_map(|org| &org.nodes)
             .filter(|node| node.role == Role::Orderer)
             .collect();
-        if nodes.is_empty() {
+        if orderers.is_empty() {
             return None;
         }
 
-        let NetworkPolicySettings {
-            consenters, admins, ..
-        } = self.settings;
+        let consenter_sources = &self.settings.consenters;
+        let admin_sources = &self.settings.admins;
         let rules = [
             // Orderers without a separate cluster port accept external consenters here.
             (
                 Listener::Grpc,
-                self.allow_clients(&self.with_agents(&["peer", "orderer", "cli"]), consenters),
+                self.allow_clients(
+                    &self.with_agents(&["peer", "orderer", "cli"]),
+                    consenter_sources,
+                ),
             ),
             (
                 Listener::Cluster,
-                allow_only(self.component_pods(&["orderer"]), consenters),
+                allow_only(self.component_pods(&["orderer"]), consenter_sources),
             ),
             (
                 Listener::Admin,
-                allow_only(self.component_pods(&self.with_agents(&["cli"])), admins),
+                allow_only(
+                    self.component_pods(&self.with_agents(&["cli"])),
+                    admin_sources,
+                ),
             ),
             (
                 Listener::Operations,
@@ -174,11 +179,12 @@ impl<'a> PolicyBuilder<'a> {
             ),
         ];
 
+        let no_org = None;
         Some(NetworkPolicy {
             name: names::node_group(self.network_name, Role::Orderer),
-            labels: names::node_labels(self.network_name, Role::Orderer, None),
+            labels: names::node_labels(self.network_name, Role::Orderer, no_org),
             selector: names::orderers_selector(self.network_name),
-            ingress: ingress_rules(nodes.iter().flat_map(|node| &node.ports), rules),
+            ingress: ingress_rules(orderers.iter().flat_map(|node| &node.ports), rules),
         })
     }
 
@@ -406,18 +412,21 @@ fn ingress_rules<'a, const N: usize>(
     let named_ports: BTreeSet<(&str, u16)> =
         ports.map(|port| (port.name.as_str(), port.port)).collect();
     let mut ingress = Vec::new();
-    for (listener, from) in rules {
-        let has_sources = match &from {
+    for (listener, allowed_clients) in rules {
+        let has_sources = match &allowed_clients {
             AllowedClients::Everywhere => true,
             AllowedClients::Only { pods, written } => !pods.is_empty() || !written.is_empty(),
         };
-        let ports: Vec<u16> = named_ports
+        let listener_ports: Vec<u16> = named_ports
             .iter()
             .filter(|(name, _)| *name == listener.as_str())
             .map(|(_, port)| *port)
             .collect();
-        if has_sources && !ports.is_empty() {
-            ingress.push(Ingress { ports, from });
+        if has_sources && !listener_ports.is_empty() {
+            ingress.push(Ingress {
+                ports: listener_ports,
+                from: allowed_clients,
+            });
         }
     }
     ingress

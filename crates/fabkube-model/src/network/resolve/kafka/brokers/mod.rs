@@ -72,10 +72,10 @@ struct InvalidBroker {
 /// they are external, or if they are invalid, which is reported.
 pub(super) fn layout(
     cx: &Context<'_>,
-    brokers: &[&Spanned<String>],
+    broker_addresses: &[&Spanned<String>],
     network_names: NetworkNames<'_>,
 ) -> Option<KafkaLayout> {
-    let local_brokers = parse_local_brokers(cx, brokers, network_names)?;
+    let local_brokers = parse_local_brokers(cx, broker_addresses, network_names)?;
     let (first_address, first_broker) = local_brokers.first()?;
 
     let layout = match &first_broker.pod {
@@ -138,13 +138,13 @@ fn layout_behind_services(
 /// runs.
 fn parse_local_brokers<'b>(
     cx: &Context<'_>,
-    brokers: &[&'b Spanned<String>],
+    broker_addresses: &[&'b Spanned<String>],
     network_names: NetworkNames<'_>,
 ) -> Option<Vec<(&'b Spanned<String>, LocalBroker)>> {
     let mut local_brokers: Vec<(&Spanned<String>, LocalBroker)> = Vec::new();
     let mut external_addresses: Vec<&Spanned<String>> = Vec::new();
     let mut has_errors = false;
-    for address in brokers {
+    for address in broker_addresses {
         match parse_broker_if_local(address, network_names) {
             Ok(Some(local_broker)) => local_brokers.push((address, local_broker)),
             Ok(None) => external_addresses.push(address),
@@ -227,37 +227,35 @@ fn parse_broker_if_local(
     const HELP: &str = "to let fabkube run Kafka, write `Kafka: {Brokers: [kafka:9092]}`; if you \
                         run Kafka yourself, list its brokers, and write `kafka: {create: false}` \
                         in values.yaml";
-    let with_help = |reason: String| InvalidBroker {
+    let invalid_broker = |reason: String| InvalidBroker {
         reason,
         help: HELP.to_owned(),
     };
-    let HostPort { host, port } = broker.parse().map_err(with_help)?;
+    let HostPort { host, port } = broker.parse().map_err(invalid_broker)?;
     let host = addresses::normalize_host(&host);
 
     if addresses::is_loopback(&host) {
-        return Err(with_help(loopback_reason(broker)));
+        return Err(invalid_broker(loopback_reason(broker)));
     }
     if host.parse::<std::net::IpAddr>().is_ok() {
         return Ok(None);
     }
-    addresses::check_host(&host).map_err(with_help)?;
+    addresses::check_host(&host).map_err(invalid_broker)?;
 
     let cluster_suffix = format!(".svc.{}", network_names.cluster_domain);
     let host_without_suffix = host
         .strip_suffix(&cluster_suffix)
         .or_else(|| host.strip_suffix(".svc"));
     let has_svc_suffix = host_without_suffix.is_some();
-    let labels: Vec<&str> = host_without_suffix.unwrap_or(&host).split('.').collect();
-    let numbered_pod = labels.first().and_then(|label| parse_pod_name(label));
-    let (pod, service, namespace) = match (labels.as_slice(), numbered_pod) {
-        ([service], _) if !has_svc_suffix => (None, *service, None),
-        ([service, namespace], _)
-            if has_svc_suffix || network_names.namespaces.contains(namespace) =>
-        {
-            (None, *service, Some(*namespace))
-        }
-        ([_, service], Some(pod)) => (Some(pod), *service, None),
-        ([_, service, namespace], Some(pod)) => (Some(pod), *service, Some(*namespace)),
+    let dns_labels: Vec<&str> = host_without_suffix.unwrap_or(&host).split('.').collect();
+    let pod_in_first_label = dns_labels.first().and_then(|label| parse_pod_name(label));
+    let is_namespace = |label: &str| has_svc_suffix || network_names.namespaces.contains(label);
+
+    let (pod, service, namespace) = match (dns_labels.as_slice(), pod_in_first_label) {
+        (&[service], _) if !has_svc_suffix => (None, service, None),
+        (&[service, namespace], _) if is_namespace(namespace) => (None, service, Some(namespace)),
+        (&[_pod_name, service], Some(pod)) => (Some(pod), service, None),
+        (&[_pod_name, service, namespace], Some(pod)) => (Some(pod), service, Some(namespace)),
         _ => return Ok(None),
     };
     let namespace = match namespace {
@@ -269,17 +267,14 @@ fn parse_broker_if_local(
     names::check_label(stateful_set, names::MAX_STATEFUL_SET_NAME_LENGTH)
         .and_then(|()| names::check_label(service, names::MAX_LABEL_LENGTH))
         .and_then(|()| names::check_namespace(namespace))
-        .map_err(|reason| with_help(format!("invalid broker `{broker}`: {reason}")))?;
+        .map_err(|reason| invalid_broker(format!("invalid broker `{broker}`: {reason}")))?;
 
-    let domain = host
-        .split_once('.')
-        .map_or("", |(_, domain)| domain)
-        .to_owned();
+    let (_first_label, domain) = host.split_once('.').unwrap_or_default();
     Ok(Some(LocalBroker {
         service: service.to_owned(),
         namespace: namespace.to_owned(),
         pod,
-        domain,
+        domain: domain.to_owned(),
         port,
     }))
 }
@@ -314,8 +309,8 @@ fn default_namespace<'a>(
             orderer_namespaces.join("`, `")
         ),
     };
-    let example = orderer_namespaces.first().unwrap_or(&"default");
-    let help = format!("add the namespace: `{host}.{example}:{port}`");
+    let example_namespace = orderer_namespaces.first().unwrap_or(&"default");
+    let help = format!("add the namespace: `{host}.{example_namespace}:{port}`");
     Err(InvalidBroker { reason, help })
 }
 
@@ -361,7 +356,7 @@ fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<(String
 /// The number of brokers; `None` if the numbers of their pods have a gap, which is reported.
 fn count_brokers(
     cx: &Context<'_>,
-    set_name: &str,
+    stateful_set: &str,
     brokers: &[(&Spanned<String>, LocalBroker)],
 ) -> Option<usize> {
     let addresses_by_ordinal: BTreeMap<usize, &Spanned<String>> = brokers
@@ -375,9 +370,9 @@ fn count_brokers(
     };
 
     if let Some((last_ordinal, address)) = addresses_by_ordinal.last_key_value() {
-        let missing_pod = format!("{set_name}-{missing_ordinal}");
+        let missing_pod = format!("{stateful_set}-{missing_ordinal}");
         let message = format!(
-            "the brokers include the pod `{set_name}-{last_ordinal}`, but not `{missing_pod}`"
+            "the brokers include the pod `{stateful_set}-{last_ordinal}`, but not `{missing_pod}`"
         );
         let help = format!(
             "add the pod `{missing_pod}`: a StatefulSet numbers its pods from 0 without a gap"

@@ -121,18 +121,18 @@ pub(super) fn read_route_parent(
     }
 }
 
-/// Reads the name of an object in the cluster; `None` if it is not set. Reports a name that `check`
-/// refuses.
+/// Reads the name of an object in the cluster; `None` if it is not set. Reports a name that
+/// `check_name` refuses.
 pub(super) fn read_object_name(
     cx: &Context<'_>,
     setting: &Spanned<String>,
     kind: &str,
-    check: fn(&str) -> Result<(), String>,
+    check_name: fn(&str) -> Result<(), String>,
 ) -> Option<String> {
     if setting.is_empty() {
         return None;
     }
-    if let Err(reason) = check(&setting.value) {
+    if let Err(reason) = check_name(&setting.value) {
         let message = format!("invalid {kind} name `{setting}`: {reason}");
         let help = format!("write the name that the {kind} has in the cluster");
         cx.report_at(Code::InvalidKubernetesName, &setting.place, message, help);

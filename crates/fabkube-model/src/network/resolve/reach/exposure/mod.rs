@@ -51,7 +51,8 @@ pub(crate) fn unique_node_hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(Nod
                 cx.inputs
                     .values
                     .exposure(node.role.as_str(), &org.domain, &node.hostname);
-            if !settings.kind.is(ExposeType::None)
+            let is_exposed = !settings.kind.is(ExposeType::None);
+            if is_exposed
                 && let Some(host) =
                     target::declared_host(&settings, &node.name, Some(&node.common_name))
             {
@@ -63,7 +64,7 @@ pub(crate) fn unique_node_hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(Nod
     nodes_by_host
         .into_iter()
         .filter_map(|(host, nodes)| match nodes.as_slice() {
-            [node] => Some((*node, host)),
+            [only_node] => Some((*only_node, host)),
             _ => None,
         })
         .collect()
@@ -125,9 +126,8 @@ impl Exposures {
         };
         for (owner, target, mut exposure) in exposed_targets {
             for exposed_port in &mut exposure.ports {
-                exposed_port.node_port = assigned_ports
-                    .get(&(target.crypto_dir.as_str(), exposed_port.name.as_str()))
-                    .copied();
+                let dir_and_listener = (target.crypto_dir.as_str(), exposed_port.name.as_str());
+                exposed_port.node_port = assigned_ports.get(&dir_and_listener).copied();
                 if exposed_port.port == target::PENDING_NODE_PORT {
                     exposed_port.port = exposed_port.node_port.unwrap_or_default();
                 }

@@ -41,29 +41,30 @@ pub(super) fn allocate<'a>(
     locked_ports: &NodePorts,
 ) -> (Ports<'a>, Vec<PortAllocation>) {
     let mut assigned_ports = Ports::new();
-    let mut owners: BTreeMap<u16, &PortRequest> = BTreeMap::new();
+    let mut requests_by_port: BTreeMap<u16, &PortRequest> = BTreeMap::new();
     let range = read_range(cx, range_setting);
 
-    let mut fixed_requests = Vec::new();
+    let mut declared_requests = Vec::new();
+    let mut locked_requests = Vec::new();
     let mut unassigned_requests = Vec::new();
     for request in requests {
         let locked_port = locked_ports
             .get(&request.crypto_dir)
             .and_then(|ports| ports.get(request.listener.as_str()));
-        match request.declared_port.or(locked_port.copied()) {
-            Some(port) => fixed_requests.push((request, port)),
-            None => unassigned_requests.push(request),
+        match (request.declared_port, locked_port) {
+            (Some(port), _) => declared_requests.push((request, port)),
+            (None, Some(&port)) => locked_requests.push((request, port)),
+            (None, None) => unassigned_requests.push(request),
         }
     }
 
     // Declared ports take precedence over those in the lock file.
-    fixed_requests.sort_by_key(|(request, _)| request.declared_port.is_none());
-    for (request, port) in fixed_requests {
+    for (request, port) in declared_requests.into_iter().chain(locked_requests) {
         let is_in_range = DEFAULT_NODE_PORT_RANGE.contains(&port) || range.contains(&port);
         if request.declared_port.is_some() && !is_in_range {
             cx.report(port_range_warning(port, &request.place));
         }
-        claim_port(cx, request, port, &mut owners);
+        claim_port(cx, request, port, &mut requests_by_port);
         assigned_ports.insert((&request.crypto_dir, request.listener.as_str()), port);
     }
 
@@ -74,13 +75,13 @@ pub(super) fn allocate<'a>(
         .collect();
     let is_range_valid = !range.is_empty();
     let mut free_ports =
-        range.filter(|port| !reserved_ports.contains(port) && !owners.contains_key(port));
-    let mut new_ports = Vec::new();
+        range.filter(|port| !reserved_ports.contains(port) && !requests_by_port.contains_key(port));
+    let mut new_allocations = Vec::new();
     for request in unassigned_requests {
         match free_ports.next() {
             Some(port) => {
                 assigned_ports.insert((&request.crypto_dir, request.listener.as_str()), port);
-                new_ports.push(PortAllocation {
+                new_allocations.push(PortAllocation {
                     folder: request.crypto_dir.clone(),
                     listener: request.listener,
                     port,
@@ -93,7 +94,7 @@ pub(super) fn allocate<'a>(
             None => cx.report(range_exhausted_problem(request, &range_setting.place)),
         }
     }
-    (assigned_ports, new_ports)
+    (assigned_ports, new_allocations)
 }
 
 /// Assigns a port, and reports if it is already taken.
@@ -101,9 +102,9 @@ fn claim_port<'a>(
     cx: &Context<'_>,
     request: &'a PortRequest,
     port: u16,
-    owners: &mut BTreeMap<u16, &'a PortRequest>,
+    requests_by_port: &mut BTreeMap<u16, &'a PortRequest>,
 ) {
-    let Some(earlier_request) = owners.insert(port, request) else {
+    let Some(earlier_request) = requests_by_port.insert(port, request) else {
         return;
     };
 

@@ -39,7 +39,7 @@ fn collect_name_claims<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> ClaimsByNa
     let mut claims_by_name = ClaimsByName::new();
     for org in orgs {
         for node in &org.nodes {
-            let claim = |kind| NameClaim {
+            let node_claim = |kind| NameClaim {
                 owner: Owner::Node(node.id),
                 kind,
                 description: format!("the node `{}`", node.common_name),
@@ -50,10 +50,10 @@ fn collect_name_claims<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> ClaimsByNa
                 .iter()
                 .chain([&node.common_name, &node.hostname])
             {
-                add_claim(&mut claims_by_name, name, claim(NameKind::Exclusive));
+                add_claim(&mut claims_by_name, name, node_claim(NameKind::Exclusive));
             }
             for name in &node.cryptogen_sans {
-                add_claim(&mut claims_by_name, name, claim(NameKind::San));
+                add_claim(&mut claims_by_name, name, node_claim(NameKind::San));
             }
         }
 
@@ -94,31 +94,16 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
         let Some(claims) = claims_by_name.get(&addresses::normalize_host(host)) else {
             continue;
         };
-
-        // A gateway may have the host of the only peer behind it.
-        let only_peer = match owner {
-            Owner::OrgService(org) => match orgs[org.index()].nodes.as_slice() {
-                [peer] => Some(Owner::Node(peer.id)),
-                _ => None,
-            },
-            Owner::Node(_) | Owner::FabricCa(_) => None,
-        };
-        let is_own_name = claims
-            .iter()
-            .any(|claim| claim.owner == *owner || Some(claim.owner) == only_peer);
-        // A SAN that several nodes share, such as their machine or gateway, identifies none of
-        // them. Neither does a SAN of a node that is exposed at this host itself.
-        let is_shared_san = claims.iter().all(|claim| {
-            let is_exposed_here = exposures
-                .by_owner
-                .get(&claim.owner)
-                .is_some_and(|owner_exposure| owner_exposure.has_host(host));
-            claim.kind == NameKind::San && (claims.len() > 1 || is_exposed_here)
-        });
         let Some(first_claim) = claims.first() else {
             continue;
         };
-        if is_shared_san || is_own_name {
+
+        // A gateway may have the host of the only peer behind it.
+        let only_peer = only_peer_behind(*owner, orgs);
+        let is_own_name = claims
+            .iter()
+            .any(|claim| claim.owner == *owner || Some(claim.owner) == only_peer);
+        if is_own_name || is_shared_san(host, claims, exposures) {
             continue;
         }
 
@@ -133,9 +118,33 @@ fn check_names(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
     }
 }
 
+/// The peer behind `owner`, if `owner` is the gateway of an org with exactly one.
+fn only_peer_behind(owner: Owner, orgs: &[OrgDraft]) -> Option<Owner> {
+    let Owner::OrgService(org) = owner else {
+        return None;
+    };
+    match orgs[org.index()].nodes.as_slice() {
+        [peer] => Some(Owner::Node(peer.id)),
+        _ => None,
+    }
+}
+
+/// Whether `host` is only a SAN that identifies no node: several nodes share it, such as their
+/// machine or gateway, or its node is itself exposed at this host.
+fn is_shared_san(host: &str, claims: &[NameClaim<'_>], exposures: &Exposures) -> bool {
+    let has_several_claims = claims.len() > 1;
+    claims.iter().all(|claim| {
+        let is_exposed_at_host = exposures
+            .by_owner
+            .get(&claim.owner)
+            .is_some_and(|exposure| exposure.has_host(host));
+        claim.kind == NameKind::San && (has_several_claims || is_exposed_at_host)
+    })
+}
+
 /// Reports two exposures with the same external host and port.
 fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
-    let mut owners_by_address: BTreeMap<HostPort, (&Exposure, Option<u16>)> = BTreeMap::new();
+    let mut exposures_by_address: BTreeMap<HostPort, (&Exposure, Option<u16>)> = BTreeMap::new();
     let exposed_ports = exposures
         .by_owner
         .values()
@@ -152,7 +161,7 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
         let normalized_address =
             HostPort::new(addresses::normalize_host(&address.host), address.port);
         let Some((earlier_exposure, earlier_node_port)) =
-            owners_by_address.insert(normalized_address, (exposure, port.node_port))
+            exposures_by_address.insert(normalized_address, (exposure, port.node_port))
         else {
             continue;
         };
@@ -167,14 +176,14 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
 /// Reports two exposures with the same host at one Ingress controller or Gateway, which selects
 /// nodes only by their host, not by the port.
 fn check_controllers(cx: &Context<'_>, exposures: &Exposures) {
-    let mut owners_by_route: BTreeMap<(String, String), &Exposure> = BTreeMap::new();
+    let mut exposures_by_route: BTreeMap<(String, String), &Exposure> = BTreeMap::new();
     for exposure in exposures.by_owner.values() {
         let (Some(controller), Some(host)) = (controller_key(exposure), &exposure.host) else {
             continue;
         };
         let first_port = |exposure: &Exposure| exposure.ports.first().map(|port| port.port);
         let route = (controller, addresses::normalize_host(host));
-        if let Some(earlier_exposure) = owners_by_route.insert(route, exposure)
+        if let Some(earlier_exposure) = exposures_by_route.insert(route, exposure)
             // With the same port, they are already reported.
             && first_port(earlier_exposure) != first_port(exposure)
         {

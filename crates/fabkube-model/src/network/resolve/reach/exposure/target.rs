@@ -122,8 +122,8 @@ impl ExposureTarget {
 
     /// The kind of exposure with its own settings; `None` if it is not exposed.
     fn exposed_by(&self, cx: &Context<'_>, settings: &ExposureSettings) -> Option<ExposedBy> {
-        let kind = &settings.kind;
-        let expose_type = settings::parse_choice(cx, kind, "expose type");
+        let type_setting = &settings.kind;
+        let expose_type = settings::parse_choice(cx, type_setting, "expose type");
         let traffic_policy = checks::read_traffic_policy(cx, &settings.external_traffic_policy);
         let selected_pods = self.selected_pods;
         let session_affinity = self.session_affinity;
@@ -161,7 +161,7 @@ impl ExposureTarget {
                 }
             }
             ExposeType::TlsRoute => ExposedBy::TlsRoute {
-                parent: checks::read_route_parent(cx, &settings.gateway, &kind.place),
+                parent: checks::read_route_parent(cx, &settings.gateway, &type_setting.place),
                 backend: self.backend()?,
             },
             ExposeType::None => return None,
@@ -175,34 +175,15 @@ impl ExposureTarget {
         cx: &Context<'_>,
         settings: &ExposureSettings,
     ) -> Option<Exposure> {
-        let kind = &settings.kind;
         let exposed_by = self.exposed_by(cx, settings)?;
-        if let Some(range) = settings.load_balancer_source_ranges.first()
-            && !matches!(exposed_by, ExposedBy::LoadBalancer { .. })
-        {
-            let message = format!(
-                "`loadBalancerSourceRanges` has no effect with `type: {kind}`: every address \
-                 could connect"
-            );
-            let help = "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next to \
-                        `type`, and limit access with `networkPolicies.clients` or a firewall";
-            let places = [&range.place, &kind.place];
-            cx.report_at_both(Code::RangesWithoutBalancer, places, message, help);
-        }
+        check_source_ranges_apply(cx, settings, &exposed_by);
 
         let routed_by_name = match exposed_by {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => RoutedByName::No,
             ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. } => RoutedByName::Yes,
         };
-        // A Fabric CA uses TLS in every network.
-        let uses_tls = cx.tls == Tls::On || self.is_fabric_ca();
-        if routed_by_name == RoutedByName::Yes && !uses_tls {
-            let message = format!(
-                "`type: {kind}` selects nodes by TLS host name, but TLS is off in this network"
-            );
-            let help =
-                "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`";
-            cx.report_at(Code::RouteWithoutTls, &kind.place, message, help);
+        if routed_by_name == RoutedByName::Yes {
+            self.check_uses_tls(cx, settings);
         }
 
         let mut annotations = pod::labels::checked_annotations(cx, &settings.annotations);
@@ -215,6 +196,10 @@ impl ExposureTarget {
         }
 
         let host = self.external_host(cx, settings, routed_by_name);
+        let place = match &host {
+            Some(host) => host.place.clone(),
+            None => settings.kind.place.clone(),
+        };
         Some(Exposure {
             name: self.exposure_name(cx),
             namespace: self.namespace.clone(),
@@ -223,11 +208,23 @@ impl ExposureTarget {
             ports: self.exposed_ports(cx, &exposed_by, &settings.port),
             by: exposed_by,
             annotations,
-            place: host
-                .as_ref()
-                .map_or_else(|| kind.place.clone(), |host| host.place.clone()),
+            place,
             host: host.map(|host| host.value),
         })
+    }
+
+    /// Reports a target without TLS, which cannot be routed by its host name.
+    fn check_uses_tls(&self, cx: &Context<'_>, settings: &ExposureSettings) {
+        // A Fabric CA uses TLS in every network.
+        if cx.tls == Tls::On || self.is_fabric_ca() {
+            return;
+        }
+        let kind = &settings.kind;
+        let message = format!(
+            "`type: {kind}` selects nodes by TLS host name, but TLS is off in this network"
+        );
+        let help = "write `tlsEnabled: true` in network.yaml; or use `nodePort` or `loadBalancer`";
+        cx.report_at(Code::RouteWithoutTls, &kind.place, message, help);
     }
 
     fn is_fabric_ca(&self) -> bool {
@@ -258,16 +255,16 @@ impl ExposureTarget {
         exposure: &Exposure,
         settings: &ExposureSettings,
     ) -> Vec<PortRequest> {
-        let ExposedBy::NodePort { .. } = exposure.by else {
+        if !matches!(exposure.by, ExposedBy::NodePort { .. }) {
             return Vec::new();
-        };
+        }
 
-        let main_port = checks::read_port(cx, &settings.node_port);
+        let declared_main_port = checks::read_port(cx, &settings.node_port);
         self.listeners
             .iter()
             .map(|&(listener, _)| {
                 let is_main_listener = listener != Listener::Cluster;
-                let (declared_port, place) = match main_port {
+                let (declared_port, place) = match declared_main_port {
                     Some(port) if is_main_listener => (Some(port), &settings.node_port.place),
                     _ => (None, &self.place),
                 };
@@ -318,7 +315,7 @@ impl ExposureTarget {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => {
                 self.listeners.as_slice()
             }
-            // One host leads to one port.
+            // A host is routed to one port, so only the main listener is exposed.
             ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. } => {
                 self.listeners.get(..1).unwrap_or_default()
             }
@@ -403,8 +400,30 @@ pub(super) fn declared_host(
             domain.place.clone(),
         ));
     }
-    if kind.is(ExposeType::Ingress) || kind.is(ExposeType::TlsRoute) {
-        return Some(Spanned::new(common_name?.to_owned(), kind.place.clone()));
+    let is_routed_by_name = kind.is(ExposeType::Ingress) || kind.is(ExposeType::TlsRoute);
+    if is_routed_by_name && let Some(common_name) = common_name {
+        return Some(Spanned::new(common_name.to_owned(), kind.place.clone()));
     }
     None
+}
+
+/// Reports `loadBalancerSourceRanges` without a load balancer.
+fn check_source_ranges_apply(
+    cx: &Context<'_>,
+    settings: &ExposureSettings,
+    exposed_by: &ExposedBy,
+) {
+    if let Some(range) = settings.load_balancer_source_ranges.first()
+        && !matches!(exposed_by, ExposedBy::LoadBalancer { .. })
+    {
+        let kind = &settings.kind;
+        let message = format!(
+            "`loadBalancerSourceRanges` has no effect with `type: {kind}`: every address could \
+             connect"
+        );
+        let help = "use `type: loadBalancer`; or write `loadBalancerSourceRanges: []` next to \
+                    `type`, and limit access with `networkPolicies.clients` or a firewall";
+        let places = [&range.place, &kind.place];
+        cx.report_at_both(Code::RangesWithoutBalancer, places, message, help);
+    }
 }
