@@ -113,7 +113,7 @@ fn merge_problems(
     environment: &str,
     project_args: &ProjectArgs,
 ) {
-    let command_options = project_args.selection(Some(environment));
+    let command_options = project_args.command_options(Some(environment));
     for mut problem in problems.iter().cloned() {
         // The suggested commands must select this environment, which is not known later.
         problem.help = problem.help.map(|help| help.text(&command_options).into());

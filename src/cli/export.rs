@@ -56,7 +56,7 @@ impl Args {
         })?;
 
         report::line("the other companies must see the same fingerprints when they import this:");
-        export.fingerprints.iter().for_each(report::line);
+        export.fingerprint_lines.iter().for_each(report::line);
         Ok(terminal::raw_stdout().write_all(export.yaml.as_bytes())?)
     }
 
@@ -87,6 +87,9 @@ impl Args {
             Some(ip) => Some(MachineAddress::Ip(ip)),
             None => self.host_suffix.clone().map(MachineAddress::HostSuffix),
         };
-        Ok(ExternalAccess { machines, services })
+        Ok(ExternalAccess {
+            machine_address: machines,
+            services,
+        })
     }
 }

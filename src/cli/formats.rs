@@ -51,7 +51,7 @@ pub(super) fn format_problems(
 }
 
 fn problem_json(problem: &Problem, reporter: &Reporter) -> Value {
-    let place_json = |place: &Place| json!({ "file": place.name(), "line": place.line() });
+    let place_json = |place: &Place| json!({ "file": place.source_name(), "line": place.line() });
     json!({
         "code": problem.code.to_string(),
         "severity": problem.severity.to_string(),
@@ -80,7 +80,7 @@ fn github_annotation(problem: &Problem, reporter: &Reporter) -> String {
 
     let mut properties = format!("title={}", problem.code);
     if let Some(place) = problem.places.first() {
-        let file = escape_property(place.name());
+        let file = escape_property(place.source_name());
         properties += &format!(",file={file}");
         if let Some(line) = place.line() {
             properties += &format!(",line={line}");

@@ -27,7 +27,7 @@ pub(super) fn read(
             .map_err(|error| Stop::Internal(format!("cannot read stdin: {error}")))?;
         return Ok(GivenFile {
             bytes,
-            place: Place::option("stdin"),
+            place: Place::cli_option("stdin"),
         });
     }
 

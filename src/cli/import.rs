@@ -1,6 +1,6 @@
 //! `fabkube import`: the blocks, organizations and exports of other companies.
 
-use super::progress::Bar;
+use super::progress::TerminalBar;
 use super::project_args::ProjectArgs;
 use super::{given_file, print, report};
 use fabkube_generate::commands::{self, Imported};
@@ -39,7 +39,7 @@ impl Args {
                 &files,
                 &self.trust,
                 problems,
-                &Bar::new(),
+                &TerminalBar::new(),
             )
         })?;
         import.messages.iter().for_each(report::line);
@@ -97,7 +97,7 @@ impl Args {
             let limit = party::MAX_FILE_SIZE as u64 + 1;
             match given_file::read(&path, limit, "`fabkube export`", problems) {
                 Ok(file) => party_files.push(PartyFile {
-                    file: file.place.name().into(),
+                    file: file.place.source_name().into(),
                     bytes: file.bytes,
                     domain: self.domain.clone(),
                 }),

@@ -209,7 +209,7 @@ impl Args {
                  create an asset: `fabkube chaincode invoke {} Create car1 Ada`\n  \
                  see it in your browser: `fabkube ui`\n  \
                  read it with the client: `{}`",
-                sample::CHAINCODE,
+                sample::CHAINCODE_NAME,
                 sample.client_commands()
             ));
         }
@@ -295,8 +295,8 @@ impl Args {
     fn chaincode_choice(&self, project_dir: &Path) -> anyhow::Result<Option<ChaincodeChoice>> {
         let Some(mut chaincode) = self.chaincode.clone() else {
             return Ok(self.sample.is_some().then(|| ChaincodeChoice {
-                name: sample::CHAINCODE.to_owned(),
-                origin: CodeOrigin::Folder(sample::FOLDER.to_owned()),
+                name: sample::CHAINCODE_NAME.to_owned(),
+                origin: CodeOrigin::Folder(sample::CHAINCODE_DIR.to_owned()),
             }));
         };
 
@@ -316,7 +316,7 @@ fn relative_source_path(source_dir: &Path, project_dir: &Path) -> anyhow::Result
     let source_path = sources.real_path();
 
     // Only a check: the sources must be in the project's repository.
-    let place = Place::option("--chaincode");
+    let place = Place::cli_option("--chaincode");
     project
         .dir_in_work_tree(source_path)
         .map_err(|error| outside_repository_error(error, &place))?;

@@ -8,7 +8,7 @@ use fabkube_generate::profile::ConnectionProfile;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Network, Org, OrgKind};
 use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -55,14 +55,14 @@ impl Args {
 
         let public_material = material.public();
         let profile = if self.outside {
-            ConnectionProfile::outside(&network, org, public_material, problems)?
+            ConnectionProfile::for_external_clients(&network, org, public_material, problems)?
         } else if self.local {
             ConnectionProfile::local(&network, org, public_material)
         } else {
             ConnectionProfile::new(&network, org, public_material)
         };
         let imported_orderers = pipeline::imported_orderers(project, &network, problems)?;
-        Ok(profile.with_orderers(&network, &imported_orderers))
+        Ok(profile.with_imported_orderers(&network, &imported_orderers))
     }
 
     fn select_org<'a>(
@@ -92,13 +92,13 @@ impl Args {
                 Code::ProfileWithoutPeers,
                 format!("unknown peer organization `{name}`"),
             )
-            .at(&Place::option(&format!("--org {name}"))),
+            .at(&Place::cli_option(&format!("--org {name}"))),
             None => Problem::new(
                 Code::ProfileWithoutPeers,
                 "no organization chosen for the connection profile",
             ),
         };
-        problems.push(problem.help(list_names_or(
+        problems.push(problem.help(list_names_or_fallback(
             "use `--org` with one of",
             &org_names,
             "crypto-config.yaml has no organization with peers",

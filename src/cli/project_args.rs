@@ -146,7 +146,7 @@ impl ProjectArgs {
 
     /// Makes suggested commands select the same project, and this context of the kubeconfig.
     pub(super) fn init_reporter(&mut self, context: Option<&str>) {
-        self.reporter = Reporter::new(self.selection(self.environment.as_deref()));
+        self.reporter = Reporter::new(self.command_options(self.environment.as_deref()));
         self.reporter.set_context(context);
     }
 
@@ -201,7 +201,7 @@ impl ProjectArgs {
     }
 
     /// The options with which another command works on the same project, in this environment.
-    pub(super) fn selection(&self, environment: Option<&str>) -> ProjectSelection {
+    pub(super) fn command_options(&self, environment: Option<&str>) -> ProjectSelection {
         let selection = selection_for_dir(self.dir())
             .with_option("-e", environment.as_slice())
             .with_option("-n", self.namespace.as_slice())

@@ -1,7 +1,7 @@
 //! `fabkube render`: prints the manifests, writes them to a folder or compares them with a folder.
 
 use super::crypto::report_new_network;
-use super::progress::Bar;
+use super::progress::TerminalBar;
 use super::project_args::ProjectArgs;
 use super::template_args::TemplateArgs;
 use super::terminal::DeferredMessages;
@@ -136,7 +136,7 @@ impl Args {
         dir: &Dir,
     ) -> anyhow::Result<()> {
         let differences = if self.show_only.is_empty() {
-            output::compare(objects, dir, self.secrets.into())?
+            output::compare_whole_dir(objects, dir, self.secrets.into())?
         } else {
             output::compare_manifests(objects, dir, self.secrets.into())?
         };
@@ -218,7 +218,11 @@ impl Args {
         !self.show_only.is_empty()
     }
 
-    fn build_options<'a>(&self, project: &'a Project, progress: &'a Bar) -> BuildOptions<'a> {
+    fn build_options<'a>(
+        &self,
+        project: &'a Project,
+        progress: &'a TerminalBar,
+    ) -> BuildOptions<'a> {
         let mode = if self.frozen || self.check {
             BuildMode::Frozen
         } else if self.new_network {
@@ -270,7 +274,7 @@ impl Args {
         problems: &mut Problems,
     ) -> Result<Rendering, Stop> {
         let templates = self.templates.load(project, problems)?;
-        let progress = Bar::new();
+        let progress = TerminalBar::new();
         let options = self.build_options(project, &progress);
         let network = options.network(problems)?;
         project_args
@@ -312,9 +316,9 @@ impl Args {
             Some(_) => None,
             None => DeferredMessages::start(),
         };
-        report::additions(project, &saved.additions);
+        report::list_additions(project, &saved.additions);
         report_new_network(project, &saved, project_args);
-        if saved.has_new_lock {
+        if saved.has_changed_lock {
             if is_first_render {
                 report_inferred_version(&network);
             }
@@ -325,9 +329,9 @@ impl Args {
         }
 
         // Guesses and advice are printed only by a render that changes the project.
-        let has_changed_project = saved.has_new_lock || !saved.additions.is_empty();
+        let has_changed_project = saved.has_changed_lock || !saved.additions.is_empty();
         if has_changed_project {
-            pipeline::warn_of_ignored(project, &network, &templates, problems)?;
+            pipeline::warn_of_gitignored_files(project, &network, &templates, problems)?;
             next_steps.extend(self.deployment_steps(&network));
         } else {
             problems.retain(needs_action);

@@ -12,7 +12,7 @@ use fabkube_model::network::{
     Network, Node, Org, OrgKind, Role, Tls,
 };
 use fabkube_model::project::Project;
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use fabkube_model::yaml;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
@@ -71,7 +71,7 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
     if !unallocated_ports.is_empty() {
         report::line(format!(
             "note: `render` has not allocated these node ports yet and may choose others: {}",
-            first_few(MAX_LISTED_PORTS, unallocated_ports.iter())
+            list_at_most(MAX_LISTED_PORTS, unallocated_ports.iter())
         ));
     }
 
@@ -178,7 +178,7 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
 
     let belongs_to_other_companies = channel.followed.is_some();
     if belongs_to_other_companies {
-        let external_orgs = first_few(5, channel.external_msp_ids().iter());
+        let external_orgs = list_at_most(5, channel.external_msp_ids().iter());
         return format!(
             "channel {} (follows {external_orgs}): peers of {members}",
             channel.name

@@ -70,7 +70,7 @@ impl Text {
         let mark_bytes = before_mark.len()..before_mark.len() + mark_length;
 
         let snippet = Snippet::source([before_mark, marked_text, after_mark].concat())
-            .path(one_line(place.name()))
+            .path(one_line(place.source_name()))
             .line_start(place.line().unwrap_or(1) as usize)
             .annotation(AnnotationKind::Primary.span(mark_bytes));
         let renderer = Renderer::styled()

@@ -305,5 +305,8 @@ fn only_the_revocations_of_users_can_go_ahead_of_restarts() {
     let options =
         deploy::DeployOptions::new(fabkube_model::project::Project::in_dir(project.path()));
     let prepared = deploy::prepare(options, &mut Problems::new()).unwrap();
-    assert_eq!(prepared.input.project.revoked_users["Org1MSP"].len(), 1);
+    assert_eq!(
+        prepared.input.project.revoked_user_serials["Org1MSP"].len(),
+        1
+    );
 }

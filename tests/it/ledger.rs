@@ -146,7 +146,8 @@ pub async fn state(
     collection: Option<&str>,
     prefix: &str,
 ) -> Vec<String> {
-    let read = |index: &LedgerIndex| index.state(&selection(collection, prefix), None, usize::MAX);
+    let read =
+        |index: &LedgerIndex| index.state_entries(&selection(collection, prefix), None, usize::MAX);
     let entries = ledger
         .with_index(&NoProgress, read)
         .await
@@ -176,7 +177,7 @@ async fn invalid(
     number: usize,
 ) -> TransactionDetails {
     let id = &ledger.source.with_validity(validity)[number].id;
-    ledger.find(id, &NoProgress).await.unwrap()
+    ledger.find_transaction(id, &NoProgress).await.unwrap()
 }
 
 #[tokio::test]
@@ -216,10 +217,12 @@ async fn pages_of_the_state_have_each_key_once() {
     let read = |index: &LedgerIndex| {
         let selection = &selection(None, "");
         let mut keys = Vec::new();
-        while let Some(entry) = index.state(selection, keys.last(), 1)?.pop() {
+        while let Some(entry) = index.state_entries(selection, keys.last(), 1)?.pop() {
             keys.push(entry.key);
         }
-        let all = index.state(selection, None, usize::MAX)?.into_iter();
+        let all = index
+            .state_entries(selection, None, usize::MAX)?
+            .into_iter();
         assert_eq!(keys, all.map(|entry| entry.key).collect::<Vec<_>>());
         Ok(keys.pop().unwrap().collection)
     };
@@ -242,7 +245,7 @@ async fn conflicts_name_the_key_and_the_winner_without_an_index() {
             assert!(explanation.message.contains(words), "{explanation:?}");
             assert_eq!(explanation.key.unwrap().key, key);
             let winner = ledger
-                .find(&explanation.winner.unwrap().id, &NoProgress)
+                .find_transaction(&explanation.winner.unwrap().id, &NoProgress)
                 .await;
             assert_eq!(winner.unwrap().arguments[1].text, "first");
         }
@@ -272,7 +275,7 @@ async fn a_config_transaction_shows_its_changes_and_signers() {
     let cache = TempDir::new().unwrap();
     let ledger = ledger(VERSIONS[1], cache.path());
     let place = format!("{}.0", ledger.source.height.get() - 1);
-    let transaction = ledger.find(&place, &NoProgress).await.unwrap();
+    let transaction = ledger.find_transaction(&place, &NoProgress).await.unwrap();
     assert!(transaction.changes[0].starts_with("~ /Channel/Orderer BatchSize"));
     assert_eq!(
         transaction.signers[0].to_string(),

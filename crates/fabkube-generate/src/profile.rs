@@ -12,9 +12,9 @@ use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::to_slash_path;
 use fabkube_model::network::addresses::port;
 use fabkube_model::network::{
-    Channel, HostPort, LOCALHOST, Listener, LocalPort, Network, Node, Org, Role, Tls,
+    Channel, HostPort, LOCALHOST, Listener, Network, Node, Org, PortForward, Role, Tls,
 };
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::yaml;
 use serde_json::{Map, Value, json};
 
@@ -28,7 +28,7 @@ impl ConnectionProfile {
     /// The profile for applications in the cluster, with the org's own peers and the orderers of
     /// its channels.
     pub fn new(network: &Network, org: &Org, material: &PublicMaterial) -> Self {
-        Self::from_view(&View::new(
+        Self::from_view(&ClientView::new(
             network,
             org,
             material,
@@ -41,18 +41,18 @@ impl ConnectionProfile {
     pub fn local(network: &Network, org: &Org, material: &PublicMaterial) -> Self {
         let forwards = network.forwarded_ports();
         let client_location = ClientLocation::Local(&forwards);
-        Self::from_view(&View::new(network, org, material, client_location))
+        Self::from_view(&ClientView::new(network, org, material, client_location))
     }
 
     /// The profile for applications outside the cluster, with the external addresses of the nodes.
     /// Reports the nodes that are not exposed or have no `host`, and then fails.
-    pub fn outside(
+    pub fn for_external_clients(
         network: &Network,
         org: &Org,
         material: &PublicMaterial,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
-        let view = View::new(network, org, material, ClientLocation::OutsideCluster);
+        let view = ClientView::new(network, org, material, ClientLocation::OutsideCluster);
         let (exposed_nodes, unexposed_nodes): (Vec<_>, Vec<_>) = org
             .nodes
             .iter()
@@ -69,8 +69,8 @@ impl ConnectionProfile {
         Ok(Self::from_view(&view))
     }
 
-    fn from_view(view: &View<'_>) -> Self {
-        let View { network, org, .. } = *view;
+    fn from_view(view: &ClientView<'_>) -> Self {
+        let ClientView { network, org, .. } = *view;
         let orderers = view.orderers();
         let mut peers = Map::new();
         let mut peer_names = Vec::new();
@@ -131,7 +131,11 @@ impl ConnectionProfile {
 
     /// Adds the imported orderers of other companies to the profile's channels. Skips the orderers
     /// of channels that the profile does not have.
-    pub fn with_orderers(mut self, network: &Network, imported: &[ImportedOrderer]) -> Self {
+    pub fn with_imported_orderers(
+        mut self,
+        network: &Network,
+        imported: &[ImportedOrderer],
+    ) -> Self {
         for orderer in imported {
             let address = &orderer.address;
             let channel = self.value["channels"].get_mut(&orderer.channel);
@@ -165,7 +169,7 @@ pub(crate) fn gateway_address(
     org: &Org,
     material: &PublicMaterial,
 ) -> Option<String> {
-    let view = View::new(network, org, material, ClientLocation::InCluster);
+    let view = ClientView::new(network, org, material, ClientLocation::InCluster);
     view.gateway_address()
         .map(|address| address.to_string())
         .or_else(|| view.address(org.nodes.first()?))
@@ -200,7 +204,7 @@ fn report_unreachable(nodes: &[&Node], reason: &str, problems: &mut Problems) {
     let names = nodes.iter().map(|node| format!("`{}`", node.common_name));
     let message = format!(
         "applications outside the cluster cannot reach {}: {reason}",
-        first_few(MAX_LISTED_NODES, names)
+        list_at_most(MAX_LISTED_NODES, names)
     );
     let places = nodes.iter().map(|node| {
         node.exposure
@@ -208,7 +212,7 @@ fn report_unreachable(nodes: &[&Node], reason: &str, problems: &mut Problems) {
             .map_or(&node.place, |exposure| &exposure.place)
             .clone()
     });
-    problems.push(Problem::new(Code::ProfileNotExposed, message).at_all(places).help(
+    problems.push(Problem::new(Code::ProfileNotExposed, message).at_places(places).help(
         "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or \
          `domain` (`fabkube explain exposure`)",
     ));
@@ -225,18 +229,18 @@ enum ClientLocation<'a> {
     /// Applications run outside the cluster, and use the exposed addresses.
     OutsideCluster,
     /// Applications run beside `fabkube connect`, and use these local ports.
-    Local(&'a [LocalPort]),
+    Local(&'a [PortForward]),
 }
 
 /// The network as the applications of one org reach it.
-struct View<'a> {
+struct ClientView<'a> {
     network: &'a Network,
     org: &'a Org,
     material: &'a PublicMaterial,
     client_location: ClientLocation<'a>,
 }
 
-impl<'a> View<'a> {
+impl<'a> ClientView<'a> {
     fn new(
         network: &'a Network,
         org: &'a Org,
@@ -370,7 +374,7 @@ impl<'a> View<'a> {
                 ca.exposure.as_ref()?.address(Listener::Https)?.to_string()
             }
             ClientLocation::Local(forwards) => {
-                let is_for_ca = |forward: &LocalPort| forward.role.is_none();
+                let is_for_ca = |forward: &PortForward| forward.role.is_none();
                 let forward = forwards
                     .iter()
                     .find(|forward| forward.org == self.org.id && is_for_ca(forward))?;

@@ -6,7 +6,7 @@ const MIN_MARKER_LENGTH: usize = 7;
 /// The versions of a file with conflicts. Each has all the lines that git has merged, and its lines
 /// end in `\n`.
 #[derive(Default)]
-pub struct Conflict {
+pub struct MergeConflict {
     /// The line of the first conflict marker, counted from 1.
     pub line: u32,
     pub ours: ConflictSide,
@@ -31,7 +31,7 @@ enum Part {
     Theirs,
 }
 
-impl Conflict {
+impl MergeConflict {
     /// Splits a file with git's conflict markers into its versions. `None` if the file is not UTF-8
     /// or has no complete conflict.
     pub fn find(bytes: &[u8]) -> Option<Self> {

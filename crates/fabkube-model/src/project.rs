@@ -108,7 +108,7 @@ impl Project {
             return vec![file.clone()];
         }
         let names = ["configtx.yaml", "configtx.yml"];
-        let mut files = names.map(|name| self.env_path(name)).to_vec();
+        let mut files = names.map(|name| self.environment_path(name)).to_vec();
         if self.environment.is_some() {
             files.extend(names.map(|name| self.shared_path(name)));
         }
@@ -127,7 +127,7 @@ impl Project {
     pub fn default_values_files(&self) -> Vec<PathBuf> {
         let mut files = vec![
             self.shared_path("values.yaml"),
-            self.env_path("values.yaml"),
+            self.environment_path("values.yaml"),
         ];
         files.dedup();
         files
@@ -135,19 +135,19 @@ impl Project {
 
     /// The folder of keys and certificates: `crypto-config`, unless `crypto_dir` is set.
     pub fn crypto_store(&self) -> UserPath {
-        let default_dir = self.env_path("crypto-config");
+        let default_dir = self.environment_path("crypto-config");
         self.user_path(self.crypto_dir_override.as_ref().unwrap_or(&default_dir))
     }
 
     /// The folder of genesis blocks.
     pub fn artifacts_store(&self) -> UserPath {
-        let default_dir = self.env_path("channel-artifacts");
+        let default_dir = self.environment_path("channel-artifacts");
         self.user_path(self.artifacts_dir.as_ref().unwrap_or(&default_dir))
     }
 
     /// The path of `fabkube.lock`. Each environment has its own.
     pub fn lock_file(&self) -> UserPath {
-        self.user_path(self.env_path("fabkube.lock"))
+        self.user_path(self.environment_path("fabkube.lock"))
     }
 
     /// The folder of the user's templates.
@@ -157,7 +157,7 @@ impl Project {
 
     /// The folder for updates that other companies must sign.
     pub fn proposals_dir(&self) -> UserPath {
-        self.user_path(self.env_path("proposals"))
+        self.user_path(self.environment_path("proposals"))
     }
 
     /// The folder against which the relative paths in `file` are resolved. For the files of an
@@ -166,7 +166,7 @@ impl Project {
     pub fn base_dir_of(&self, file: &Path) -> PathBuf {
         let name = file.file_name().unwrap_or_default();
         let shared_path = self.shared_path(name);
-        let file = if file == self.env_path(name) {
+        let file = if file == self.environment_path(name) {
             &shared_path
         } else {
             file
@@ -175,7 +175,7 @@ impl Project {
     }
 
     /// A path in the folder of the environment; without one, in the project.
-    pub fn env_path(&self, name: impl AsRef<Path>) -> PathBuf {
+    pub fn environment_path(&self, name: impl AsRef<Path>) -> PathBuf {
         match &self.environment {
             Some(environment) => self.shared_path(ENVIRONMENTS).join(environment).join(name),
             None => self.shared_path(name),
@@ -185,7 +185,7 @@ impl Project {
     /// The environment's file with this name if it exists, or else the project's. A broken link
     /// counts as existing, so that it is reported.
     fn env_or_shared_path(&self, name: &str) -> PathBuf {
-        let env_path = self.env_path(name);
+        let env_path = self.environment_path(name);
         if env_path.exists() || env_path.is_symlink() {
             env_path
         } else {

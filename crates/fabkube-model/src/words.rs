@@ -19,7 +19,10 @@ pub fn and_more(total: usize, named: usize) -> String {
 }
 
 /// Lists the first `limit` names, and counts the rest: `a, b and 3 more`.
-pub fn first_few<T: AsRef<str>>(limit: usize, names: impl ExactSizeIterator<Item = T>) -> String {
+pub fn list_at_most<T: AsRef<str>>(
+    limit: usize,
+    names: impl ExactSizeIterator<Item = T>,
+) -> String {
     let suffix = and_more(names.len(), limit);
     let shown_names: Vec<T> = names.take(limit).collect();
     let texts: Vec<&str> = shown_names.iter().map(T::as_ref).collect();
@@ -28,7 +31,7 @@ pub fn first_few<T: AsRef<str>>(limit: usize, names: impl ExactSizeIterator<Item
 
 /// A help line: `intro` followed by the names in backticks, or the text `fallback` if there are no
 /// names.
-pub fn list_names_or(intro: &str, names: &[&str], fallback: &str) -> String {
+pub fn list_names_or_fallback(intro: &str, names: &[&str], fallback: &str) -> String {
     if names.is_empty() {
         fallback.to_owned()
     } else {
@@ -71,6 +74,6 @@ mod tests {
             [(0, 1), (1, 1), (3, 1), (3, 5)].map(|(all, named)| and_more(all, named)),
             ["", "", " and 2 more", ""]
         );
-        assert_eq!(first_few(2, ["a", "b", "c"].iter()), "a, b and 1 more");
+        assert_eq!(list_at_most(2, ["a", "b", "c"].iter()), "a, b and 1 more");
     }
 }

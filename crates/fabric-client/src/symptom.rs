@@ -78,7 +78,7 @@ impl Symptom {
 
 impl Error {
     /// The database damage that this error of a node indicates, if any.
-    pub fn symptom(&self) -> Option<Symptom> {
+    pub fn damage_symptom(&self) -> Option<Symptom> {
         match self {
             // These errors quote the request, so a caller could fake a symptom.
             Self::Denied(_) | Self::NotFound(_) | Self::NoEndorsers(_) => None,
@@ -110,7 +110,7 @@ pub struct FailedDial {
     /// Whether DNS gave no address for the host.
     pub is_unresolved: bool,
     /// The line of the log.
-    pub line: String,
+    pub log_line: String,
 }
 
 impl FailedDial {
@@ -138,7 +138,7 @@ impl FailedDial {
             return Some(Self {
                 host: host.trim_end_matches(':').to_owned(),
                 is_unresolved: true,
-                line: line.to_owned(),
+                log_line: line.to_owned(),
             });
         }
 
@@ -152,7 +152,7 @@ impl FailedDial {
         Some(Self {
             host: host.to_owned(),
             is_unresolved: false,
-            line: line.to_owned(),
+            log_line: line.to_owned(),
         })
     }
 }
@@ -183,7 +183,7 @@ pub fn unloaded_channels(log: &[String]) -> impl Iterator<Item = (&str, &String)
 
 /// Whether the beginning of a peer's log proves that the peer has started without loading `channel`
 /// (fabric `core/peer/peer.go`, Initialize). A rotated log or a higher log level proves nothing.
-pub fn has_started_without(log: &[String], channel: &str) -> bool {
+pub fn has_started_without_channel(log: &[String], channel: &str) -> bool {
     let has_loaded_channel = messages_at_start(log)
         .filter_map(|(message, _)| message.strip_prefix("Loading chain ")?.split('"').next())
         .any(|name| name == channel);
@@ -231,10 +231,10 @@ mod tests {
             "INFO [nodeCmd] serve -> Started peer with ID=[peer0]",
         ]
         .map(String::from);
-        assert!(has_started_without(&log, "trade"));
-        assert!(!has_started_without(&log, "trade2"));
-        assert!(!has_started_without(&log, "dock"));
-        assert!(!has_started_without(&log[2..], "trade"));
+        assert!(has_started_without_channel(&log, "trade"));
+        assert!(!has_started_without_channel(&log, "trade2"));
+        assert!(!has_started_without_channel(&log, "dock"));
+        assert!(!has_started_without_channel(&log[2..], "trade"));
     }
 
     #[test]

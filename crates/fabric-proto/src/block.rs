@@ -85,7 +85,7 @@ pub struct BlockHashes {
     pub commit_hash: Vec<u8>,
 }
 
-/// The number and the [`BlockHashes::header`] of the last whole block in a node's block files, up
+/// The number and the [`BlockHashes::signer_header`] of the last whole block in a node's block files, up
 /// to the first damage (fabric `common/ledger/blkstorage/block_serialization.go`).
 pub fn last_stored_block(mut file_bytes: &[u8]) -> Option<(u64, Vec<u8>)> {
     fn take_length_prefixed<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
@@ -120,7 +120,7 @@ pub struct ClaimedSignature {
     /// The signature itself.
     pub bytes: Vec<u8>,
     /// The part of the signed message that names the signer.
-    header: Vec<u8>,
+    signer_header: Vec<u8>,
 }
 
 /// A transaction in a block. Parts that it does not have, or that cannot be decoded, are empty.
@@ -156,9 +156,9 @@ impl BlockTransaction {
     /// The bytes against which one of the transaction's signatures must be verified.
     pub fn signed_message(&self, signature: &ClaimedSignature) -> Vec<u8> {
         if self.is_config {
-            [&signature.header[..], &self.signed_bytes].concat()
+            [&signature.signer_header[..], &self.signed_bytes].concat()
         } else {
-            [&self.signed_bytes[..], &signature.header].concat()
+            [&self.signed_bytes[..], &signature.signer_header].concat()
         }
     }
 
@@ -189,7 +189,7 @@ impl BlockTransaction {
             self.signatures.push(ClaimedSignature {
                 signer: decode(&endorsement.endorser).unwrap_or_default(),
                 bytes: endorsement.signature,
-                header: endorsement.endorser,
+                signer_header: endorsement.endorser,
             });
         }
         self.signed_bytes = endorsed_action.proposal_response_payload;
@@ -219,7 +219,7 @@ impl BlockTransaction {
             self.signatures.push(ClaimedSignature {
                 signer: decode(&header.creator).unwrap_or_default(),
                 bytes: signature.signature,
-                header: signature.signature_header,
+                signer_header: signature.signature_header,
             });
         }
         self.signed_bytes = update.config_update;

@@ -130,7 +130,7 @@ impl RangeRead {
 impl Effects {
     /// Whether `other`, the effects of another run of the same call, has read another version of a
     /// key, or other results of a range query.
-    pub fn read_different_state(&self, other: &Self) -> bool {
+    pub fn has_different_reads(&self, other: &Self) -> bool {
         let other_versions: BTreeMap<_, _> = other
             .reads
             .iter()

@@ -32,8 +32,8 @@ impl Args {
         let result = warnings.stop_on_errors();
         project_args.reporter.report_result(&mut warnings, result)?;
 
-        let pushes_all_images = network.image_builds().all(|build| build.is_pushed);
-        let kube_context = match kubeconfig::context(selected_context.as_deref()) {
+        let pushes_all_images = network.image_builds().all(|build| build.pushes_to_registry);
+        let kube_context = match kubeconfig::resolve_context(selected_context.as_deref()) {
             Ok(kube_context) => kube_context,
             // Images that go to a registry need no cluster.
             Err(_) if pushes_all_images => String::new(),

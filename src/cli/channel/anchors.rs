@@ -46,7 +46,7 @@ impl Anchors {
             check_output_is_new(output, "a transaction", problems)?;
         }
 
-        let transaction = commands::anchors_transaction(project, &self.org, problems)?;
+        let transaction = commands::anchor_peers_transaction(project, &self.org, problems)?;
         if let Some(output) = &explicit_output {
             return super::write_new_file(output, &transaction.bytes);
         }

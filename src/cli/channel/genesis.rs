@@ -2,7 +2,7 @@
 
 use super::choice::Choice;
 use crate::cli::output::check_output_is_new;
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
@@ -39,7 +39,7 @@ impl Genesis {
         project.address_form = super::address_form(self.as_written);
         let saved = project_args.run_and_report(|problems| self.generate(&project, problems))?;
 
-        report::additions(&project, &saved.additions);
+        report::list_additions(&project, &saved.additions);
         if saved.additions.blocks.is_empty() {
             project_args.reporter.print_line(advice!(
                 "all channels have their genesis blocks already; if the network has never run, {} \
@@ -60,7 +60,7 @@ impl Genesis {
     /// Generates the genesis blocks that the options ask for, and saves them in `channel-artifacts`
     /// or in the file of `-o`.
     fn generate(&self, project: &Project, problems: &mut Problems) -> Result<Saved, Stop> {
-        let progress = Bar::new();
+        let progress = TerminalBar::new();
         let options = BuildOptions {
             creates_shared_channels: self.is_founder,
             ..BuildOptions::generating(project, &progress)

@@ -52,7 +52,7 @@ fn requested_version(
     };
     let version_text = Spanned::new(
         text.clone(),
-        Place::option(&format!("--fabric-version {text}")),
+        Place::cli_option(&format!("--fabric-version {text}")),
     );
     fabkube_model::network::parse_fabric_version(&version_text, problems)
         .map(Some)

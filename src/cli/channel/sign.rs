@@ -121,7 +121,7 @@ impl Sign {
     ) -> Result<Signers, Stop> {
         match (&self.msp_dir, &self.msp_id) {
             (Some(dir), Some(msp_id)) => {
-                let store = Store::with_keys(&project_args.user_path(dir))?;
+                let store = Store::open_for_private_keys(&project_args.user_path(dir))?;
                 fabkube_generate::crypto::warn_of_committable_keys(&store, problems);
                 Ok(Signers {
                     identities: SigningIdentity::read(&store, msp_id, problems)?,

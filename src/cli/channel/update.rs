@@ -1,7 +1,7 @@
 //! `fabkube channel update`: config updates of a running channel.
 
 use crate::cli::output::{check_files_are_new, check_not_stdout};
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
@@ -161,7 +161,7 @@ impl Update {
         let mut project =
             project_args.project_for_channel(Some(self.channel_choice(running_config)));
         project.address_form = super::address_form(self.as_written);
-        let progress = Bar::new();
+        let progress = TerminalBar::new();
         let options = BuildOptions::generating(&project, &progress);
         let ChannelUpdates { updates, stores } =
             commands::channel_updates(options, running_config, format, problems)?;
@@ -169,7 +169,7 @@ impl Update {
         if !stores.additions.is_empty() {
             // Save no new keys if the updates cannot be written.
             self.check_outputs_are_new(&project.dir, problems, updates.len())?;
-            report::additions(&project, &stores.save(problems)?.additions);
+            report::list_additions(&project, &stores.save(problems)?.additions);
         }
         Ok(updates)
     }

@@ -5,7 +5,7 @@ use crate::cli::{print, report};
 use fabkube_generate::cluster_config::{DnsNames, ExposedHostDns};
 use fabkube_generate::pipeline;
 use fabkube_model::advice;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use std::collections::BTreeSet;
 
 #[derive(Debug, clap::Args)]
@@ -75,5 +75,5 @@ fn host_list(hosts: &BTreeSet<String>) -> Option<String> {
     if hosts.is_empty() {
         return None;
     }
-    Some(first_few(MAX_LISTED_HOSTS, hosts.iter()))
+    Some(list_at_most(MAX_LISTED_HOSTS, hosts.iter()))
 }

@@ -100,7 +100,12 @@ impl Kind {
             let option = format!("--scheduler {scheduler}");
             let message = format!("`{option}` works only with `--proxy-mode ipvs`");
             let help = "remove `--scheduler`, or use `--proxy-mode ipvs`";
-            problems.report_at(Code::InvalidSetting, &Place::option(&option), message, help);
+            problems.report_at(
+                Code::InvalidSetting,
+                &Place::cli_option(&option),
+                message,
+                help,
+            );
         }
 
         let cluster = fabkube_generate::cluster_config::KindCluster {

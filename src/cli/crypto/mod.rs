@@ -9,7 +9,7 @@ mod verify;
 
 pub(super) use restore::report_new_network;
 
-use super::progress::Bar;
+use super::progress::TerminalBar;
 use super::project_args::ProjectArgs;
 use super::report;
 use clap::Subcommand;
@@ -92,7 +92,7 @@ impl Command {
 impl GenerateArgs {
     fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
-        let progress = Bar::new();
+        let progress = TerminalBar::new();
         let mut options = BuildOptions::generating(&project, &progress);
         if self.new_network {
             options.mode = BuildMode::Generate(LockPolicy::Replace);

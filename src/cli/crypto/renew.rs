@@ -1,13 +1,13 @@
 //! `fabkube crypto renew`: new certificates, and new keys.
 
 use super::revoke;
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
 use fabkube_generate::crypto::{
-    CertificateHolder, NewAuthorities, NewAuthority, NewKeys, OldSanPolicy, RenewalSelection,
-    Renewed,
+    CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalSelection, Renewed,
+    ReplacedCa, SanRetention,
 };
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
@@ -64,9 +64,9 @@ impl Args {
             ca: ca_names,
         } = &self.selection;
         let old_san_policy = if self.drop_names {
-            OldSanPolicy::Dropped
+            SanRetention::Dropped
         } else {
-            OldSanPolicy::Kept
+            SanRetention::Kept
         };
 
         if self.new_key && !ca_names.is_empty() {
@@ -76,7 +76,7 @@ impl Args {
                 let problem = Problem::new(Code::CannotRevoke, message).help(help);
                 return project_args.run_and_report(|_problems| Err(problem.into()));
             }
-            let selection = NewAuthorities {
+            let selection = CaReplacementSelection {
                 ca_names,
                 old_san_policy,
             };
@@ -85,7 +85,7 @@ impl Args {
         if self.new_key {
             return replace_keys(
                 project_args,
-                NewKeys {
+                KeyReplacementSelection {
                     member_names,
                     org_names,
                     old_san_policy,
@@ -102,7 +102,12 @@ impl Args {
             old_san_policy,
         };
         let renewals = project_args.run_and_report(|problems| {
-            commands::renew(&project_args.project(), &selection, problems, &Bar::new())
+            commands::renew(
+                &project_args.project(),
+                &selection,
+                problems,
+                &TerminalBar::new(),
+            )
         })?;
         report_renewed(&renewals, &selection, project_args);
         Ok(())
@@ -165,13 +170,21 @@ fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advi
     next_step
 }
 
-fn replace_keys(project_args: &ProjectArgs, selection: NewKeys<'_>) -> anyhow::Result<()> {
+fn replace_keys(
+    project_args: &ProjectArgs,
+    selection: KeyReplacementSelection<'_>,
+) -> anyhow::Result<()> {
     let replacements = project_args.run_and_report(|problems| {
-        commands::replace_keys(&project_args.project(), selection, problems, &Bar::new())
+        commands::replace_keys(
+            &project_args.project(),
+            selection,
+            problems,
+            &TerminalBar::new(),
+        )
     })?;
 
     for replacement in &replacements {
-        let revocation = &replacement.revoked;
+        let revocation = &replacement.revocation;
         let verb = if replacement.is_adopted {
             "adopted"
         } else {
@@ -184,7 +197,9 @@ fn replace_keys(project_args: &ProjectArgs, selection: NewKeys<'_>) -> anyhow::R
     }
     revoke::report_next_steps(
         project_args,
-        replacements.iter().map(|replacement| &replacement.revoked),
+        replacements
+            .iter()
+            .map(|replacement| &replacement.revocation),
     );
     Ok(())
 }
@@ -192,13 +207,18 @@ fn replace_keys(project_args: &ProjectArgs, selection: NewKeys<'_>) -> anyhow::R
 /// Replaces CAs and all keys that they have certified, and prints the result.
 fn replace_authorities(
     project_args: &ProjectArgs,
-    selection: NewAuthorities<'_>,
+    selection: CaReplacementSelection<'_>,
 ) -> anyhow::Result<()> {
     let new_cas = project_args.run_and_report(|problems| {
-        commands::replace_authorities(&project_args.project(), selection, problems, &Bar::new())
+        commands::replace_authorities(
+            &project_args.project(),
+            selection,
+            problems,
+            &TerminalBar::new(),
+        )
     })?;
 
-    for NewAuthority { name, member_count } in &new_cas {
+    for ReplacedCa { name, member_count } in &new_cas {
         let keys = count(*member_count, "key");
         report::line(format!(
             "replaced `{name}`, and {keys} that it had certified"

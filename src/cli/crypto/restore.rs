@@ -1,12 +1,12 @@
 //! `fabkube crypto restore`: the way back from `--new-network`.
 
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use fabkube_generate::commands;
 use fabkube_generate::pipeline::Saved;
 use fabkube_model::project::Project;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::path::{Path, PathBuf};
 
@@ -20,7 +20,7 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
         let archive_dir = project_args
-            .run_and_report(|_| commands::restore(&project, &self.folder, &Bar::new()))?;
+            .run_and_report(|_| commands::restore(&project, &self.folder, &TerminalBar::new()))?;
 
         report::line(format!(
             "restored the keys, blocks and lock file of `{}`",
@@ -56,7 +56,7 @@ pub(in crate::cli) fn report_new_network(
 
     let orgs_with_new_cas = &saved.additions.replaced_cas;
     if !orgs_with_new_cas.is_empty() {
-        let org_list = first_few(5, orgs_with_new_cas.iter());
+        let org_list = list_at_most(5, orgs_with_new_cas.iter());
         report::line(format!("generated new self-signed CAs for {org_list}"));
     }
     for channel in &saved.additions.kept_blocks {

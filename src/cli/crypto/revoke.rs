@@ -1,6 +1,6 @@
 //! `fabkube crypto revoke`.
 
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report;
 use crate::cli::terminal::one_line;
@@ -19,7 +19,12 @@ pub(crate) struct Args {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let revocations = project_args.run_and_report(|problems| {
-            commands::revoke(&project_args.project(), &self.names, problems, &Bar::new())
+            commands::revoke(
+                &project_args.project(),
+                &self.names,
+                problems,
+                &TerminalBar::new(),
+            )
         })?;
 
         for revocation in &revocations {

@@ -1,6 +1,6 @@
 //! `fabkube crypto seal` and `unseal`: private keys in git.
 
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{report, terminal};
 use fabkube_generate::commands;
@@ -35,16 +35,16 @@ impl SealArgs {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &project_args.project();
         let SealCounts {
-            added: added_keys,
-            changed: resealed_keys,
-            unchanged: unchanged_keys,
-            without_local_key: absent_keys,
+            added_keys,
+            resealed_keys,
+            unchanged_keys,
+            absent_keys,
         } = project_args.run_and_report(|problems| {
             let audience = Audience {
                 owners: &parse_recipients(project_args, "--to", &self.to)?,
                 deployers: &parse_recipients(project_args, "--deployer", &self.deployer)?,
             };
-            commands::seal(project, audience, problems, &Bar::new())
+            commands::seal(project, audience, problems, &TerminalBar::new())
         })?;
 
         let dir = project.crypto_store();
@@ -94,7 +94,7 @@ fn parse_recipients(
     values: &[String],
 ) -> Result<Vec<Recipient>, Stop> {
     let option_error = |message: &str, help: &str| {
-        let problem = Problem::new(Code::SealingFailed, message).at(&Place::option(option));
+        let problem = Problem::new(Code::SealingFailed, message).at(&Place::cli_option(option));
         Stop::from(problem.help(help))
     };
     let invalid_recipient = |reason| {
@@ -137,15 +137,15 @@ impl UnsealArgs {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = &project_args.project();
         let UnsealCounts {
-            restored: restored_keys,
-            present: existing_keys,
-            for_other_recipients: skipped_keys,
+            restored_keys,
+            existing_keys,
+            skipped_keys,
         } = project_args.run_and_report(|problems| {
             commands::unseal(
                 project,
                 &self.load_identities(project_args)?,
                 problems,
-                &Bar::new(),
+                &TerminalBar::new(),
             )
         })?;
 

@@ -3,7 +3,7 @@
 use super::call::Call;
 use super::signals::{interrupted, report_interruption};
 use crate::cli::formats::TextOrJson;
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::table::Table;
@@ -112,7 +112,7 @@ impl Args {
     }
 
     async fn run_with_progress(&self, bench: &Bench<'_>) -> anyhow::Result<BenchReport> {
-        let bar = Bar::new();
+        let bar = TerminalBar::new();
         tokio::select! {
             result = bench.run() => {
                 bar.end();
@@ -126,7 +126,7 @@ impl Args {
         }
     }
 
-    async fn show_progress(&self, bench: &Bench<'_>, bar: &Bar) -> Infallible {
+    async fn show_progress(&self, bench: &Bench<'_>, bar: &TerminalBar) -> Infallible {
         let total_seconds = usize::try_from(self.duration.as_secs()).unwrap_or(usize::MAX);
         let mut ticks = tokio::time::interval(Duration::from_secs(1));
         let mut elapsed_seconds = 0;
@@ -155,7 +155,7 @@ impl Args {
 
 /// Stops sending calls at the first Ctrl-C, so that the report is still right, and returns at the
 /// second, which ends the wait for pending calls.
-async fn stop_on_request(bench: &Bench<'_>, bar: &Bar) {
+async fn stop_on_request(bench: &Bench<'_>, bar: &TerminalBar) {
     interrupted().await;
     bench.stop();
     bar.end();

@@ -10,7 +10,7 @@ use anyhow::bail;
 use fabkube_live::engine::{Caller, Reply, TransactionOutcome};
 use fabkube_live::ledger::NodeFailure;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
-use fabkube_model::words::{count, list_names_or};
+use fabkube_model::words::{count, list_names_or_fallback};
 use fabkube_model::{advice, command};
 use fabric_client::Error;
 use fabric_client::deliver::Commit;
@@ -214,7 +214,7 @@ impl Call {
             }
             Error::Chaincode(_) if failure.error.is_unknown_function() => {
                 let functions = caller.chaincode_functions(&self.name, self.timeout).await;
-                failure::check_function(&self.name, &self.function, &functions)?;
+                failure::check_function_exists(&self.name, &self.function, &functions)?;
             }
             // Java's library hides the exception from the caller.
             Error::Chaincode(message) if message == "Unexpected error" => {
@@ -269,7 +269,7 @@ impl Call {
 
         if !chaincode_names.contains(&self.name.as_str()) {
             let message = format!("unknown chaincode `{}` in `{}`", self.name, caller.channel);
-            let help = list_names_or(
+            let help = list_names_or_fallback(
                 "use one of",
                 &chaincode_names,
                 "deploy it, as `fabkube explain chaincode` shows",

@@ -14,7 +14,7 @@ use fabkube_live::reconcile::action::{Action, Step, Wait};
 use fabkube_live::reconcile::progress::Ending;
 use fabkube_live::reconcile::status::Finding;
 use fabkube_model::diag::{Problem, Stop};
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -111,7 +111,7 @@ fn report_waiting_for_others(
             .iter()
             .flat_map(|proposal| &proposal.missing_signers),
     );
-    let org_list = one_line(&first_few(10, awaited_orgs.iter()));
+    let org_list = one_line(&list_at_most(10, awaited_orgs.iter()));
     let mut text = Text::from(format!("waiting for {org_list}:\n"));
     text.push(text::format_steps(&waiting_steps));
     for line in &help_lines {

@@ -39,7 +39,7 @@ impl Events {
                     self.name, caller.channel
                 ));
                 caller
-                    .follow(first_block..u64::MAX, async |block| {
+                    .follow_blocks(first_block..u64::MAX, async |block| {
                         print(self.event_lines(&block))
                     })
                     .await

@@ -1,13 +1,13 @@
 //! Explains why a call of a chaincode has failed.
 
 use crate::cli::live::{ledger, live_args, logs};
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
 use crate::cli::terminal::one_line;
 use fabkube_live::engine::Caller;
 use fabkube_model::diag::{Code, Problem, Stop, closest_match};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use fabric_client::proposal::Invocation;
 use std::time::Duration;
@@ -29,7 +29,7 @@ pub(super) async fn explain_invalid_transaction(
     reporter: &Reporter,
 ) -> String {
     if let Ok(ledger) = ledger::open_ledger(caller.clone())
-        && let Ok(transaction) = ledger.find(tx_id, &Bar::new()).await
+        && let Ok(transaction) = ledger.find_transaction(tx_id, &TerminalBar::new()).await
         && let Some(explanation) = &transaction.explanation
     {
         return ledger::text::format_explanation(explanation, reporter)
@@ -56,7 +56,7 @@ pub(super) async fn report_disagreement(
     for difference in comparison.differences.iter().take(MAX_DIFFERENCES) {
         text += &format!("  {}:\n", one_line(&difference.subject));
         for side in &difference.sides {
-            let peers = first_few(4, side.peers.iter());
+            let peers = list_at_most(4, side.peers.iter());
             text += &format!("    {peers}: {}\n", one_line(&side.value));
         }
     }
@@ -107,7 +107,7 @@ pub(super) async fn report_crash(
 
 /// Fails if `function` is not among the chaincode's `function_names`. An empty list means that
 /// they are not known, and passes.
-pub(super) fn check_function(
+pub(super) fn check_function_exists(
     chaincode: &str,
     function: &str,
     function_names: &[String],
@@ -123,7 +123,7 @@ pub(super) fn check_function(
     let help = format!(
         "{}its functions are {}",
         suggestion.unwrap_or_default(),
-        first_few(50, function_names.iter())
+        list_at_most(50, function_names.iter())
     );
     let message = format!("the chaincode `{chaincode}` has no function `{function}`");
     let problem = Problem::new(Code::UnknownName, message).help(one_line(&help));

@@ -66,7 +66,7 @@ impl Fetch {
             let inspection = project_args.run_and_report(|problems| {
                 Inspection::from_bytes(
                     &block.to_bytes(),
-                    &Place::option(&block_label),
+                    &Place::cli_option(&block_label),
                     Some("common.Block"),
                     version,
                     problems,

@@ -182,7 +182,7 @@ impl CallerArgs {
         };
         let selected_caller = caller_options.select(&network, &wallets)?;
         let desired = desired_network(project_args, &network, &wallets)?;
-        if let Some(note) = &selected_caller.note {
+        if let Some(note) = &selected_caller.revocation_note {
             report::line(format!("note: {note}"));
         }
 

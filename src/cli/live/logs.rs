@@ -8,7 +8,7 @@ use anyhow::bail;
 use fabkube_live::cluster::{LogRequest, PodSelector};
 use fabkube_model::diag::{Code, Place, Problem, Stop};
 use fabkube_model::network::{Network, Org, PackageContent, Workload, names};
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -53,7 +53,7 @@ impl Args {
         let is_single_pod = pod_selectors.len() == 1 && !is_chaincode;
         let default_tail = self.follow.then_some(DEFAULT_FOLLOW_TAIL);
         let request = LogRequest {
-            pods: &pod_selectors,
+            pod_selectors: &pod_selectors,
             follow: self.follow,
             tail: self.tail.or(default_tail),
             print: &|pod, line| {
@@ -224,8 +224,12 @@ fn unknown_name_problem(network: &Network, name: &str) -> Problem {
     let message = format!("no node, organization or installed chaincode is called `{name}`");
     let no_fallback = "";
     Problem::new(Code::UnknownName, message)
-        .at(&Place::option(name))
-        .help(list_names_or("use one of", &valid_names, no_fallback))
+        .at(&Place::cli_option(name))
+        .help(list_names_or_fallback(
+            "use one of",
+            &valid_names,
+            no_fallback,
+        ))
 }
 
 fn workload_selector(workload: &Workload) -> PodSelector<'_> {

@@ -48,14 +48,14 @@ struct Session<'a> {
     site: Site<Peers>,
     /// The rendered project for the plan page, or why it cannot be deployed. It is computed on
     /// first use, because rendering takes a while and the first page should not wait.
-    target: OnceCell<Result<DeployTarget, String>>,
+    cached_target: OnceCell<Result<DeployTarget, String>>,
 }
 
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let project = project_args.project();
         let mut file_watch = Watch::with_templates(project.templates_dir());
-        file_watch.restart(&project);
+        file_watch.record_baseline(&project);
         let (network, wallets) = live_args::load_network(project_args)?;
 
         self.cluster
@@ -86,7 +86,7 @@ impl Args {
                         () = signals::interrupted() => break,
                     }
 
-                    file_watch.restart(&project_args.project());
+                    file_watch.record_baseline(&project_args.project());
                     match live_args::load_network(project_args) {
                         Ok((network, wallets)) => {
                             session =
@@ -94,7 +94,7 @@ impl Args {
                         }
                         // The errors are already printed. Pages keep showing the last valid
                         // files, but the plan is computed again, to show the failure.
-                        Err(_) => session.target = OnceCell::new(),
+                        Err(_) => session.cached_target = OnceCell::new(),
                     }
                 }
 
@@ -148,7 +148,7 @@ impl Args {
             project_args,
             live,
             site,
-            target: OnceCell::new(),
+            cached_target: OnceCell::new(),
         })
     }
 }
@@ -162,7 +162,10 @@ impl NetworkMonitor for Session<'_> {
 
     async fn plan(&self) -> Result<PlanText, String> {
         // An error of the cluster is not kept, so that the next page tries again.
-        let cached_result = self.target.get_or_try_init(|| self.load_target()).await?;
+        let cached_result = self
+            .cached_target
+            .get_or_try_init(|| self.load_target())
+            .await?;
         let target = cached_result.as_ref()?;
         let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
 

@@ -129,7 +129,7 @@ impl UserInterface for Terminal<'_> {
                 reporter.print_problems(&problems);
             }
             Message::Generated(project, additions) => {
-                report::additions(project, additions);
+                report::list_additions(project, additions);
                 if !additions.keys.is_empty() {
                     reporter.print_line(advice!(
                         "note: the new keys are not sealed yet, so git cannot restore them: run \

@@ -93,7 +93,7 @@ async fn compare(ledger: &LedgerBrowser<Recorded>, peer: &PeerClient, user: &dyn
     };
     assert_eq!(
         ledger
-            .with_index(&NoProgress, LedgerIndex::unreadable_warning)
+            .with_index(&NoProgress, LedgerIndex::unreadable_transactions_warning)
             .await
             .unwrap(),
         None

@@ -336,7 +336,7 @@ fn checks_of_plain_and_of_sealed_keys_warn_if_the_repository_is_unreadable() {
     seal(&project).ok();
     let store = Store::open(&UserPath::without_project(project.join("crypto-config"))).unwrap();
     let mut problems = Problems::new();
-    fabkube_generate::crypto::warn_of_unsealed(&store, &mut problems).unwrap();
+    fabkube_generate::crypto::warn_of_unsealed_keys(&store, &mut problems).unwrap();
     let codes: Vec<_> = problems.iter().map(|problem| problem.code).collect();
     assert_eq!(codes, [Code::UnreadableRepository]);
 }

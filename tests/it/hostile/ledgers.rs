@@ -35,7 +35,7 @@ async fn shown(
 ) -> TransactionDetails {
     let place = format!("{}.0", ledger.source.height.get());
     ledger.source.commit(envelope, code);
-    ledger.find(&place, &NoProgress).await.unwrap()
+    ledger.find_transaction(&place, &NoProgress).await.unwrap()
 }
 
 fn names(identities: &[LedgerIdentity]) -> Vec<String> {
@@ -126,7 +126,7 @@ async fn no_write_is_hidden() {
     assert!(!shown(ledger, damaged, 22).await.summary.is_unreadable);
     assert!(shown(ledger, damaged, 0).await.summary.is_unreadable);
     let doubt = ledger
-        .with_index(&NoProgress, LedgerIndex::unreadable_warning)
+        .with_index(&NoProgress, LedgerIndex::unreadable_transactions_warning)
         .await
         .unwrap()
         .unwrap();

@@ -316,13 +316,13 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
     assert_eq!(alone.missing_signers(), Some(["MillMSP", "QuayMSP"].into()));
 
     let user = format!("{MILL}/users/User1@mill.example.com/msp");
-    first.merge(&proposal(&sign(
+    first.try_merge_signatures(&proposal(&sign(
         &mill,
         "user.pb",
         &["--msp-dir", &user, "--msp-id", "MillMSP"],
     )));
     let admin = format!("{HARBOR}/users/Admin@harbor.example.com/msp");
-    first.merge(&proposal(&sign(
+    first.try_merge_signatures(&proposal(&sign(
         &harbor,
         "posing.pb",
         &["--msp-dir", &admin, "--msp-id", "MillMSP"],
@@ -330,10 +330,10 @@ fn a_proposal_counts_the_valid_signatures_of_administrators() {
     let mut second = sign(&mill, "admin.pb", &[]);
     let right = proposal(&second);
     *second.last_mut().unwrap() ^= 1;
-    first.merge(&proposal(&second));
+    first.try_merge_signatures(&proposal(&second));
     assert!(!review(&block, &first).signers.contains_key("MillMSP"));
 
-    first.merge(&right);
+    first.try_merge_signatures(&right);
     assert_eq!(review(&block, &first).missing_signers(), None);
 }
 

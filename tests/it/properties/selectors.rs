@@ -54,7 +54,7 @@ fn meant(network: &Network) -> BTreeMap<Name, BTreeSet<Name>> {
     }
     if let Some(kafka) = &network.kafka {
         for pods in [&kafka.pods, &kafka.zookeeper.pods] {
-            add(&pods.namespace, &pods.headless, &[&pods.name]);
+            add(&pods.namespace, &pods.headless_service, &[&pods.name]);
         }
         if let Some(service) = &kafka.service {
             add(&kafka.pods.namespace, service, &[&kafka.pods.name]);

@@ -34,7 +34,7 @@ fn a_new_template_ends_a_watch() {
     let mut watch = Watch::with_templates(fabkube_model::fs::testing::plain_path(
         project.join("templates"),
     ));
-    watch.restart(&fabkube_model::project::Project::in_dir(project.path()));
+    watch.record_baseline(&fabkube_model::project::Project::in_dir(project.path()));
     project.write("templates/peer/.a.yaml.j2.swp", "");
     assert_eq!(watch.changed_file(), None);
     project.write("templates/peer/a.yaml.j2", "");

@@ -50,7 +50,7 @@ fn resolved(sample: &str, values: &str, more: &str) -> Resolved {
         let is_placed = problem
             .places
             .iter()
-            .any(|place| place.line().is_some() && place.name() != DEFAULTS_NAME);
+            .any(|place| place.line().is_some() && place.source_name() != DEFAULTS_NAME);
         assert!(is_placed, "{more}: {problem}");
     }
     let said = problems

@@ -124,7 +124,7 @@ fn says_trial_is_ignored(problems: &Problems) -> bool {
         .iter()
         .filter(|problem| problem.code == Code::IgnoredKey)
         .flat_map(|problem| &problem.places)
-        .any(|place| place.name().ends_with(TRIED_FILE))
+        .any(|place| place.source_name().ends_with(TRIED_FILE))
 }
 
 fn findings(mode: &Mode, trials: &[Trial<'_>]) -> Vec<String> {

@@ -140,7 +140,7 @@ fn check_refusal(folder: &Project, values: &Value) -> Result<(), String> {
         .iter()
         .filter(|problem| problem.severity == Severity::Error)
         .flat_map(|problem| &problem.places)
-        .any(|place| place.name().ends_with(TRIED_FILE) && place.line() == junk_line);
+        .any(|place| place.source_name().ends_with(TRIED_FILE) && place.line() == junk_line);
     if is_at_junk {
         Ok(())
     } else {

@@ -33,7 +33,7 @@ pub fn put(key: &str, value: &str) -> Vec<u8> {
 pub fn peer(project: &Project, org: u8) -> SigningIdentity {
     let domain = format!("org{org}.example.com");
     let path = format!("crypto-config/peerOrganizations/{domain}/peers/peer0.{domain}/msp");
-    let dir = Store::with_keys(&UserPath::without_project(project.join(path))).unwrap();
+    let dir = Store::open_for_private_keys(&UserPath::without_project(project.join(path))).unwrap();
     let read = SigningIdentity::read(&dir, &format!("Org{org}MSP"), &mut Problems::new());
     read.unwrap().remove(0)
 }

@@ -120,7 +120,7 @@ impl<'a> Delivery<'a> {
 
 /// Whether the name of a kubeconfig context belongs to a local cluster that gets images without a
 /// registry, such as kind, k3d, minikube or Docker Desktop.
-pub fn is_local(context: &str) -> bool {
+pub fn is_local_cluster(context: &str) -> bool {
     Delivery::for_local_cluster(context).is_ok()
 }
 
@@ -157,7 +157,7 @@ impl ImageBuilder {
         build: &ImageBuild,
         kube_context: &str,
     ) -> Result<(), BuildFailure> {
-        let delivery = if build.is_pushed {
+        let delivery = if build.pushes_to_registry {
             Delivery::Push
         } else {
             Delivery::for_local_cluster(kube_context)?

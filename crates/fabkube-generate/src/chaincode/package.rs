@@ -73,7 +73,7 @@ pub(crate) fn pack(
             else {
                 return Ok(None);
             };
-            source::index::check_folders(chaincode, folder, &source.files, problems);
+            source::index::check_index_locations(chaincode, folder, &source.files, problems);
             for (file_path, bytes) in &source.files {
                 code_archive.add(file_path, bytes)?;
             }
@@ -101,7 +101,7 @@ pub(crate) fn pack(
 
     if let Some(index_folder) = install.content.indexes() {
         let indexes = source::read_indexes(index_folder, problems)?;
-        source::index::check_folders(chaincode, index_folder, &indexes, problems);
+        source::index::check_index_locations(chaincode, index_folder, &indexes, problems);
         for (path, bytes) in &indexes {
             code_archive.add(path, bytes)?;
         }

@@ -41,13 +41,13 @@ pub use inspect::inspection::Inspection;
 pub use inspect::msp::{MspContent, MspPart};
 pub(crate) use inspect::summary::format_policy as policy_in_json;
 pub(crate) use stored::artifacts::{
-    Artifacts, ChannelBlock, ensure_genesis_blocks, second_block_note, stored_blocks,
+    Artifacts, ChannelBlock, ensure_genesis_blocks, new_block_for_existing_keys_note, stored_blocks,
 };
 pub use stored::followed::ImportedOrderer;
 pub(crate) use stored::followed::{
-    followed_channel_problem, imported_orderers, newest_block_file, stored_newest_block,
+    imported_orderers, missing_followed_block_problem, newest_block_file, stored_newest_block,
 };
-pub(crate) use stored::founding::{check_founder, check_founders, first_external_participant};
+pub(crate) use stored::founding::{check_founders, first_external_participant, report_if_shared};
 pub use stored::genesis::read_genesis_block;
 pub(crate) use stored::genesis::{
     BlockContent, ReceivedBlock, read_config_block, sha256, without_peer_metadata,

@@ -40,7 +40,12 @@ pub(super) fn reference_block() -> Vec<u8> {
 /// A genesis block with a configuration.
 pub(super) fn block_of(channel: &str, group: ConfigGroup) -> Vec<u8> {
     let version = FabricVersion::new(2, 5, 16);
-    block::encode_genesis(channel, group, version, &block::Stamp::now().unwrap())
+    block::encode_genesis(
+        channel,
+        group,
+        version,
+        &block::TimeAndNonce::now().unwrap(),
+    )
 }
 
 /// The public material of the fixture.

@@ -7,7 +7,7 @@ use crate::pipeline::save::lock_file;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::{Channel, CreatedBy, Network, Org, OrgId, OrgKind};
 use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 use fabkube_model::{advice, command};
 use std::sync::Arc;
 
@@ -44,7 +44,7 @@ pub struct SelectedCaller {
     pub user: Arc<Credentials>,
     /// A note for the user if the first matching user is revoked. It names who signs instead, if
     /// anyone.
-    pub note: Option<String>,
+    pub revocation_note: Option<String>,
 }
 
 impl CallerOptions<'_> {
@@ -92,7 +92,7 @@ impl CallerOptions<'_> {
                 channel: channel.name.clone(),
                 org,
                 user: user.clone(),
-                note: revocation_note,
+                revocation_note,
             });
         }
 
@@ -209,13 +209,13 @@ pub(super) fn invalid_option_error<'a>(
 ) -> Stop {
     let valid_values: Vec<_> = valid_values.map(String::as_str).collect();
     let help_if_none = "add a channel with one of your peer organizations to network.yaml";
-    let help = list_names_or(
+    let help = list_names_or_fallback(
         &format!("use `{option}` with one of"),
         &valid_values,
         help_if_none,
     );
     Problem::new(Code::UnknownName, message)
-        .at(&Place::option(option))
+        .at(&Place::cli_option(option))
         .help(help)
         .into()
 }

@@ -45,7 +45,7 @@ pub fn generate_keys(
         problems,
     )?;
     let (_material, stores) = generate::provision_keys(options, &network, Stage::Keys, problems)?;
-    crypto::note_orphans(&network, &stores.keys, problems)?;
+    crypto::note_orphaned_folders(&network, &stores.keys, problems)?;
     let saved = stores.save(problems)?;
     Ok((network.orgs, saved))
 }
@@ -82,7 +82,7 @@ pub fn verify_keys(
     };
 
     crypto::warn_of_committable_keys(&key_store, problems);
-    crypto::warn_of_unsealed(&key_store, problems)?;
+    crypto::warn_of_unsealed_keys(&key_store, problems)?;
     crypto::verify(&request, problems)
 }
 
@@ -112,7 +112,7 @@ pub fn renew(
 /// new keys that this CA has certified.
 pub fn replace_keys(
     project: &Project,
-    new_keys: crypto::NewKeys<'_>,
+    new_keys: crypto::KeyReplacementSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
 ) -> Result<Vec<crypto::ReplacedKeys>, Stop> {
@@ -125,10 +125,10 @@ pub fn replace_keys(
 /// Replaces CAs and all keys that they have certified, and updates the lock file.
 pub fn replace_authorities(
     project: &Project,
-    new_cas: crypto::NewAuthorities<'_>,
+    new_cas: crypto::CaReplacementSelection<'_>,
     problems: &mut Problems,
     progress: &dyn Progress,
-) -> Result<Vec<crypto::NewAuthority>, Stop> {
+) -> Result<Vec<crypto::ReplacedCa>, Stop> {
     let save_lock = |lock: &Lock| lock.save(&project.lock_file());
     change_project_keys(project, problems, progress, |request, problems| {
         new_cas.replace(request, problems, save_lock)
@@ -241,7 +241,7 @@ fn change_network_keys<T>(
         let crypto::KeyRequest { network, store, .. } = *request;
         let outcome =
             crypto::with_backup_proofs_updated(network, store, || change(request, problems))?;
-        crypto::warn_of_unsealed(store, problems)?;
+        crypto::warn_of_unsealed_keys(store, problems)?;
         Ok(outcome)
     })
 }

@@ -40,7 +40,7 @@ pub fn organization_json(
 
     // Without a channel, there is nothing to guess the org's hosts from.
     inputs.address_form = AddressForm::AsWritten;
-    let org = fabkube_model::network::organization(
+    let org = fabkube_model::network::resolve_standalone_org(
         &inputs,
         &lock,
         selector.name,

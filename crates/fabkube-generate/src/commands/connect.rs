@@ -26,7 +26,7 @@ pub struct LocalUser {
     pub host: String,
     /// The file with the TLS root certificate of the first orderer; `None` if the project has no
     /// orderer.
-    pub orderer_roots: Option<PathBuf>,
+    pub orderer_tls_roots: Option<PathBuf>,
 }
 
 impl UserOptions<'_> {
@@ -52,7 +52,7 @@ impl UserOptions<'_> {
         };
 
         let org_certs = material.public().org(org.id);
-        let mut users: Vec<_> = org_certs.certified_users(org).collect();
+        let mut users: Vec<_> = org_certs.users_with_certificates(org).collect();
         users.retain(|(user, _)| self.user.is_none_or(|name| user.has_name(name)));
         // Prefer users who are not revoked.
         users.sort_by_key(|(_, identity)| org_certs.revocations.is_revoked(&identity.certificate));
@@ -62,7 +62,7 @@ impl UserOptions<'_> {
                 "--user",
                 message,
                 org_certs
-                    .certified_users(org)
+                    .users_with_certificates(org)
                     .map(|(user, _)| &user.common_name),
             ));
         };
@@ -86,7 +86,7 @@ impl UserOptions<'_> {
             org: org.id,
             dir: store_dir.join(crypto::user_dir(org, user)),
             host,
-            orderer_roots,
+            orderer_tls_roots: orderer_roots,
             network,
         })
     }

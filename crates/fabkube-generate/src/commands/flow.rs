@@ -10,7 +10,7 @@ use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::network::Network;
 use fabkube_model::network::agent::{Flow, missing_image_problem};
 use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 
 /// Returns the network and the manifests of a flow, with the administrators' Secrets unless `apply`
 /// creates these anyway. Generates no keys and no blocks, because the network already has them.
@@ -22,7 +22,7 @@ pub fn render_flow(
     problems: &mut Problems,
 ) -> Result<(Network, Vec<Manifest>), Stop> {
     let network = crate::pipeline::network(project, problems)?;
-    check_chaincodes(&network, flow, problems);
+    check_chaincode_names(&network, flow, problems);
     let Some(image) = network.agents.image.clone() else {
         problems.push(missing_image_problem("a flow", &command::apply()));
         return Err(Stop::Reported);
@@ -55,7 +55,9 @@ pub fn render_flow(
         object.is_for_jobs && belongs_to_org
     });
     for agent in network.flow_agents(flow, &image) {
-        let scope = renderer.scopes.agent_scope(&agent, &bundle, &bundle_digest);
+        let scope = renderer
+            .scope_builder
+            .agent_scope(&agent, &bundle, &bundle_digest);
         objects.extend(renderer.render_scope(&scope, problems));
     }
 
@@ -64,7 +66,7 @@ pub fn render_flow(
     Ok((network, manifests))
 }
 
-fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
+fn check_chaincode_names(network: &Network, flow: &Flow, problems: &mut Problems) {
     let mut chaincode_names: Vec<_> = network
         .chaincodes
         .iter()
@@ -77,14 +79,14 @@ fn check_chaincodes(network: &Network, flow: &Flow, problems: &mut Problems) {
         if chaincode_names.contains(&name.as_str()) {
             continue;
         }
-        let help = list_names_or(
+        let help = list_names_or_fallback(
             "choose from",
             &chaincode_names,
             "the network has none: add one to network.yaml",
         );
         problems.push(
             Problem::new(Code::UnknownName, format!("unknown chaincode `{name}`"))
-                .at(&Place::option(&format!("--chaincode {name}")))
+                .at(&Place::cli_option(&format!("--chaincode {name}")))
                 .help(help),
         );
     }

@@ -96,7 +96,7 @@ pub(super) fn require_one_channel<'a>(
 ) -> Result<&'a Channel, Stop> {
     match (candidates, network.channels.as_slice()) {
         (&[channel], _) | ([], [channel]) if channel.followed.is_some() => {
-            problems.push(channel::followed_channel_problem(channel));
+            problems.push(channel::missing_followed_block_problem(channel));
         }
         (&[only_candidate], _) => return Ok(only_candidate),
         ([], [unsuitable_channel]) => {
@@ -147,7 +147,7 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
         mut stores,
     } = new_block(options, problems)?;
     if !options.creates_shared_channels {
-        channel::check_founder(&channel, problems);
+        channel::report_if_shared(&channel, problems);
         problems.stop_on_errors()?;
     }
 

@@ -31,5 +31,5 @@ pub use parties::{Imported, export, import};
 pub use restore::restore;
 pub use review::{check, required_images};
 pub use transactions::{
-    anchors_transaction, channel_transaction, store_artifacts, store_channel_transactions,
+    anchor_peers_transaction, channel_transaction, store_artifacts, store_channel_transactions,
 };

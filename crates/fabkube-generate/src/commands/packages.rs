@@ -8,7 +8,7 @@ use crate::pipeline::network;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::network::{Chaincode, Install, Network, names};
 use fabkube_model::project::Project;
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 
 /// The options that select a chaincode, and the orgs whose install packages are wanted.
 #[derive(Clone, Copy, Debug)]
@@ -92,7 +92,7 @@ fn select_chaincode<'n>(
     } else {
         format!("use one of `{}`", labels.join("`, `"))
     };
-    let place = Place::option(name_or_label);
+    let place = Place::cli_option(name_or_label);
     problems.report_at(Code::ChaincodeNotSelected, &place, message, help);
     Err(Stop::Reported)
 }
@@ -127,7 +127,7 @@ fn select_installs<'c>(
         .iter()
         .map(|install| network.org(install.org).short_name.as_str())
         .collect();
-    let help = list_names_or(
+    let help = list_names_or_fallback(
         "use `--org` with one of",
         &installing_orgs,
         "add a channel or an org with peers to the chaincode: `channels: [mychannel]` or \

@@ -36,7 +36,7 @@ pub fn export(
         problems,
     )?;
 
-    lock_file::allot_ports(build_options, &network, &mut stores, problems);
+    lock_file::allocate_ports(build_options, &network, &mut stores, problems);
     if stores.additions.is_empty() {
         // There is nothing to save, but git must still ignore the existing keys.
         stores.prepare_saving(problems)?;
@@ -200,7 +200,7 @@ fn local_org_definitions(inputs: &Inputs, lock: &Lock, network: &Network) -> Vec
         .filter_map(|org| {
             let profile = None;
             let ignored_problems = &mut Problems::new();
-            let definition = fabkube_model::network::organization(
+            let definition = fabkube_model::network::resolve_standalone_org(
                 inputs,
                 lock,
                 &org.msp_id,

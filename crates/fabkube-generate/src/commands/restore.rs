@@ -1,6 +1,6 @@
 //! `crypto restore`: goes back to the network that `--new-network` has replaced.
 
-use crate::crypto::{self, ReplacedNetwork};
+use crate::crypto::{self, NetworkArchive};
 use fabkube_model::diag::{Progress, Stop};
 use fabkube_model::fs::{self, Dir, FileMode};
 use fabkube_model::project::Project;
@@ -14,7 +14,7 @@ pub fn restore(
     archive_dir: &Path,
     progress: &dyn Progress,
 ) -> Result<PathBuf, Stop> {
-    let mut key_store = Store::with_keys(&project.crypto_store())?.begin_staging();
+    let mut key_store = Store::open_for_private_keys(&project.crypto_store())?.begin_staging();
     let mut block_store = Store::open(&project.artifacts_store())?.begin_staging();
     key_store.dir().check_keys_are_not_linked()?;
     let dir_lock = key_store.lock_exclusive(progress)?;
@@ -22,10 +22,10 @@ pub fn restore(
     fs::named::check_writable(&lock_file_path)?;
     block_store.dir().check_can_create_files()?;
 
-    let archive_to_restore = ReplacedNetwork::open(&key_store, archive_dir)?;
+    let archive_to_restore = NetworkArchive::open(&key_store, archive_dir)?;
     archive_to_restore.stage_public_files(&key_store, &block_store)?;
-    archive_to_restore.mark_finished()?;
-    let current_network_archive = ReplacedNetwork::create(
+    archive_to_restore.mark_replacement_finished()?;
+    let current_network_archive = NetworkArchive::create(
         &key_store,
         &block_store,
         fs::named::read(&lock_file_path)?.as_deref(),
@@ -40,7 +40,7 @@ pub fn restore(
             Dir::from_user_path(&lock_file_path.parent_dir())?.remove(Path::new("fabkube.lock"))?;
         }
     }
-    current_network_archive.mark_finished()?;
+    current_network_archive.mark_replacement_finished()?;
 
     // Keys that were replaced later are in other folders. Opening the store puts each one back
     // beside its certificate.

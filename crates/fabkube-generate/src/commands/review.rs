@@ -47,7 +47,7 @@ pub fn check(
     .concat();
 
     let saved_store = Store::open(&project.crypto_store())?;
-    crypto::warn_of_undeployable(&network, &saved_store, &unsaved_additions, problems)?;
+    crypto::warn_if_undeployable(&network, &saved_store, &unsaved_additions, problems)?;
     crypto::warn_of_current_keys_in_archives(&saved_store, problems)?;
     problems.stop_on_errors()?;
     Ok(manifests)

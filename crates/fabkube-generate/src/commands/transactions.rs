@@ -85,7 +85,7 @@ pub fn store_artifacts(project: &Project, files: &[ArtifactFile]) -> Result<Vec<
 
 /// Builds the transaction that sets the anchor peers of an org in the selected channel. The channel
 /// must have been created by a transaction.
-pub fn anchors_transaction(
+pub fn anchor_peers_transaction(
     project: &Project,
     org_name: &str,
     problems: &mut Problems,

@@ -16,20 +16,20 @@ pub use msp::folder::MspFolder;
 pub(crate) use msp::folder::{PemFile, keep_public_pem_blocks};
 pub(crate) use msp::ou_config::{OuConfig, OuIdentifier, RoleOus};
 pub use msp::revocations::Revocations;
-pub(crate) use msp::trust::{ChannelMsp, TrustedKey};
+pub(crate) use msp::trust::{ChannelMsp, TrustedItem};
 pub use rotate::{
-    CertificateHolder, NewAuthorities, NewAuthority, NewKeys, RenewalSelection, Renewed,
-    ReplacedKeys, Revoked,
+    CaReplacementSelection, CertificateHolder, KeyReplacementSelection, RenewalSelection, Renewed,
+    ReplacedCa, ReplacedKeys, Revoked,
 };
 pub(crate) use rotate::{
-    archive_and_replace, newer_renewal, newer_with_same_subject, renew, revoke,
+    archive_and_replace, newer_with_same_key, newer_with_same_subject, renew, revoke,
 };
 pub use store::ca_rotation::stage_in_cluster;
 pub use store::check::check_external_msp;
 pub(crate) use store::check::counted_twice::warn_of_keys_counted_twice;
 pub use store::check::gitignore::warn_of_committable_keys;
 pub(crate) use store::check::gitignore::warn_of_keys_among;
-pub(crate) use store::check::orphans::note_orphans;
+pub(crate) use store::check::orphans::note_orphaned_folders;
 pub(crate) use store::inventory::list_certificates;
 pub use store::inventory::{CertificateEntry, EntryRole};
 pub(crate) use store::layout::{gitignore_existing_keys, is_archive_dir, tls_root_path, user_dir};
@@ -45,7 +45,7 @@ pub(crate) use store::public_keys::public_keys;
 pub(crate) use store::reader::retired::{RetiredCa, archived_msps};
 pub use store::reader::retired::{RetiredKeys, retired_orderer_keys};
 pub(crate) use store::replaced::{
-    ReplacedNetwork, artifact_files, warn_of_current_keys_in_archives,
+    NetworkArchive, artifact_files, warn_of_current_keys_in_archives,
 };
 pub(crate) use store::request::{ConsenterKeyKind, KeyInBlock, OrgInBlock};
 pub use store::request::{KeyRequest, PrivateKeys};
@@ -54,10 +54,10 @@ pub(crate) use store::sealed::backup_key::{
     backup_key, generate_backup_key, trust_backup_key, with_backup_proofs_updated,
 };
 pub use store::sealed::encryption::{Identities, Recipient};
-pub use store::sealed::{Audience, SealCounts, UnsealCounts, warn_of_unsealed};
-pub(crate) use store::sealed::{seal, unseal, warn_of_undeployable};
+pub use store::sealed::{Audience, SealCounts, UnsealCounts, warn_of_unsealed_keys};
+pub(crate) use store::sealed::{seal, unseal, warn_if_undeployable};
 pub use store::signing_identity::{
-    SigningIdentity, former_administrators, read_administrators, removed_administrators,
+    SigningIdentity, administrators_of_removed_orgs, former_administrators, read_administrators,
 };
 pub(crate) use store::unfit::{hide_unfit, is_for_other_namespace};
 pub(crate) use store::verify::verify;
@@ -67,5 +67,5 @@ pub use x509::certificate::{Certificate, key_fingerprint};
 pub(crate) use x509::describe::describe;
 pub(crate) use x509::key::derive_password;
 pub use x509::profile::Usage;
-pub use x509::reissue::OldSanPolicy;
+pub use x509::reissue::SanRetention;
 pub(crate) use x509::secret::Secret;

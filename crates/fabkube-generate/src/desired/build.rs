@@ -92,11 +92,11 @@ fn desired_org(org: &Org, name: &str, wallet: &Wallet) -> DesiredOrg {
             .admin()
             .map(|admin| admin.common_name.clone())
             .unwrap_or_default(),
-        secret: Key::new(&org.namespace, &org.secrets.msp),
-        authorities: wallet.ca_fingerprints.clone(),
+        msp_secret: Key::new(&org.namespace, &org.secrets.msp),
+        ca_fingerprints: wallet.ca_fingerprints.clone(),
         retired_cas: wallet.retired_cas.iter().map(retired_ca_entry).collect(),
         users: users_of_retired_cas,
-        current_revocations: wallet.revocations.names().collect(),
+        current_revocations: wallet.revocations.cert_names().collect(),
     }
 }
 
@@ -192,7 +192,7 @@ fn desired_channel(
     let consenters = channel.config.consenters();
     let has_external_consenter = consenters
         .iter()
-        .any(|consenter| consenter.node().is_none());
+        .any(|consenter| consenter.certificate_node().is_none());
     let is_followed = channel.followed.is_some();
     let has_bft_profile = matches!(channel.config.consensus(), Some(Consensus::Bft { .. }));
     let follows_bft_channel = channel
@@ -204,7 +204,7 @@ fn desired_channel(
         name: channel.name.clone(),
         consenters: consenters
             .iter()
-            .filter_map(|consenter| consenter.node())
+            .filter_map(|consenter| consenter.certificate_node())
             .map(|id| Key::from(&network.node(id).workload))
             .collect(),
         chaincodes,
@@ -230,7 +230,7 @@ fn retired_ca_entry(ca: &crypto::RetiredCa) -> (String, RetiredCaFacts) {
             .as_ref()
             .map(|successor| successor.key_fingerprint.clone()),
         is_in_use: ca.is_in_use,
-        revoked: ca.revocations().names().collect(),
+        revoked: ca.revocations().cert_names().collect(),
     };
     (ca.key_fingerprint().clone(), facts)
 }
@@ -330,7 +330,10 @@ fn desired_chaincode(
     network: &Network,
     chaincode_in_channel: ChaincodeInChannel<'_>,
 ) -> DesiredChaincode {
-    let ChaincodeInChannel { chaincode, channel } = chaincode_in_channel;
+    let ChaincodeInChannel {
+        chaincode,
+        channel_settings: channel,
+    } = chaincode_in_channel;
     let orgs = channel.orgs.iter().map(|org| network.org(*org));
     let servers = orgs
         .clone()

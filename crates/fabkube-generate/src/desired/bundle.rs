@@ -53,7 +53,7 @@ pub struct OrgCertificates {
 /// The JSON of a bundle. Its last three maps are those of [`Payload`], in base64.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Json {
+struct BundleJson {
     format: u64,
     network: Desired,
     facts: PlanFacts,
@@ -76,7 +76,7 @@ impl AgentBundle {
     /// diffs.
     pub fn into_text(self) -> String {
         let payload = self.bundle.payload;
-        let json = Json {
+        let json = BundleJson {
             format: FORMAT_VERSION,
             network: self.bundle.desired,
             facts: self.bundle.facts,
@@ -97,7 +97,7 @@ impl AgentBundle {
     /// Parses the result of [`Self::into_text`]. `None` if the text is invalid, or if a version of
     /// fabkube with another format has written it.
     pub fn from_text(text: &str) -> Option<Self> {
-        let json: Json = serde_json::from_str(text).ok()?;
+        let json: BundleJson = serde_json::from_str(text).ok()?;
         if json.format != FORMAT_VERSION {
             return None;
         }

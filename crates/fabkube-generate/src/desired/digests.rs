@@ -14,7 +14,7 @@ use std::fmt;
 pub const DIGEST_FORMAT: u32 = 2;
 
 /// The subject that has [`DIGEST_FORMAT`] instead of a digest.
-const FORMAT: &str = "format";
+const FORMAT_SUBJECT: &str = "format";
 
 /// The subject that marks a channel which may be between two versions of the files. The digests of
 /// the files never contain it.
@@ -51,7 +51,7 @@ impl Digests {
         } = bundle;
 
         let mut digests = Self::default();
-        digests.add_unhashed(FORMAT.to_owned(), DIGEST_FORMAT.to_string());
+        digests.add_unhashed(FORMAT_SUBJECT.to_owned(), DIGEST_FORMAT.to_string());
         if let Some(config) = payload.configs.get(&channel.name) {
             digests.add_config(config, channel, desired);
         }
@@ -101,7 +101,7 @@ impl Digests {
         let identifies_consenters_by_key = features.raft_matches_by_public_key
             && (!channel.is_bft || features.bft_matches_by_public_key);
         if identifies_consenters_by_key {
-            for (subject, value) in consenter_identities(config.group()) {
+            for (subject, value) in consenter_identities(config.root_group()) {
                 self.add(&format!("identity of {subject}"), &value);
             }
         }
@@ -257,7 +257,7 @@ impl Digests {
                 .contains_key(&sanitize_subject(&format!("value of {subject}")))
     }
 
-    /// Whether [`Self::marked_unfinished`] has marked these digests: the channel may be between two
+    /// Whether [`Self::with_unfinished_mark`] has marked these digests: the channel may be between two
     /// versions of the files.
     pub fn is_unfinished(&self) -> bool {
         self.0.contains_key(UNFINISHED)
@@ -266,7 +266,7 @@ impl Digests {
     /// Whether the settings were hashed in another [`DIGEST_FORMAT`]. The scripts of a Job then
     /// accept no files.
     fn has_other_format(&self) -> bool {
-        self.has_settings() && self.digest_of(FORMAT).parse() != Ok(DIGEST_FORMAT)
+        self.has_settings() && self.digest_of(FORMAT_SUBJECT).parse() != Ok(DIGEST_FORMAT)
     }
 
     /// Whether these digests record that a version of a chaincode has run.
@@ -292,7 +292,7 @@ impl Digests {
     }
 
     /// Whether these digests have a chaincode, but are from before digests listed its packages.
-    pub fn predates_packages(&self, chaincode: &str) -> bool {
+    pub fn predates_package_tracking(&self, chaincode: &str) -> bool {
         let any_org = "";
         let prefix = package_subject(chaincode, any_org);
         self.digest_of(&format!("chaincode {chaincode}")) != ABSENT
@@ -311,7 +311,7 @@ impl Digests {
 
     /// A copy of these digests with the mark of an unfinished change, so that the scripts of a Job
     /// accept no files.
-    pub fn marked_unfinished(&self) -> Self {
+    pub fn with_unfinished_mark(&self) -> Self {
         let mut marked = self.clone();
         marked.add(UNFINISHED, PRESENT);
         marked

@@ -23,7 +23,7 @@ pub struct PlanFacts {
     pub nodes_with_revoked_key: BTreeSet<Key>,
     /// The [`super::digest`] of the certificate in each Secret, by node and by the Secret's name.
     #[serde(with = "super::key::by_qualified_name", rename = "secrets")]
-    pub secrets: BTreeMap<Key, BTreeMap<String, String>>,
+    pub certificate_digests: BTreeMap<Key, BTreeMap<String, String>>,
     /// The IDs of the chaincode packages that each peer installs, by [`DesiredNode::key`].
     #[serde(with = "super::key::by_qualified_name")]
     pub installs: BTreeMap<Key, Vec<String>>,
@@ -60,7 +60,7 @@ impl PlanFacts {
     /// The digest of the certificate in each Secret of a node, by the Secret's name.
     pub fn secrets_of(&self, node: &DesiredNode) -> &BTreeMap<String, String> {
         static NONE: BTreeMap<String, String> = BTreeMap::new();
-        self.secrets.get(&node.key).unwrap_or(&NONE)
+        self.certificate_digests.get(&node.key).unwrap_or(&NONE)
     }
 
     /// The IDs of the chaincode packages that a node installs; empty for an orderer.

@@ -58,7 +58,7 @@ impl Key {
 
     /// The volume claim that this StatefulSet's only pod gets from a claim template, such as
     /// `data-NAME-0`.
-    pub fn claim(&self, template: &str) -> Key {
+    pub fn claim_for_template(&self, template: &str) -> Key {
         Key::new(&self.namespace, &format!("{template}-{self}-0"))
     }
 }

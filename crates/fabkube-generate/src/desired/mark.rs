@@ -13,24 +13,28 @@ use std::collections::BTreeSet;
 pub struct Mark {
     /// The fingerprints of the network's genesis blocks, present and former.
     #[serde(rename = "blocks")]
-    pub blocks: BTreeSet<String>,
+    pub genesis_fingerprints: BTreeSet<String>,
     /// The key fingerprints of the CAs of the node's org, present and retired. Companies share
     /// genesis blocks, but not CAs.
     #[serde(rename = "authorities")]
-    pub authorities: BTreeSet<String>,
+    pub ca_fingerprints: BTreeSet<String>,
 }
 
 impl Mark {
     /// Whether two marks belong to the same network: they share a genesis block and a CA.
     pub fn matches(&self, other: &Self) -> bool {
-        !self.blocks.is_disjoint(&other.blocks) && !self.authorities.is_disjoint(&other.authorities)
+        !self
+            .genesis_fingerprints
+            .is_disjoint(&other.genesis_fingerprints)
+            && !self.ca_fingerprints.is_disjoint(&other.ca_fingerprints)
     }
 
     /// Adds the genesis blocks and CAs of an `earlier` mark to this one.
     pub fn merged_with(mut self, earlier: Option<&Self>) -> Self {
         if let Some(earlier) = earlier.cloned() {
-            self.blocks.extend(earlier.blocks);
-            self.authorities.extend(earlier.authorities);
+            self.genesis_fingerprints
+                .extend(earlier.genesis_fingerprints);
+            self.ca_fingerprints.extend(earlier.ca_fingerprints);
         }
         self
     }
@@ -45,9 +49,9 @@ impl Desired {
         }
         let org = self.orgs.iter().find(|org| org.name == node.org)?;
         Some(Mark {
-            blocks: self.genesis_fingerprints.clone(),
-            authorities: org
-                .authorities
+            genesis_fingerprints: self.genesis_fingerprints.clone(),
+            ca_fingerprints: org
+                .ca_fingerprints
                 .iter()
                 .chain(org.retired_cas.keys())
                 .cloned()

@@ -76,16 +76,16 @@ pub struct DesiredOrg {
     pub admin: String,
     /// The Secret with the org's root certificates.
     #[serde(rename = "secret")]
-    pub secret: Key,
+    pub msp_secret: Key,
     /// The key fingerprints of the org's CAs and TLS CAs; empty if the project has none yet.
     #[serde(rename = "authorities")]
-    pub authorities: BTreeSet<String>,
+    pub ca_fingerprints: BTreeSet<String>,
     /// The CAs that the org has replaced, by the fingerprints of their keys.
     pub retired_cas: BTreeMap<String, RetiredCaFacts>,
     /// The users who may still hold certificates from a replaced CA. Empty if no CA was replaced.
     pub users: Vec<String>,
     /// The certificates that the org's present CAs have revoked, as
-    /// [`crate::crypto::Revocations::names`] names them. [`PlanFacts::revocations`] also has those
+    /// [`crate::crypto::Revocations::cert_names`] names them. [`PlanFacts::revocations`] also has those
     /// of retired CAs.
     pub current_revocations: BTreeSet<String>,
 }
@@ -117,7 +117,7 @@ impl DesiredOrg {
     pub fn is_replacing_ca(&self) -> bool {
         self.retired_cas
             .keys()
-            .any(|key| self.authorities.contains(key))
+            .any(|key| self.ca_fingerprints.contains(key))
     }
 }
 

@@ -16,7 +16,7 @@ pub struct ProjectFacts {
     /// The validity period of each of the project's certificates.
     pub certificates: Vec<CertificateValidity>,
     /// The [`Wallet::revoked_user_serials`] of each org, by MSP ID.
-    pub revoked_users: BTreeMap<String, BTreeSet<String>>,
+    pub revoked_user_serials: BTreeMap<String, BTreeSet<String>>,
     /// The project's members of each channel, by channel name.
     pub own_orgs: BTreeMap<String, Vec<OwnOrg>>,
     /// The namespaces that the files name only for redirections to partners.
@@ -49,8 +49,8 @@ pub struct CertificateValidity {
     /// The common name of the certificate's holder.
     pub holder: String,
     pub role: EntryRole,
-    pub begins: OffsetDateTime,
-    pub expires: OffsetDateTime,
+    pub not_before: OffsetDateTime,
+    pub not_after: OffsetDateTime,
 }
 
 impl ProjectFacts {
@@ -64,15 +64,15 @@ impl ProjectFacts {
                 Some(CertificateValidity {
                     holder: entry.name.clone(),
                     role: entry.role,
-                    begins: certificate.not_before,
-                    expires: certificate.not_after,
+                    not_before: certificate.not_before,
+                    not_after: certificate.not_after,
                 })
             });
 
         Self {
             volumes: desired_volumes(network),
             certificates: certificates.collect(),
-            revoked_users: network
+            revoked_user_serials: network
                 .orgs
                 .iter()
                 .zip(wallets)

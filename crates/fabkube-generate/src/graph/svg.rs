@@ -6,8 +6,8 @@ use std::fmt::Write as _;
 
 /// The space around the picture, in pixels like all lengths in this module.
 const MARGIN: usize = 28;
-const TOP: usize = 76;
-const GAP: usize = 18;
+const ORG_TOP: usize = 76;
+const COLUMN_GAP: usize = 18;
 const ORG_HEADER_HEIGHT: usize = 52;
 const NODE_HEIGHT: usize = 26;
 /// The height of a node's box that also shows an address outside the cluster.
@@ -44,9 +44,9 @@ pub fn svg(graph: &Graph) -> String {
     let layout = Layout::new(graph);
     let legend_char_width = 7;
     let legend_width = 2 * MARGIN + text_width(LEGEND, legend_char_width);
-    let last_column_right = layout.column_left(graph.orgs.len()) - GAP;
+    let last_column_right = layout.column_left(graph.orgs.len()) - COLUMN_GAP;
     let width = (last_column_right + MARGIN).max(legend_width);
-    let height = TOP + layout.org_height + graph.channels.len() * LANE_HEIGHT + 2 * MARGIN;
+    let height = ORG_TOP + layout.org_height + graph.channels.len() * LANE_HEIGHT + 2 * MARGIN;
 
     let mut text = format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\" \
@@ -80,7 +80,11 @@ impl Layout {
 
     /// The left edge of an organization.
     fn column_left(&self, org: usize) -> usize {
-        let before = self.column_widths.iter().take(org).map(|width| width + GAP);
+        let before = self
+            .column_widths
+            .iter()
+            .take(org)
+            .map(|width| width + COLUMN_GAP);
         MARGIN + self.label_width + before.sum::<usize>()
     }
 
@@ -91,8 +95,8 @@ impl Layout {
         let name = escape_xml(&org.name);
         let msp_id = escape_xml(&org.msp_id);
         let label_x = x + 14;
-        let name_y = TOP + 24;
-        let msp_id_y = TOP + 40;
+        let name_y = ORG_TOP + 24;
+        let msp_id_y = ORG_TOP + 40;
         let is_run_elsewhere = org.nodes.is_empty();
         let dashes = if is_run_elsewhere {
             " stroke-dasharray=\"5 4\""
@@ -100,13 +104,13 @@ impl Layout {
             ""
         };
         let mut text = format!(
-            "<rect x=\"{x}\" y=\"{TOP}\" width=\"{width}\" height=\"{height}\" rx=\"10\" \
+            "<rect x=\"{x}\" y=\"{ORG_TOP}\" width=\"{width}\" height=\"{height}\" rx=\"10\" \
              fill=\"#f5f7fa\" stroke=\"#9aa5b1\"{dashes}/>\n\
              <text class=\"name\" x=\"{label_x}\" y=\"{name_y}\">{name}</text>\n\
              <text class=\"small\" x=\"{label_x}\" y=\"{msp_id_y}\">{msp_id}</text>\n"
         );
 
-        let mut y = TOP + ORG_HEADER_HEIGHT;
+        let mut y = ORG_TOP + ORG_HEADER_HEIGHT;
         for node in &org.nodes {
             text += &draw_node(node, x, y, width);
             y += node_height(node) + NODE_GAP;
@@ -127,7 +131,7 @@ impl Layout {
         const LABEL_OVERLAP: usize = 8;
 
         let color = COLORS[lane_index % COLORS.len()];
-        let org_bottom = TOP + self.org_height;
+        let org_bottom = ORG_TOP + self.org_height;
         let lane_top = org_bottom + MARGIN + lane_index * LANE_HEIGHT;
         let y = lane_top + LANE_HEIGHT / 2;
 

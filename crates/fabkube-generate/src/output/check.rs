@@ -1,12 +1,12 @@
 //! Compares a folder of manifests with what would be rendered now. Writes nothing.
 
 use super::directory::{
-    KUSTOMIZATION, manifests_by_path, read_text, read_to_compare, removable_manifests,
+    KUSTOMIZATION, manifests_by_path, read_text, read_text_masking_secrets, removable_manifests,
     render_kustomization,
 };
 use super::stream::yaml_document;
 use crate::render::{Manifest, REDACTED_PREFIX, SecretsMode};
-use fabkube_model::conflict::Conflict;
+use fabkube_model::conflict::MergeConflict;
 use fabkube_model::fs::{self, Dir};
 use fabkube_model::guard;
 use similar::TextDiff;
@@ -23,7 +23,7 @@ pub struct Differences {
 
 /// Compares a folder with `objects`, including obsolete files and the kustomization. Fails if a
 /// file cannot be read, or if a differing file has a merge conflict.
-pub fn compare(
+pub fn compare_whole_dir(
     objects: &[Manifest],
     dir: &Dir,
     secrets: SecretsMode,
@@ -55,7 +55,7 @@ pub fn compare_manifests(
 ) -> Result<Differences, fs::Error> {
     let mut differences = Differences::default();
     for (path, object) in &manifests_by_path(objects) {
-        let old_text = read_to_compare(dir, path, secrets)?;
+        let old_text = read_text_masking_secrets(dir, path, secrets)?;
         let new_text = yaml_document(object);
         if old_text != new_text {
             let visibility = DiffVisibility::new(secrets, &old_text, Some(object));
@@ -104,11 +104,11 @@ impl Differences {
         new_text: &str,
         visibility: DiffVisibility,
     ) -> Result<(), fs::PathRefusal> {
-        let has_merge_conflict = Conflict::find(old_text.as_bytes()).is_some();
+        let has_merge_conflict = MergeConflict::find(old_text.as_bytes()).is_some();
         if has_merge_conflict {
             return Err(fs::PathRefusal {
                 path: path.to_owned(),
-                reason: fs::RefusalReason::RenderedConflict,
+                reason: fs::RefusalReason::ConflictInRenderedFile,
             });
         }
 

@@ -3,7 +3,7 @@
 
 use super::stream::yaml_document;
 use crate::render::{Manifest, SOURCE_HEADER, SecretsMode};
-use fabkube_model::conflict::Conflict;
+use fabkube_model::conflict::MergeConflict;
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, Dir, FileMode, UserPath};
 use fabkube_model::network::names;
@@ -213,7 +213,7 @@ resources:
 }
 
 fn is_generated_kustomization(text: &str) -> bool {
-    without_git_edits(text).starts_with(KUSTOMIZATION_HEADER)
+    strip_conflicts_and_crlf(text).starts_with(KUSTOMIZATION_HEADER)
 }
 
 /// The manifests in a folder that are no longer rendered, with their text. Files without our mark
@@ -229,9 +229,9 @@ fn stale_manifests(
             .extension()
             .is_some_and(|extension| extension == "yaml");
         if is_yaml && !rendered_files.contains_key(&path) {
-            let text = read_to_compare(dir, &path, secrets)?;
-            let is_generated =
-                without_git_edits(&text).starts_with(SOURCE_HEADER) || text == SECRET_PLACEHOLDER;
+            let text = read_text_masking_secrets(dir, &path, secrets)?;
+            let is_generated = strip_conflicts_and_crlf(&text).starts_with(SOURCE_HEADER)
+                || text == SECRET_PLACEHOLDER;
             if is_generated {
                 stale_files.insert(path, text);
             }
@@ -242,8 +242,8 @@ fn stale_manifests(
 
 /// A file as it was written, before git added the other side of a conflict, or changed line
 /// endings.
-fn without_git_edits(text: &str) -> String {
-    match Conflict::find(text.as_bytes()) {
+fn strip_conflicts_and_crlf(text: &str) -> String {
+    match MergeConflict::find(text.as_bytes()) {
         Some(conflict) => conflict.ours.text,
         None => text.replace("\r\n", "\n"),
     }
@@ -260,7 +260,7 @@ const SECRET_PLACEHOLDER: &str = "kind: Secret\n";
 
 /// Reads a file like [`read_text`]. Unless the output has real Secrets, the file of a real Secret
 /// is not opened, and a placeholder text is returned.
-pub(super) fn read_to_compare(
+pub(super) fn read_text_masking_secrets(
     dir: &Dir,
     path: &Path,
     secrets: SecretsMode,

@@ -7,7 +7,7 @@ mod images;
 mod order;
 mod stream;
 
-pub use check::{Differences, compare, compare_manifests};
+pub use check::{Differences, compare_manifests, compare_whole_dir};
 pub use directory::{
     WrittenManifests, check_no_unrelated_manifests, manifests_by_path, open, write, write_manifests,
 };

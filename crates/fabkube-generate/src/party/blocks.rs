@@ -40,7 +40,7 @@ impl SentBlock {
 
         let content =
             channel::read_config_block(&bytes).map_err(|reason| invalid_block(&reason))?;
-        if let Some(defect) = content.defect() {
+        if let Some(defect) = content.rejection_reason() {
             return Err(invalid_block(defect));
         }
         if !content.can_peers_join() {
@@ -105,7 +105,7 @@ impl SentBlock {
                 format!("`{name}` needs no newer block, because its profile describes it"),
                 "edit the profile in configtx.yaml instead",
             )
-        } else if is_shared || self.is_stored_for(own_channel, local.block_store)? {
+        } else if is_shared || self.is_stored_genesis_of(own_channel, local.block_store)? {
             return Ok(None);
         } else {
             (
@@ -123,20 +123,21 @@ impl SentBlock {
     }
 
     /// Whether the store already has this block as the genesis block of a channel.
-    fn is_stored_for(&self, channel: &Channel, store: &Store) -> Result<bool, Stop> {
+    fn is_stored_genesis_of(&self, channel: &Channel, store: &Store) -> Result<bool, Stop> {
         let stored_bytes = store.read(channel.artifact_file().as_ref())?;
         Ok(stored_bytes.as_ref() == Some(&self.received.bytes))
     }
 
     /// Reports a later block that gives one of our orgs other CAs. The others may have replaced
     /// theirs.
-    fn check_own_orgs(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
+    fn own_org_problems(&self, local: LocalState<'_>) -> Result<Vec<Problem>, Stop> {
         let own_orgs = &local.network.orgs;
-        let mut content = first_blocks::with_distinct_orderer_ids(&self.received.content, local)?;
+        let mut content =
+            first_blocks::disambiguate_orderer_msp_ids(&self.received.content, local)?;
         content
             .org_roots
             .retain(|org| own_orgs.iter().any(|own_org| own_org.msp_id == org.msp_id));
-        let root_problems = first_blocks::check_roots(&content, local, &[])?;
+        let root_problems = first_blocks::root_ca_problems(&content, local, &[])?;
         Ok(root_problems
             .into_iter()
             .map(|problem| problem.at(&self.place))
@@ -202,8 +203,8 @@ impl SentBlock {
         local: LocalState<'_>,
         problems: &mut Problems,
     ) -> Result<(), Stop> {
-        problems.extend(self.check_own_orgs(local)?);
-        let rights_problems = control::check_foreign_rights(
+        problems.extend(self.own_org_problems(local)?);
+        let rights_problems = control::foreign_rights_problems(
             &self.received.content,
             &self.fingerprint,
             Some(previous_block),
@@ -264,21 +265,21 @@ fn describe_new_trust(
 
 /// The blocks that are kept of an imported channel: its genesis block and its newest config block.
 #[derive(Clone, Debug)]
-struct Blocks {
+struct ChannelBlocks {
     genesis: ReceivedBlock,
     newest_config: ReceivedBlock,
 }
 
 /// The imported channels that an import adds or changes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Channels {
-    changed: BTreeMap<String, Blocks>,
+pub(super) struct ChannelChanges {
+    changed: BTreeMap<String, ChannelBlocks>,
     /// The names of the imported channels that network.yaml does not list.
     pub unlisted: BTreeSet<String>,
     orderer_history: OrdererHistory,
 }
 
-impl Channels {
+impl ChannelChanges {
     /// Compares genesis blocks and later config blocks with the channels that were imported before.
     /// Reports conflicts, and new trust that the user has not accepted.
     pub(super) fn read(
@@ -299,7 +300,7 @@ impl Channels {
                 }
                 _ => genesis.clone(),
             };
-            let blocks = Blocks {
+            let blocks = ChannelBlocks {
                 genesis,
                 newest_config,
             };
@@ -330,7 +331,7 @@ impl Channels {
             if first_blocks::is_run_by_others(newest_config, local)?
                 && let Some(problem) = newest_config.address_clash_problem(local.network)
             {
-                problems.push(problem.at_all(block_places.get(name).cloned()));
+                problems.push(problem.at_places(block_places.get(name).cloned()));
             }
         }
 
@@ -340,7 +341,7 @@ impl Channels {
         let history_before = orderer_history(&channels, local);
         channels.extend(changed_channels.clone());
         let history_after = orderer_history(&channels, local);
-        report_lost_override(&history_before, &history_after, &block_places, problems);
+        report_lost_address_override(&history_before, &history_after, &block_places, problems);
 
         let unlisted = changed_channels
             .keys()
@@ -403,14 +404,16 @@ impl Channels {
 }
 
 /// Reports the first imported channel that uses an address which peers redirect for another one.
-fn report_lost_override(
+fn report_lost_address_override(
     history_before: &OrdererHistory,
     history_after: &OrdererHistory,
     channel_places: &BTreeMap<String, Place>,
     problems: &mut Problems,
 ) {
     for (name, place) in channel_places {
-        if let Some((other_name, address)) = history_before.lost_override(history_after, name) {
+        if let Some((other_name, address)) =
+            history_before.find_channel_losing_override(history_after, name)
+        {
             let message = format!(
                 "`{name}` uses {address}, which your peers redirect as a former orderer of \
                  `{other_name}`"
@@ -429,7 +432,7 @@ fn report_lost_override(
 
 /// The blocks of the channels that were imported before. A lost newer block does not count, so that
 /// an import can replace it.
-fn read_stored_channels(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks>, Stop> {
+fn read_stored_channels(local: LocalState<'_>) -> Result<BTreeMap<String, ChannelBlocks>, Stop> {
     let mut channels = BTreeMap::new();
     for name in local.lock.imported_channels.keys() {
         let Some(lock_entry) = local.lock.imported_channel(name) else {
@@ -447,7 +450,7 @@ fn read_stored_channels(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks
                 .unwrap_or_else(|| genesis.clone());
         channels.insert(
             name.clone(),
-            Blocks {
+            ChannelBlocks {
                 genesis,
                 newest_config,
             },
@@ -457,7 +460,10 @@ fn read_stored_channels(local: LocalState<'_>) -> Result<BTreeMap<String, Blocks
 }
 
 /// The orderers of these channels, except those that have a profile.
-fn orderer_history(channels: &BTreeMap<String, Blocks>, local: LocalState<'_>) -> OrdererHistory {
+fn orderer_history(
+    channels: &BTreeMap<String, ChannelBlocks>,
+    local: LocalState<'_>,
+) -> OrdererHistory {
     let mut history = OrdererHistory::new(local.network);
     for (name, blocks) in channels {
         let is_followed = local.channel_with_own_profile(name).is_none();

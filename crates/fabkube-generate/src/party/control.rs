@@ -1,6 +1,6 @@
 //! Checks who controls this party's own organizations in a block that others have sent.
 
-use super::first_blocks::with_distinct_orderer_ids;
+use super::first_blocks::disambiguate_orderer_msp_ids;
 use super::local_state::LocalState;
 use crate::channel::{BlockContent, ForeignRight, OwnOrg};
 use crate::crypto::{MspFolder, archived_msps};
@@ -10,15 +10,15 @@ use fabkube_model::diag::{Code, Problem, Stop};
 /// A problem for each of our organizations over which a block gives rights that our files do not
 /// grant. They are warnings if the user trusts the block's fingerprint. `previous_block` is the
 /// channel's newest block so far.
-pub(super) fn check_foreign_rights(
+pub(super) fn foreign_rights_problems(
     block: &BlockContent,
     fingerprint: &str,
     previous_block: Option<&BlockContent>,
     local: LocalState<'_>,
 ) -> Result<Vec<Problem>, Stop> {
-    let block = with_distinct_orderer_ids(block, local)?;
+    let block = disambiguate_orderer_msp_ids(block, local)?;
     let previous_block = previous_block
-        .map(|previous_block| with_distinct_orderer_ids(previous_block, local))
+        .map(|previous_block| disambiguate_orderer_msp_ids(previous_block, local))
         .transpose()?;
 
     let mut problems = Vec::new();

@@ -10,7 +10,7 @@ use std::net::IpAddr;
 #[derive(Debug, Default)]
 pub struct ExternalAccess {
     /// The external address of the cluster's machines; `None` if the user has given none.
-    pub machines: Option<MachineAddress>,
+    pub machine_address: Option<MachineAddress>,
     /// The cluster's Services with their assigned addresses (`--services`); `None` if they are not
     /// given.
     pub services: Option<Services>,
@@ -133,7 +133,7 @@ impl ExternalAccess {
     /// The external address of a node, if it is exposed and the address is known.
     pub fn address_of(&self, node: &Node) -> Option<HostPort> {
         let machine_address = |port: u16| {
-            let host = self.machines.as_ref()?.host_of(node);
+            let host = self.machine_address.as_ref()?.host_of(node);
             Some(HostPort::new(host, port))
         };
         if let Some(services) = &self.services
@@ -158,7 +158,7 @@ impl ExternalAccess {
             .ports
             .iter()
             .find(|port| port.name == Listener::Grpc)?;
-        match (&exposure.by, &self.machines) {
+        match (&exposure.by, &self.machine_address) {
             (ExposedBy::NodePort { .. }, _) => machine_address(port.node_port?),
             // A load balancer does not have a machine's address, but it can have a host name.
             (ExposedBy::LoadBalancer { .. }, Some(MachineAddress::HostSuffix(_))) => {

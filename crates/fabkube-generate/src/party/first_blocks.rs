@@ -33,7 +33,7 @@ pub(super) fn read_checked(
             Code::NotAGenesisBlock,
             format!("the genesis block of `{name}` contains no organization"),
         ),
-        Ok(block) => match block.defect() {
+        Ok(block) => match block.rejection_reason() {
             None => return Some(block),
             Some(defect) => (
                 Code::NotAGenesisBlock,
@@ -93,7 +93,7 @@ pub(super) fn is_run_by_others(block: &BlockContent, local: LocalState<'_>) -> R
 
 /// A block to compare with the organizations that we know. If its orderers only have the MSP ID of
 /// ours, such as `OrdererMSP`, they get another one.
-pub(super) fn with_distinct_orderer_ids(
+pub(super) fn disambiguate_orderer_msp_ids(
     block: &BlockContent,
     local: LocalState<'_>,
 ) -> Result<BlockContent, Stop> {
@@ -110,7 +110,7 @@ pub(super) fn with_distinct_orderer_ids(
 
 /// Returns a problem for each organization whose CAs or TLS CAs differ between a block and the
 /// MSP folders that this party knows.
-pub(super) fn check_roots(
+pub(super) fn root_ca_problems(
     block: &BlockContent,
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
@@ -123,7 +123,7 @@ pub(super) fn check_roots(
 
     let mut problems = Vec::new();
     for org in &block.org_roots {
-        // Anybody can claim a former CA, so [`trust::check_block`] still asks the user.
+        // Anybody can claim a former CA, so [`trust::unknown_keys_problem`] still asks the user.
         let former_cas = claimed_and_archived_cas(&org.msp_id, local, imported_orgs)?;
         let known_msps = trust::known_msp_folders(&org.msp_id, local, imported_orgs)?;
         let mismatched_ca_kind = known_msps

@@ -4,7 +4,7 @@
 use super::local_state::LocalState;
 use super::organization::Organization;
 use crate::channel;
-use crate::crypto::{self, MspFolder, Revocations, TrustedKey};
+use crate::crypto::{self, MspFolder, Revocations, TrustedItem};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{FileMode, NewFile};
 use fabkube_model::network::{MemberOrg, Network, OrgKind};
@@ -21,13 +21,13 @@ type Files = BTreeMap<String, String>;
 
 /// The public files of an organization's folder, before and after an import.
 #[derive(Clone, Debug)]
-pub(super) struct Folder {
+pub(super) struct OrgFolderUpdate {
     dir: PathBuf,
     files_before: Files,
     files_after: Files,
 }
 
-impl Folder {
+impl OrgFolderUpdate {
     /// Decides which files the folder of an organization gets. Reports an organization that is
     /// invalid with its earlier revocations, and a folder that configtx.yaml uses differently.
     pub(super) fn plan(
@@ -91,7 +91,7 @@ impl Folder {
         {
             let mut differences = msp.trusted_keys_not_in(baseline);
             if !msp.has_same_ous(baseline)
-                && let Some(ou_config) = msp.ou_fingerprint()
+                && let Some(ou_config) = msp.trusted_ou_config()
             {
                 differences.push(ou_config);
             }
@@ -100,9 +100,9 @@ impl Folder {
             }
         }
 
-        let old_revocations: BTreeSet<_> = Revocations::from_msp(&old_msp).names().collect();
+        let old_revocations: BTreeSet<_> = Revocations::from_msp(&old_msp).cert_names().collect();
         let newly_revoked_count = Revocations::from_msp(&new_msp)
-            .names()
+            .cert_names()
             .filter(|name| !old_revocations.contains(name))
             .count();
         if newly_revoked_count > 0 {
@@ -234,7 +234,7 @@ fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
         let pick_newer = if path.starts_with("orderers/") {
             crypto::newer_with_same_subject
         } else {
-            crypto::newer_renewal
+            crypto::newer_with_same_key
         };
         let Some(stored_text) = stored_files.get(path) else {
             continue;
@@ -335,7 +335,7 @@ pub(super) fn former_ca_fingerprints(
         let roots = msp.cacerts.iter().chain(&msp.tlscacerts);
         fingerprints.extend(
             roots
-                .flat_map(|file| TrustedKey::from_pem("CA", &file.bytes))
+                .flat_map(|file| TrustedItem::from_pem("CA", &file.bytes))
                 .map(|ca| ca.fingerprint),
         );
     }

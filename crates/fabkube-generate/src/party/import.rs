@@ -1,8 +1,8 @@
 //! Saves the certificates and genesis blocks from the files of other parties. An organization
 //! replaces its earlier certificates, but a genesis block is never replaced.
 
-use super::blocks::{Channels, SentBlock};
-use super::folder::Folder;
+use super::blocks::{ChannelChanges, SentBlock};
+use super::folder::OrgFolderUpdate;
 use super::local_state::LocalState;
 use super::organization::{self, Organization};
 use super::party_file::{MAX_FILE_SIZE, PartyFile, SUPPORTED_FILES_HELP, file_too_large_problem};
@@ -30,13 +30,13 @@ pub struct Import {
     organizations: Vec<Spanned<Organization>>,
     /// Lines for the user: what each file makes this party trust, and what the import changes.
     pub messages: Vec<String>,
-    folders: Vec<Folder>,
+    folders: Vec<OrgFolderUpdate>,
     /// The imported genesis blocks, by their files in the store.
     genesis_files: BTreeMap<PathBuf, Vec<u8>>,
     /// The lock file's entry for each imported genesis block, by channel name.
     channel_locks: BTreeMap<String, ChannelLock>,
     /// The imported channels that this import adds or changes.
-    pub(super) channels: Channels,
+    pub(super) channels: ChannelChanges,
 }
 
 impl Import {
@@ -159,7 +159,7 @@ pub fn read(
                     import.add_export(export, &party_file.file, local, problems)?;
                 genesis_blocks.extend(exported_blocks);
             }
-            Content::Organization(organization) => {
+            Content::PrintedOrg(organization) => {
                 import.add_organization(organization, local, problems)?;
             }
             Content::Block(block) => {
@@ -175,7 +175,7 @@ pub fn read(
             }
         }
     }
-    import.channels = Channels::read(&genesis_blocks, later_blocks, local, problems)?;
+    import.channels = ChannelChanges::read(&genesis_blocks, later_blocks, local, problems)?;
 
     other_nodes::check(&import.organizations, local.network, local.lock, problems);
     import.check_members_and_trust(&genesis_blocks, local, problems)?;
@@ -192,7 +192,7 @@ impl Import {
     ) -> Result<Vec<Problem>, Stop> {
         let organizations = &self.organizations;
         let disambiguated =
-            &first_blocks::with_distinct_orderer_ids(&block.received.content, local)?;
+            &first_blocks::disambiguate_orderer_msp_ids(&block.received.content, local)?;
         let Some(new_lock_entry) = self.channel_locks.get(&disambiguated.channel) else {
             return Ok(Vec::new());
         };
@@ -206,20 +206,24 @@ impl Import {
             return Ok(Vec::new());
         }
 
-        let mut problems = first_blocks::check_roots(disambiguated, local, organizations)?;
+        let mut problems = first_blocks::root_ca_problems(disambiguated, local, organizations)?;
         if !problems.is_empty() {
             return Ok(problems);
         }
         let previous_block = None;
-        problems.extend(control::check_foreign_rights(
+        problems.extend(control::foreign_rights_problems(
             &block.received.content,
             &block.fingerprint,
             previous_block,
             local,
         )?);
         if new_lock_entry.unchecked
-            && let Some(problem) =
-                trust::check_block(disambiguated, &block.fingerprint, local, organizations)?
+            && let Some(problem) = trust::unknown_keys_problem(
+                disambiguated,
+                &block.fingerprint,
+                local,
+                organizations,
+            )?
         {
             problems.push(problem);
         }
@@ -246,7 +250,7 @@ impl Import {
             let msp_ids = content.org_roots.iter().map(|org| org.msp_id.as_str());
             let at_block = |problem: Problem| problem.at(&block.place);
             let lookalike_warnings = lookalike_msp_id_warnings(msp_ids, known_ids.iter().copied());
-            let disambiguated = first_blocks::with_distinct_orderer_ids(content, local)?;
+            let disambiguated = first_blocks::disambiguate_orderer_msp_ids(content, local)?;
 
             problems.extend(lookalike_warnings.into_iter().map(at_block));
             if let Some(problem) = first_blocks::missing_own_orgs_problem(&disambiguated, local) {
@@ -330,7 +334,7 @@ impl Import {
                 problems.report_at(Code::InvalidImport, &organization.place, message, help);
             }
         } else {
-            let folder = Folder::plan(&organization, local, problems)?;
+            let folder = OrgFolderUpdate::plan(&organization, local, problems)?;
             self.messages
                 .extend(folder.describe_changes(&organization.msp_id));
             self.folders.push(folder);
@@ -403,7 +407,7 @@ impl Import {
 /// What a file contains.
 enum Content {
     Export(ImportedFile),
-    Organization(Spanned<Organization>),
+    PrintedOrg(Spanned<Organization>),
     Block(SentBlock),
 }
 
@@ -432,7 +436,7 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
     let result = if looks_like_block(bytes) {
         SentBlock::read(party_file).map(Content::Block)
     } else if looks_like_printed_org(&text) {
-        read_printed_org(party_file).map(Content::Organization)
+        read_printed_org(party_file).map(Content::PrintedOrg)
     } else {
         return read_export(file, &text, problems).map(Content::Export);
     };

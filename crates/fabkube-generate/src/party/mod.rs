@@ -94,7 +94,7 @@ pub struct ExportOptions<'a> {
 pub struct Export {
     pub yaml: String,
     /// Lines with the fingerprints that `import` shows too.
-    pub fingerprints: Vec<String>,
+    pub fingerprint_lines: Vec<String>,
 }
 
 /// Builds the file for other parties, with the project's organizations and genesis blocks. Fails if
@@ -149,12 +149,12 @@ pub(crate) fn export(
             .find(|block| guard::contains_private_key(&block.bytes))
             .map_or("crypto-config", |block| &block.file);
         return Err(Problem::key_in_public_text("the export")
-            .at(&Place::option(leaking_file))
+            .at(&Place::cli_option(leaking_file))
             .into());
     }
     Ok(Export {
         yaml,
-        fingerprints: fingerprint_lines,
+        fingerprint_lines,
     })
 }
 
@@ -174,7 +174,7 @@ fn select_blocks<'b>(
         .collect();
     if selected_blocks.is_empty() {
         let message = format!("no genesis block was found for channel `{name}`");
-        let place = Place::option(&format!("--channel {name}"));
+        let place = Place::cli_option(&format!("--channel {name}"));
         let channel_names: Vec<&str> = blocks.iter().map(|block| block.channel.as_str()).collect();
         let help = if channel_names.is_empty() {
             advice!(

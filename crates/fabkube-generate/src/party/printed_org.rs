@@ -3,7 +3,7 @@
 
 use super::organization::{Organization, PartyNode, PrintedOrg, is_safe_name, role_name};
 use crate::channel;
-use crate::crypto::TrustedKey;
+use crate::crypto::TrustedItem;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use fabkube_model::network::{HostPort, OrgKind, Policy};
 use fabric_proto::policies::{POLICY_IMPLICIT_META, POLICY_SIGNATURE};
@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv6Addr;
 
 /// The lists of an MSP, each with its folder (fabric `msp/configbuilder.go`).
-const FOLDERS: [(&str, &str); 6] = [
+const FOLDER_BY_FIELD: [(&str, &str); 6] = [
     ("root_certs", "cacerts"),
     ("intermediate_certs", "intermediatecerts"),
     ("admins", "admincerts"),
@@ -22,7 +22,7 @@ const FOLDERS: [(&str, &str); 6] = [
 ];
 
 /// The roles of NodeOUs in the JSON, and in `config.yaml`.
-const ROLES: [(&str, &str); 4] = [
+const NODE_OU_KEYS: [(&str, &str); 4] = [
     ("client_ou_identifier", "ClientOUIdentifier"),
     ("peer_ou_identifier", "PeerOUIdentifier"),
     ("admin_ou_identifier", "AdminOUIdentifier"),
@@ -105,7 +105,7 @@ fn parse_node(address: &str) -> Result<PartyNode, String> {
 /// that a renewed certificate replaces the old one.
 fn read_pem_files(msp: &Value) -> Result<BTreeMap<String, String>, String> {
     let mut files = BTreeMap::new();
-    for (field, folder) in FOLDERS {
+    for (field, folder) in FOLDER_BY_FIELD {
         let entries = array_or_empty(&msp[field]);
         if entries.len() > MAX_ENTRIES {
             return Err(format!("its `{field}` has more than {MAX_ENTRIES} entries"));
@@ -127,7 +127,7 @@ fn read_pem_files(msp: &Value) -> Result<BTreeMap<String, String>, String> {
 /// The first 16 digits of the key fingerprint of the first certificate; empty if there is none.
 fn short_key_fingerprint(pem: &str) -> String {
     let unused_label = "";
-    match TrustedKey::from_pem(unused_label, pem.as_bytes()).first() {
+    match TrustedItem::from_pem(unused_label, pem.as_bytes()).first() {
         Some(key) => format!("{:.16}", key.fingerprint.trim_start_matches("sha256:")),
         None => String::new(),
     }
@@ -150,7 +150,7 @@ fn ou_config(msp: &Value, files: &BTreeMap<String, String>) -> Result<Option<Str
     let node_ous = &msp["fabric_node_ous"];
     if node_ous["enable"] == true {
         config["NodeOUs"] = json!({ "Enable": true });
-        for (json_key, yaml_key) in ROLES {
+        for (json_key, yaml_key) in NODE_OU_KEYS {
             let role_ou = &node_ous[json_key];
             if role_ou.is_object() {
                 config["NodeOUs"][yaml_key] = ou_entry(role_ou, files)?;

@@ -5,7 +5,7 @@ use super::folder::external_members;
 use super::local_state::LocalState;
 use super::organization::Organization;
 use crate::channel::BlockContent;
-use crate::crypto::{MspFolder, TrustedKey};
+use crate::crypto::{MspFolder, TrustedItem};
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock;
 use fabkube_model::yaml::Spanned;
@@ -59,7 +59,7 @@ pub(super) fn check_organization(
     known_msps.retain(|msp| !msp.cacerts.is_empty());
 
     let msp_id = &organization.msp_id;
-    let mut require_consent = |item: &TrustedKey, message: String| {
+    let mut require_consent = |item: &TrustedItem, message: String| {
         // configtxgen prints no fingerprints, so its JSON is confirmed as a whole file.
         let printed_org = organization.printed_org.as_ref();
         let fingerprint = match printed_org {
@@ -90,7 +90,7 @@ pub(super) fn check_organization(
         if !new_msp.has_same_ous(known_msp) {
             // The fingerprint must be one that the sender's `export` prints.
             let item_to_confirm = new_msp
-                .ou_fingerprint()
+                .trusted_ou_config()
                 .or_else(|| new_msp.trusted_keys().into_iter().next());
             let message = format!(
                 "this file changes the NodeOUs of the known organization `{msp_id}`, which decide \
@@ -101,7 +101,7 @@ pub(super) fn check_organization(
             }
         }
 
-        if has_new_addresses && let Some(addresses_item) = addresses_fingerprint(organization) {
+        if has_new_addresses && let Some(addresses_item) = trusted_addresses(organization) {
             let lines = address_lines(organization);
             let trimmed_lines: Vec<_> = lines.iter().map(|line| line.trim()).collect();
             let message = format!(
@@ -116,7 +116,7 @@ pub(super) fn check_organization(
 
 /// The problem of a genesis block that lets others act for a partner that this party knows;
 /// `None` if it does not. The help offers `hash` for `--trust`.
-pub(super) fn check_block(
+pub(super) fn unknown_keys_problem(
     block: &BlockContent,
     hash: &str,
     local: LocalState<'_>,
@@ -155,10 +155,10 @@ pub(super) fn check_block(
 pub(super) fn describe(organization: &Organization) -> Vec<String> {
     let msp = organization.msp();
     let mut trusted_items = msp.trusted_keys();
-    if let Some(ou_item) = msp.ou_fingerprint() {
+    if let Some(ou_item) = msp.trusted_ou_config() {
         trusted_items.push(ou_item);
     }
-    if let Some(addresses_item) = addresses_fingerprint(organization) {
+    if let Some(addresses_item) = trusted_addresses(organization) {
         trusted_items.push(addresses_item);
     }
 
@@ -172,10 +172,10 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
 }
 
 /// One fingerprint for all addresses of an organization, if it has any.
-fn addresses_fingerprint(organization: &Organization) -> Option<TrustedKey> {
+fn trusted_addresses(organization: &Organization) -> Option<TrustedItem> {
     let text = address_lines(organization).join("\n");
     let trusted =
-        TrustedKey::from_file_digest("node addresses of", &organization.domain, text.as_bytes());
+        TrustedItem::from_file_digest("node addresses of", &organization.domain, text.as_bytes());
     (!text.is_empty()).then_some(trusted)
 }
 

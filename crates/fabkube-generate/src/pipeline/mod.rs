@@ -21,6 +21,6 @@ pub use load::environments::RenderedObjects;
 pub use load::network;
 pub use options::{BuildMode, BuildOptions};
 pub use save::ci::KeyLifetime;
-pub use save::ignored::{commit_advice, warn_of_ignored};
+pub use save::ignored::{commit_advice, warn_of_gitignored_files};
 pub use save::lock_file::{locked_genesis_fingerprints, locked_namespaces, save_ca_rotations};
 pub use save::{Additions, Saved, Stores};

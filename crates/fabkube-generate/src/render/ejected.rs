@@ -65,7 +65,7 @@ impl Templates {
     /// Whether these templates allow one ConfigMap to serve several peers. They do not if the user
     /// has changed core.yaml, which may then depend on the peer, or has an older StatefulSet that
     /// mounts the ConfigMap by the peer's name.
-    pub(super) fn let_peers_share_config(&self) -> bool {
+    pub(super) fn allows_shared_peer_config(&self) -> bool {
         self.user_templates()
             .all(|template| match template.name.as_str() {
                 "peer/configmap.yaml.j2" | "peer/_core.yaml.j2" => Self::built_in()

@@ -39,7 +39,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
     let labels = &fields["metadata"]["labels"];
     let mut annotations = json!(fields["metadata"]["annotations"].as_mapping());
     // `apply` deletes no ExternalSecret, so controllers must be able to withdraw the keys of users.
-    if !is_for_nodes(secret)
+    if !is_node_secret(secret)
         && let Some(entries) = annotations.as_object_mut()
     {
         let is_keep_annotation =
@@ -74,7 +74,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
     )
 }
 
-fn is_for_nodes(secret: &Manifest) -> bool {
+fn is_node_secret(secret: &Manifest) -> bool {
     let node_folders = ["orderer/", "peer/", "chaincode/", "namespace/"];
     secret.template == "org/secret-msp.yaml.j2"
         || node_folders

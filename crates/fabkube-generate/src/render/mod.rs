@@ -50,7 +50,7 @@ pub(crate) const REDACTED_PREFIX: &str = "redacted:";
 
 /// Renders the scopes of one network.
 pub(crate) struct Renderer<'a> {
-    pub scopes: ScopeBuilder<'a>,
+    pub scope_builder: ScopeBuilder<'a>,
     engine: Engine<'a>,
 }
 
@@ -63,7 +63,7 @@ impl<'a> Renderer<'a> {
         let mut engine = Engine::new(templates, material.public().salt())?;
         engine.patches = Patches::new(&network.patches);
         Ok(Self {
-            scopes: ScopeBuilder::new(network, material, templates, Masking::Digests),
+            scope_builder: ScopeBuilder::new(network, material, templates, Masking::Digests),
             engine,
         })
     }
@@ -71,7 +71,7 @@ impl<'a> Renderer<'a> {
     /// Completes rendering, given all objects of the network: lowers the Pod Security level of
     /// namespaces for patched pods, and reports unused patches and duplicate objects.
     pub(crate) fn finish(&self, objects: &mut [Object], problems: &mut Problems) {
-        patches::relax_pod_security(self.scopes.network, objects);
+        patches::relax_pod_security(self.scope_builder.network, objects);
         self.engine.patches.warn_of_unmatched(problems);
         check_unique(objects, problems);
     }
@@ -84,11 +84,13 @@ impl<'a> Renderer<'a> {
         package_ids: &PackageIds,
         problems: &mut Problems,
     ) -> Vec<Object> {
-        let rendered_scopes = self.scopes.map_scopes(artifacts, package_ids, |scope| {
-            let mut scope_problems = Problems::new();
-            let scope_objects = self.render_scope(&scope, &mut scope_problems);
-            (scope_objects, scope_problems)
-        });
+        let rendered_scopes = self
+            .scope_builder
+            .map_scopes(artifacts, package_ids, |scope| {
+                let mut scope_problems = Problems::new();
+                let scope_objects = self.render_scope(&scope, &mut scope_problems);
+                (scope_objects, scope_problems)
+            });
 
         let mut objects = Vec::new();
         for (scope_objects, scope_problems) in rendered_scopes {
@@ -104,7 +106,7 @@ impl<'a> Renderer<'a> {
             objects.extend(scope_objects);
         }
 
-        mounts::check(self.scopes.network, &objects, problems);
+        mounts::check(self.scope_builder.network, &objects, problems);
         objects
     }
 

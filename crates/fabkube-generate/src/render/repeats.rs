@@ -18,7 +18,7 @@ pub(super) struct RedundantValues {
     digests: Vec<String>,
     lists: Vec<Value>,
     /// Whether the object's pods have a [`CHECKSUM`] from a built-in template.
-    has_checksum: bool,
+    has_config_checksum: bool,
 }
 
 impl RedundantValues {
@@ -50,7 +50,7 @@ impl RedundantValues {
                 "Job" | "Role" => self.lists.clone(),
                 _ => Vec::new(),
             },
-            has_checksum: false,
+            has_config_checksum: false,
         }
     }
 
@@ -59,18 +59,18 @@ impl RedundantValues {
     /// looks like a digest.
     pub(super) fn mark_config_checksum(&mut self, object: &Value) {
         let checksum = &object["spec"]["template"]["metadata"]["annotations"][CHECKSUM];
-        self.has_checksum = checksum.as_str().is_some_and(|text| {
+        self.has_config_checksum = checksum.as_str().is_some_and(|text| {
             text.len() == 64 && text.bytes().all(|digit| digit.is_ascii_hexdigit())
         });
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.digests.is_empty() && self.lists.is_empty() && !self.has_checksum
+        self.digests.is_empty() && self.lists.is_empty() && !self.has_config_checksum
     }
 
     /// Replaces the recorded digests and lists in an object by short notes.
     pub(super) fn leave_out(&self, object: &mut Value) {
-        if self.has_checksum {
+        if self.has_config_checksum {
             object["spec"]["template"]["metadata"]["annotations"][CHECKSUM] =
                 DIGEST_PLACEHOLDER.into();
         }

@@ -53,7 +53,7 @@ pub struct Template {
 impl Template {
     /// The template's file, as a place for problems.
     pub(super) fn place(&self) -> Place {
-        Place::option(&self.origin.to_string())
+        Place::cli_option(&self.origin.to_string())
     }
 
     /// Whether the file name begins with `_`. Such a partial renders no object of its own.

@@ -119,14 +119,16 @@ impl Bottleneck {
     pub(super) fn find(tally: &Tally, evidence: &Evidence) -> Option<Self> {
         let call_count = (tally.valid_calls + tally.failed_calls()) as f64;
         if let Some(concurrency_limit) = tally.exceeded_limit
-            && tally.refusals as f64 >= call_count * REFUSAL_RATIO_THRESHOLD
+            && tally.refused_requests as f64 >= call_count * REFUSAL_RATIO_THRESHOLD
         {
             let suggested_limit = concurrency_limit.max_requests.saturating_mul(4);
             return Some(Self {
                 cause: BottleneckCause::ConcurrencyLimit,
                 message: format!(
                     "`{}: {}` of a peer, which has refused {} requests",
-                    concurrency_limit.config_key, concurrency_limit.max_requests, tally.refusals
+                    concurrency_limit.config_key,
+                    concurrency_limit.max_requests,
+                    tally.refused_requests
                 ),
                 help: advice!(
                     "send fewer calls at once; or, if the peers have CPU to spare, set \
@@ -345,9 +347,9 @@ mod tests {
         let mut tally = Tally::default();
         let ended = Duration::from_secs(10);
         let times = CallTimes {
-            endorsed: Duration::ZERO,
-            submitted: Duration::ZERO,
-            ended,
+            until_endorsed: Duration::ZERO,
+            until_submitted: Duration::ZERO,
+            until_ended: ended,
         };
         tally.count_completed(times, Some(Commit { block: 1, code }), ended);
         tally

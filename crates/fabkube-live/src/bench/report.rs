@@ -91,7 +91,7 @@ impl BenchReport {
             rate: tally.valid_calls as f64 / seconds.max(f64::EPSILON),
             failed: tally.failed_calls(),
             failures: tally.failures.clone(),
-            refused_requests: tally.refusals,
+            refused_requests: tally.refused_requests,
             endorsement: Latency::from_histogram(&tally.endorsement_latency),
             ordering: Latency::from_histogram(&tally.ordering_latency),
             commit: Latency::from_histogram(&tally.commit_latency),
@@ -157,9 +157,9 @@ mod tests {
         let mut tally = Tally::default();
         for (block, code, milliseconds) in [(5, 0, 100), (5, 11, 100), (6, 0, 900)] {
             let times = CallTimes {
-                endorsed: Duration::from_millis(10),
-                submitted: Duration::from_millis(30),
-                ended: Duration::from_millis(milliseconds),
+                until_endorsed: Duration::from_millis(10),
+                until_submitted: Duration::from_millis(30),
+                until_ended: Duration::from_millis(milliseconds),
             };
             let code = ValidationCode(code);
             tally.count_completed(times, Some(Commit { block, code }), Duration::from_secs(4));

@@ -13,11 +13,11 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug)]
 pub struct CallTimes {
     /// The time from when the call was due until it was endorsed.
-    pub endorsed: Duration,
+    pub until_endorsed: Duration,
     /// The time from when the call was due until the orderers accepted it.
-    pub submitted: Duration,
+    pub until_submitted: Duration,
     /// The time from when the call was due until its commit, or the answer to a query.
-    pub ended: Duration,
+    pub until_ended: Duration,
 }
 
 /// The outcomes of a benchmark's calls so far. Histograms are in microseconds, and also cover
@@ -43,7 +43,7 @@ pub struct Tally {
     /// The number of transactions that were invalid because of an MVCC or phantom read conflict.
     pub(super) conflicts: u64,
     /// The number of requests that a concurrency limit refused, including those that were repeated.
-    pub(super) refusals: u64,
+    pub(super) refused_requests: u64,
     /// The concurrency limit that last refused a request, if any did.
     pub(super) exceeded_limit: Option<ConcurrencyLimit>,
 }
@@ -71,7 +71,7 @@ impl Default for Tally {
             calls_by_block: BTreeMap::new(),
             failures: BTreeMap::new(),
             conflicts: 0,
-            refusals: 0,
+            refused_requests: 0,
             exceeded_limit: None,
         }
     }
@@ -81,17 +81,17 @@ impl Tally {
     /// Counts an answered query, or a transaction with its commit. `elapsed` is the time since the
     /// start of the benchmark.
     pub fn count_completed(&mut self, times: CallTimes, commit: Option<Commit>, elapsed: Duration) {
-        record_latency(&mut self.total_latency, times.ended);
+        record_latency(&mut self.total_latency, times.until_ended);
         let Some(Commit { block, code }) = commit else {
             // Queries are not committed.
             self.count_valid(elapsed);
             return;
         };
 
-        record_latency(&mut self.endorsement_latency, times.endorsed);
-        let ordering_time = times.submitted.saturating_sub(times.endorsed);
+        record_latency(&mut self.endorsement_latency, times.until_endorsed);
+        let ordering_time = times.until_submitted.saturating_sub(times.until_endorsed);
         record_latency(&mut self.ordering_latency, ordering_time);
-        let commit_time = times.ended.saturating_sub(times.submitted);
+        let commit_time = times.until_ended.saturating_sub(times.until_submitted);
         record_latency(&mut self.commit_latency, commit_time);
         *self.calls_by_block.entry(block).or_default() += 1;
 
@@ -146,7 +146,7 @@ impl Tally {
     /// failed, because its request may be repeated.
     pub fn count_if_refusal(&mut self, error: &Error) {
         if let Some(limit) = error.exceeded_limit() {
-            self.refusals += 1;
+            self.refused_requests += 1;
             self.exceeded_limit = Some(limit);
         }
     }

@@ -46,7 +46,7 @@ impl Cluster {
                 continue;
             }
 
-            let claim = stateful_set.key.claim(name);
+            let claim = stateful_set.key.claim_for_template(name);
             match self
                 .patch_claim_metadata(&claim, json!({"labels": changed_labels}))
                 .await
@@ -89,7 +89,12 @@ impl Cluster {
         let path = resource_api("v1", "PersistentVolumeClaim", namespace).url_path;
         let desired_sizes: BTreeMap<_, _> = desired_volumes
             .iter()
-            .map(|volume| (volume.workload.claim(volume.name), &volume.storage.size))
+            .map(|volume| {
+                (
+                    volume.workload.claim_for_template(volume.name),
+                    &volume.storage.size,
+                )
+            })
             .collect();
 
         let mut claims = BTreeMap::new();
@@ -99,8 +104,8 @@ impl Cluster {
             let size = spec.resources.requests.get("storage");
             let mut claim = Claim {
                 size: size.cloned().unwrap_or_default(),
-                class: spec.storage_class_name,
-                app: metadata.label("app").to_owned(),
+                storage_class: spec.storage_class_name,
+                workload_name: metadata.label("app").to_owned(),
                 network: metadata.label(CLAIM_OWNER_LABEL).to_owned(),
                 mark: metadata
                     .annotations

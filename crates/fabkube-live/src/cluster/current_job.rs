@@ -22,7 +22,7 @@ impl Cluster {
 
         let jobs: Vec<objects::Job> = match self.list_jobs(network, namespace).await {
             Err(Error::Forbidden(_)) => {
-                let state = JobState::Hidden;
+                let state = JobState::Forbidden;
                 return Ok(Some(ObservedJob { name, state }));
             }
             jobs => jobs?,

@@ -26,7 +26,7 @@ pub struct Script<'a> {
 }
 
 /// How long a stream may stall. Disks can be slow, and a restore first deletes all files.
-const STALL_LIMIT: Duration = Duration::from_secs(600);
+const STALL_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// How a script has ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,8 +88,8 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
             }
         };
         tokio::select! {
-            Ok(Ok(_)) = timeout(STALL_LIMIT, reader.read_to_end(&mut bytes)) => Ok(bytes),
-            _ = timeout(STALL_LIMIT, connection_lost) => {
+            Ok(Ok(_)) = timeout(STALL_TIMEOUT, reader.read_to_end(&mut bytes)) => Ok(bytes),
+            _ = timeout(STALL_TIMEOUT, connection_lost) => {
                 Err(Error::Disconnected(self.script.pod.clone()))
             }
         }
@@ -103,7 +103,7 @@ impl<T: AsyncWrite + Unpin> Stream<'_, T> {
         tokio::select! {
             biased;
             _ = self.exit.clone() => false,
-            written = timeout(STALL_LIMIT, self.pipe.write_all(bytes)) => matches!(written, Ok(Ok(()))),
+            written = timeout(STALL_TIMEOUT, self.pipe.write_all(bytes)) => matches!(written, Ok(Ok(()))),
         }
     }
 }
@@ -143,7 +143,7 @@ impl<'a, T> Stream<'a, T> {
 
     async fn wait_for_exit(&mut self) -> Result<(), Error> {
         let pod = self.script.pod;
-        match timeout(STALL_LIMIT, self.exit.clone()).await {
+        match timeout(STALL_TIMEOUT, self.exit.clone()).await {
             Ok(ScriptExit::Succeeded) => Ok(()),
             Ok(ScriptExit::Failed(message)) => {
                 let reason = self.read_stderr().await.unwrap_or(message);
@@ -269,7 +269,7 @@ impl Cluster {
                 _ = receiver.exit.clone() => break,
                 _ = sender.exit.clone() => end_of_output,
                 Ok(bytes_read) = sender_stdout.read(&mut buffer) => bytes_read,
-                () = sleep(STALL_LIMIT) => return Err(Error::Disconnected(from.pod.clone())),
+                () = sleep(STALL_TIMEOUT) => return Err(Error::Disconnected(from.pod.clone())),
             };
             if bytes_read == end_of_output {
                 // The sender must outlive the receiver, so it has ended too early.

@@ -318,11 +318,11 @@ impl Cluster {
         let owner = find_owner(&live, manifest, network);
         match owner {
             Owner::OtherNetwork(other_network) => {
-                return Ok(ObjectState::Foreign(other_network.to_owned()));
+                return Ok(ObjectState::InOtherNetwork(other_network.to_owned()));
             }
             Owner::SharedNamespace => return Ok(ObjectState::Same),
             Owner::Unknown if redirects_to_external_node(manifest) => {
-                return Ok(ObjectState::Occupied);
+                return Ok(ObjectState::NameTaken);
             }
             Owner::ThisNetwork | Owner::Unknown => {}
         }

@@ -23,7 +23,7 @@ pub struct PodSelector<'a> {
 
 /// A request to print the logs of the main containers of some pods.
 pub struct LogRequest<'a> {
-    pub pods: &'a BTreeSet<PodSelector<'a>>,
+    pub pod_selectors: &'a BTreeSet<PodSelector<'a>>,
     /// Whether to wait for new lines, also those of restarted and new pods.
     pub follow: bool,
     /// How many of each pod's earlier lines to print; `None` for all.
@@ -96,7 +96,7 @@ enum WhichRun {
 impl Cluster {
     /// Prints logs, and returns how many pods have one. It ends early if `print` fails.
     pub async fn print_logs(&self, request: &LogRequest<'_>) -> Result<usize, Error> {
-        let initial_runs = self.latest_runs(request.pods).await?;
+        let initial_runs = self.latest_runs(request.pod_selectors).await?;
         let mut seen_runs: BTreeSet<_> = initial_runs
             .iter()
             .cloned()
@@ -119,7 +119,9 @@ impl Cluster {
         loop {
             let mut next_poll = std::pin::pin!(async {
                 tokio::time::sleep(POLL_PERIOD).await;
-                self.latest_runs(request.pods).await.unwrap_or_default()
+                self.latest_runs(request.pod_selectors)
+                    .await
+                    .unwrap_or_default()
             });
             let latest_runs = loop {
                 tokio::select! {

@@ -41,7 +41,7 @@ pub use tunnel::Tunnel;
 pub use volumes::{StatefulSet, VOLUME_HELPER};
 pub use write::WriteMode;
 
-use crate::reconcile::retry::RETRY_PERIOD;
+use crate::reconcile::retry::RETRY_TIME_LIMIT;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fabkube_generate::desired::Key;
@@ -346,7 +346,7 @@ impl Cluster {
         parse_response(&self.send_with_retries(request, is_retryable).await?)
     }
 
-    /// Sends a request, retries it for up to [`RETRY_PERIOD`] while `is_retryable` accepts its
+    /// Sends a request, retries it for up to [`RETRY_TIME_LIMIT`] while `is_retryable` accepts its
     /// error, and returns the body of the answer.
     async fn send_with_retries(
         &self,
@@ -355,7 +355,7 @@ impl Cluster {
     ) -> Result<String, Error> {
         let request = request.map_err(unexpected_error)?;
         let description = format!("{} {}", request.method(), request.uri());
-        let backoff = Backoff::new(RETRY_PERIOD);
+        let backoff = Backoff::new(RETRY_TIME_LIMIT);
         let mut is_first_attempt = true;
         loop {
             let response = self
@@ -528,7 +528,7 @@ fn login_error(error: &(dyn std::error::Error + 'static)) -> Error {
 /// Reads and merges the user's kubeconfig files. Like kubectl, but unlike [`Kubeconfig::read`], it
 /// skips files that do not exist.
 fn read_kubeconfig() -> Result<Kubeconfig, KubeconfigError> {
-    fabkube_model::input::kubeconfig::files()
+    fabkube_model::input::kubeconfig::kubeconfig_paths()
         .iter()
         .try_fold(Kubeconfig::default(), |merged_config, path| {
             merged_config.merge(Kubeconfig::read_from(path)?)

@@ -60,7 +60,11 @@ impl Notes {
     /// Leaves out the records and digests of other networks whose volumes are all gone, according
     /// to the marks of `claims`. Those of the `desired` network stay, because they show that
     /// ledgers were lost.
-    pub fn without_abandoned(mut self, desired: &Desired, claims: &BTreeMap<Key, Claim>) -> Self {
+    pub fn without_abandoned_networks(
+        mut self,
+        desired: &Desired,
+        claims: &BTreeMap<Key, Claim>,
+    ) -> Self {
         if desired.genesis_fingerprints.is_empty() {
             return self;
         }
@@ -68,7 +72,7 @@ impl Notes {
         let hashes_in_use: BTreeSet<_> = claims
             .values()
             .filter_map(|claim| claim.mark.as_ref())
-            .flat_map(|mark| &mark.blocks)
+            .flat_map(|mark| &mark.genesis_fingerprints)
             .chain(&desired.genesis_fingerprints)
             .map(String::as_str)
             .collect();
@@ -200,7 +204,7 @@ impl Cluster {
 
     /// Gives the genesis blocks of the files to the records and digests of their channels in a
     /// namespace, if these have one of the `wrong_hashes`. All other content stays.
-    pub async fn correct_notes(
+    pub async fn correct_recorded_genesis_blocks(
         &self,
         desired: &Desired,
         namespace: &str,
@@ -374,7 +378,7 @@ impl Cluster {
 
     /// Fails with [`Error::UnfinishedRestore`] if one of these namespaces has the marker of an
     /// unfinished restore.
-    pub async fn check_no_restore(
+    pub async fn check_no_unfinished_restore(
         &self,
         network: &str,
         namespaces: &BTreeSet<&str>,

@@ -16,7 +16,7 @@ impl Cluster {
         match self.observe_cron_job(key).await {
             Ok(Some(cron_job)) => Ok(ScheduledBackups::Deployed(cron_job)),
             Ok(None) => Ok(ScheduledBackups::Missing),
-            Err(Error::Forbidden(_)) => Ok(ScheduledBackups::Hidden),
+            Err(Error::Forbidden(_)) => Ok(ScheduledBackups::Forbidden),
             Err(error) => Err(error),
         }
     }
@@ -42,7 +42,7 @@ impl Cluster {
             .filter(|job| is_unresolved(job, unsuccessful_since))
         {
             let state = self
-                .incomplete_job_state(&key.namespace, job, error_line)
+                .incomplete_job_state(&key.namespace, job, first_error_line)
                 .await?;
             let name = job.metadata.name.clone();
             unresolved_jobs.push(ObservedJob { name, state });
@@ -88,7 +88,7 @@ fn is_unresolved(job: &objects::Job, last_success: OffsetDateTime) -> bool {
 }
 
 /// The first line of the error with which a backup has ended.
-fn error_line(pods: &[objects::Pod]) -> Option<&str> {
+fn first_error_line(pods: &[objects::Pod]) -> Option<&str> {
     last_termination_message(pods)?
         .lines()
         .rfind(|line| line.starts_with("error"))

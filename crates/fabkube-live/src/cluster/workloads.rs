@@ -162,7 +162,7 @@ impl Cluster {
         let mut workload = to_observed_workload(live_workload, pods);
         workload.is_changing |= still_serves_old_image;
         if workload.pods.is_empty() {
-            workload.failure = self.creation_failure(namespace, live_workload).await;
+            workload.pod_creation_failure = self.creation_failure(namespace, live_workload).await;
         }
         workload
     }
@@ -348,10 +348,10 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
 
     ObservedWorkload {
-        settings: workload.setting_digests(),
+        setting_digests: workload.setting_digests(),
         mounts: objects::required_mounts(&spec.template.spec.volumes),
         secret_items: objects::secret_items(&spec.template.spec.volumes),
-        package: package_id_variable.map(|variable| variable.value.clone()),
+        package_id: package_id_variable.map(|variable| variable.value.clone()),
         is_changing: status.observed_generation < metadata.generation || is_rolling_out,
         network: network.to_owned(),
         is_node: matches!(metadata.label(names::COMPONENT_LABEL), "peer" | "orderer"),
@@ -364,7 +364,7 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
             generation: metadata.generation,
         },
         pods,
-        failure: None,
+        pod_creation_failure: None,
     }
 }
 

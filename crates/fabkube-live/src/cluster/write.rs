@@ -135,7 +135,7 @@ impl Cluster {
     /// exists. The claims of a StatefulSet stay, and get a label with the name of their network.
     pub async fn delete(&self, object: &ObjectKey) -> Result<(), Error> {
         if object.kind == "StatefulSet" {
-            match self.label_claims(object).await {
+            match self.label_claims_with_network(object).await {
                 // `destroy` leaves claims without the label, and says so.
                 Err(Error::Forbidden(_)) => {}
                 result => result?,
@@ -149,7 +149,7 @@ impl Cluster {
     }
 
     /// Gives the claims of a StatefulSet the label [`CLAIM_OWNER_LABEL`], because they outlive it.
-    async fn label_claims(&self, stateful_set: &ObjectKey) -> Result<(), Error> {
+    async fn label_claims_with_network(&self, stateful_set: &ObjectKey) -> Result<(), Error> {
         let no_manifests = Manifests::default();
         let Some(live) = self.get_object(&no_manifests, stateful_set).await? else {
             return Ok(());

@@ -33,7 +33,7 @@ pub async fn plan(
         let (plan, _unbuilt_servers) = target.plan().await?;
         let has_entered_next_stage = plan.is_empty() && target.advance_ca_stage()?;
         if !has_entered_next_stage {
-            target.announce_stage(user);
+            target.announce_ca_stage(user);
             return Ok(plan);
         }
     }
@@ -70,7 +70,7 @@ struct ApplyRun<'a, U> {
 impl<U: UserInterface> ApplyRun<'_, U> {
     async fn run(&mut self, received_proposals: Vec<SignableUpdate>) -> Result<(), Error> {
         self.target.adopt_cluster_ca_stages().await?;
-        self.target.suggest_context(self.user).await;
+        self.target.suggest_pinning_kube_context(self.user).await;
         for proposal in received_proposals {
             self.review_and_sign(proposal).await?;
         }
@@ -146,7 +146,8 @@ impl<U: UserInterface> ApplyRun<'_, U> {
 
         user.confirm(Question::Proposal(&review)).await?;
         let waiting_proposal =
-            proposals::sign(target, &proposals, proposal, &state.journal, *user).await?;
+            proposals::sign_and_submit_or_save(target, &proposals, proposal, &state.journal, *user)
+                .await?;
         if let Some(waiting_proposal) = waiting_proposal {
             self.waiting_proposals.push(waiting_proposal);
         }
@@ -162,7 +163,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         if plan.is_empty() && self.target.is_replacing_ca() {
             return Ok(plan.foreign_rights);
         }
-        self.target.announce_stage(user);
+        self.target.announce_ca_stage(user);
         self.report_problems(&plan)?;
         let mut consent = user.confirm_plan(&self.target, &plan).await?;
 
@@ -180,7 +181,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
                 Ending::Done => return Ok(self.state.plan().foreign_rights.clone()),
                 Ending::Unconfirmed(changed_plan) => changed_plan,
                 Ending::WaitsForOtherOrgs(plan) => {
-                    proposals::write(
+                    proposals::write_for_other_orgs(
                         target,
                         &plan,
                         &mut self.waiting_proposals,

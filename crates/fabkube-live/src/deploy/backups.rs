@@ -13,7 +13,7 @@ use fabkube_generate::crypto::{BackupKey, Wallet};
 use fabkube_generate::desired::{Key, digest};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::{Network, backup as settings};
-use fabkube_model::words::{first_few, timestamp};
+use fabkube_model::words::{list_at_most, timestamp};
 use fabkube_model::{advice, command};
 use rand_core::{OsRng, RngCore};
 use std::collections::BTreeMap;
@@ -70,7 +70,7 @@ impl BackupSession {
 
         let mut location = network.agents.backups.store.clone();
         if let settings::BackupLocation::Folder { path } = &mut location {
-            *path = options.project.env_path(&path);
+            *path = options.project.environment_path(&path);
         }
         let mut store = match &location {
             settings::BackupLocation::Folder { path }
@@ -119,7 +119,7 @@ impl BackupSession {
             user.note(&format!(
                 "note: it is only in `{}`, and not in git; keep a copy of that whole folder on another \
                  machine",
-                self.options.project.env_path(path).display()
+                self.options.project.environment_path(path).display()
             ));
         }
         check_no_flaws(&index)
@@ -455,7 +455,7 @@ async fn prune_backups(
         user.show(Message::Advice(&advice!(
             "note: `keep` counts only the current series of backups; the others ({}) stay until you \
              run {}",
-            first_few(3, pruned.other_series.iter()),
+            list_at_most(3, pruned.other_series.iter()),
             command::on_cluster("backup delete NAME")
         )));
     }
@@ -481,7 +481,7 @@ fn check_no_flaws(index: &BackupIndex) -> Result<(), Error> {
     if index.flaws.is_empty() {
         return Ok(());
     }
-    let flaws = first_few(5, index.flaws.iter().map(ToString::to_string));
+    let flaws = list_at_most(5, index.flaws.iter().map(ToString::to_string));
     let message = format!("the backup `{}` is saved, but {flaws}", index.name);
     let help = advice!(
         "{} shows which nodes do not work; correct that, and make another backup",

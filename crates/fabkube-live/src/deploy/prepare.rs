@@ -172,8 +172,8 @@ pub fn rendered_files(
         settings: SettingDigests {
             by_workload: digests_by_workload,
         },
-        digests: input.channels.digests,
-        jobs,
+        channel_digests: input.channels.digests,
+        job_names: jobs,
     })
 }
 
@@ -189,8 +189,8 @@ fn prepare_from_build(
     let key_store = &stores.keys;
     let key_request = crypto::KeyRequest::new(network, key_store, &stores.old_lock);
     let wallets = crypto::read_wallets(&key_request, problems)?;
-    crypto::warn_of_unsealed(
-        &Store::with_keys(&options.project.crypto_store())?,
+    crypto::warn_of_unsealed_keys(
+        &Store::open_for_private_keys(&options.project.crypto_store())?,
         problems,
     )?;
     let selected_org = resolve_org_option(network, &options, problems)?;
@@ -227,7 +227,7 @@ fn prepare_from_build(
     administrators.extend(crypto::former_administrators(network, key_store)?);
     if selected_org.is_none() {
         // An org that the files no longer have may have to sign its own removal.
-        let removed_org_admins = crypto::removed_administrators(&key_request);
+        let removed_org_admins = crypto::administrators_of_removed_orgs(&key_request);
         signers.extend(
             removed_org_admins
                 .iter()
@@ -246,7 +246,7 @@ fn prepare_from_build(
             .iter()
             .map(|admin| admin.identity().mspid)
             .collect(),
-        checksum: Manifests::bundle_checksum(&rendered_manifests),
+        bundle_checksum: Manifests::bundle_checksum(&rendered_manifests),
         creation_problems: channel_creation_refusals(&build, desired, &options),
         chaincodes: None,
     };
@@ -347,7 +347,7 @@ fn valid_additional_admins(
             org.users
                 .iter()
                 .filter(|user| {
-                    let is_main_admin = user.admin;
+                    let is_main_admin = user.is_default_admin;
                     user.has_admin_rights() && !is_main_admin
                 })
                 .filter_map(|user| wallet.users.get(&user.common_name))
@@ -368,7 +368,7 @@ fn ca_fingerprints(lock: &Lock, desired: &Desired) -> BTreeSet<String> {
     let desired_cas = desired
         .orgs
         .iter()
-        .flat_map(|org| org.authorities.iter().chain(org.retired_cas.keys()));
+        .flat_map(|org| org.ca_fingerprints.iter().chain(org.retired_cas.keys()));
     locked_cas.chain(desired_cas).cloned().collect()
 }
 

@@ -9,7 +9,7 @@ use crate::reconcile::action::Wait;
 use fabkube_generate::channel::{ConfigChange, ProposalState, Review, SignableUpdate};
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs::{self, FileMode};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -89,7 +89,7 @@ fn review_if_open(
 /// Signs a proposal, and submits it if that completes its signatures. Otherwise, saves it to a file
 /// and returns what it waits for. `None` if it was submitted, or the channel already has its
 /// changes.
-pub(super) async fn sign(
+pub(super) async fn sign_and_submit_or_save(
     target: &DeployTarget,
     proposals: &Proposals<'_>,
     mut proposal: SignableUpdate,
@@ -104,7 +104,7 @@ pub(super) async fn sign(
     if fs::named::exists(&proposal_file).map_err(Stop::from)? {
         let saved_proposal =
             without_warnings(|problems| SignableUpdate::read(&proposal_file, problems))?;
-        proposal.merge(&saved_proposal);
+        proposal.try_merge_signatures(&saved_proposal);
     }
 
     let state = proposals.sign(&mut proposal).await?;
@@ -120,7 +120,7 @@ pub(super) async fn sign(
         user.note(&format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,
-            first_few(MAX_LISTED_SIGNERS, review.signers.keys())
+            list_at_most(MAX_LISTED_SIGNERS, review.signers.keys())
         ));
         return Ok(None);
     };
@@ -146,7 +146,7 @@ pub(super) async fn sign(
 
 /// Writes a signed proposal for each channel whose next update waits for other companies, and adds
 /// it to `waiting_proposals`, unless that has one with the same changes.
-pub(super) async fn write(
+pub(super) async fn write_for_other_orgs(
     target: &DeployTarget,
     plan: &Plan,
     waiting_proposals: &mut Vec<WaitingProposal>,
@@ -182,7 +182,9 @@ pub(super) async fn write(
         if is_already_waiting {
             continue;
         }
-        if let Some(waiting_proposal) = sign(target, &proposals, proposal, journal, user).await? {
+        if let Some(waiting_proposal) =
+            sign_and_submit_or_save(target, &proposals, proposal, journal, user).await?
+        {
             waiting_proposals.push(waiting_proposal);
         }
     }

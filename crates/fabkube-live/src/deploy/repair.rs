@@ -50,7 +50,7 @@ async fn repair_until_healthy(
     // The user may know of damage that nothing shows, such as a changed value in CouchDB.
     let mut suspected_node = selected_node;
     loop {
-        target.live.check_no_restore().await?;
+        target.live.check_no_unfinished_restore().await?;
         let observed = target.live.observe_for_plan(&target.deployment).await?;
         let mut plan = reconcile::plan(&target.input, &observed);
         if !plan.refusals.is_empty() {

@@ -15,7 +15,7 @@ use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
 use fabkube_generate::desired::{CouchDbLocation, Desired};
 use fabkube_model::network::names;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
@@ -52,7 +52,7 @@ impl BackupSession {
             .collect();
         let forbidden_reason = missing_workloads
             .iter()
-            .find_map(|key| observed.hidden_namespaces.get(&key.namespace));
+            .find_map(|key| observed.forbidden_namespaces.get(&key.namespace));
         if let Some(reason) = forbidden_reason {
             return Err(cluster::Error::Forbidden(reason.clone()).into());
         }
@@ -63,7 +63,7 @@ impl BackupSession {
             user.note(&format!(
                 "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or \
                  Flux, add `--skip-manifests`",
-                first_few(max_listed, missing_workloads.iter().map(|key| &key.name))
+                list_at_most(max_listed, missing_workloads.iter().map(|key| &key.name))
             ));
         }
 
@@ -223,7 +223,7 @@ fn describe_data_loss(
     targets: &[backup::RestoreTarget<'_>],
 ) -> String {
     let max_listed = 4;
-    let nodes = first_few(
+    let nodes = list_at_most(
         max_listed,
         targets.iter().map(|target| &target.stateful_set.key.name),
     );
@@ -255,5 +255,5 @@ fn describe_data_loss(
     let lost_blocks = heights
         .iter()
         .map(|(channel, height)| format!("`{channel}` from block {height} on"));
-    format!("{text}, and lose {}", first_few(max_listed, lost_blocks))
+    format!("{text}, and lose {}", list_at_most(max_listed, lost_blocks))
 }

@@ -9,7 +9,7 @@ use super::{Error, UserInterface, without_warnings};
 use crate::cluster;
 use fabkube_generate::desired::DesiredOrg;
 use fabkube_model::lock::{self, Replacements, RotationStage};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 
 /// The orgs that this run may change, each with its key in [`Replacements`].
 fn managed_orgs_with_lock_keys(
@@ -59,12 +59,16 @@ impl DeployTarget {
             if org.retired_cas.is_empty() {
                 continue;
             }
-            let secret = match self.live.cluster.read_secret(&org.secret).await {
+            let secret = match self.live.cluster.read_secret(&org.msp_secret).await {
                 Err(cluster::Error::NotFound(_) | cluster::Error::Forbidden(_)) => continue,
                 result => result?,
             };
             let retired_cas = org.retired_cas.keys().cloned().collect();
-            let current_cas = org.authorities.difference(&retired_cas).cloned().collect();
+            let current_cas = org
+                .ca_fingerprints
+                .difference(&retired_cas)
+                .cloned()
+                .collect();
             match fabkube_generate::crypto::stage_in_cluster(&secret, &current_cas, &retired_cas) {
                 Some(rotation) => rotations.insert(lock_key, rotation),
                 None => rotations.remove(&lock_key),
@@ -106,7 +110,7 @@ impl DeployTarget {
 
     /// Tells the user which stage of a CA replacement the next plan is for, and what follows it.
     /// Says nothing if no further stage follows.
-    pub(super) fn announce_stage(&self, user: &impl UserInterface) {
+    pub(super) fn announce_ca_stage(&self, user: &impl UserInterface) {
         let stage = match earliest_stage(self) {
             None => return,
             Some(RotationStage::Switch) => "2 of 3: nodes and administrators get their new keys",
@@ -122,7 +126,7 @@ impl DeployTarget {
         user.note(&format!(
             "note: replacing a CA, stage {stage}. Stage 3 drops the old CA, and needs consent. \
              From stage 2 on, give applications the new certificates and keys of {}",
-            first_few(max_listed, users.iter())
+            list_at_most(max_listed, users.iter())
         ));
     }
 }

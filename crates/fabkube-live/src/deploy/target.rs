@@ -63,7 +63,7 @@ impl DeployTarget {
     /// keys and blocks, and building images. Also returns the chaincode servers whose images have
     /// to be built. Fails if a restore is unfinished.
     pub async fn plan(&self) -> Result<(Plan, Vec<ChaincodeServer>), Error> {
-        self.live.check_no_restore().await?;
+        self.live.check_no_unfinished_restore().await?;
         let observed = self.live.observe_for_plan(&self.deployment).await?;
         let mut plan = reconcile::plan(&self.input, &observed);
         if let Some(problem) = self.not_yet_valid_problem() {
@@ -104,15 +104,15 @@ impl DeployTarget {
             .project
             .certificates
             .iter()
-            .max_by_key(|certificate| certificate.begins)?;
-        if newest_certificate.begins <= self.live.cluster.now() {
+            .max_by_key(|certificate| certificate.not_before)?;
+        if newest_certificate.not_before <= self.live.cluster.now() {
             return None;
         }
 
         let message = format!(
             "the certificate of `{}` is not valid before {}",
             newest_certificate.holder,
-            format_minute(newest_certificate.begins)
+            format_minute(newest_certificate.not_before)
         );
         let renew_flag = if newest_certificate.role == EntryRole::Ca {
             "--ca"
@@ -159,13 +159,13 @@ impl DeployTarget {
     }
 
     /// Before the first run in a remote cluster, advises to name its context in the files.
-    pub(super) async fn suggest_context(&self, user: &impl UserInterface) {
+    pub(super) async fn suggest_pinning_kube_context(&self, user: &impl UserInterface) {
         let Live {
             cluster, desired, ..
         } = &*self.live;
         let needs_context = self.network.kube_context.is_none()
             && cluster.context != IN_CLUSTER
-            && !image::is_local(&cluster.context);
+            && !image::is_local_cluster(&cluster.context);
         if !needs_context {
             return;
         }

@@ -6,7 +6,7 @@ use crate::cluster::{self, Cluster, EventKind, Manifests, OutdatedJobs};
 use crate::reconcile::action::{Step, Wait};
 use crate::reconcile::history::{RunKind, RunOutcome};
 use crate::reconcile::progress::{Consent, Ending, RunState};
-use crate::reconcile::retry::RETRY_PERIOD;
+use crate::reconcile::retry::RETRY_TIME_LIMIT;
 use crate::reconcile::{AgentRun, AgentTask, Plan, PlanInput};
 use fabkube_generate::crypto::{Credentials, SigningIdentity, Wallet};
 use fabkube_generate::desired::{AgentBundle, DesiredOrg, Key, OrgCertificates, digest};
@@ -14,7 +14,7 @@ use fabkube_model::diag::{Code, Problem, Problems};
 use fabkube_model::fs::UserPath;
 use fabkube_model::network::agent::KEYS_MOUNT_PATH;
 use fabkube_model::store::Store;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -113,12 +113,13 @@ pub async fn load_agent(
             .get(&org.name)
             .ok_or(version_mismatch)?;
         let mut wallet = Wallet {
-            ca_fingerprints: org.authorities.clone(),
+            ca_fingerprints: org.ca_fingerprints.clone(),
             tls_roots: certificates.tls_roots.clone().into_bytes(),
             ..Wallet::default()
         };
-        let keys_dir = Path::new(KEYS_MOUNT_PATH).join(&org.secret.name);
-        let has_mounted_keys = org.secret.namespace == bundle_key.namespace && keys_dir.is_dir();
+        let keys_dir = Path::new(KEYS_MOUNT_PATH).join(&org.msp_secret.name);
+        let has_mounted_keys =
+            org.msp_secret.namespace == bundle_key.namespace && keys_dir.is_dir();
         if has_mounted_keys {
             let admin_name = &org.admin;
             let (credentials, signing_identities) =
@@ -165,7 +166,7 @@ fn read_mounted_admin(
     dir: &Path,
 ) -> Option<(Credentials, Vec<SigningIdentity>)> {
     let dir = UserPath::without_project(dir);
-    let msp = Store::with_keys(&dir.join("msp")).ok()?;
+    let msp = Store::open_for_private_keys(&dir.join("msp")).ok()?;
     let identities = SigningIdentity::read(&msp, &org.msp_id, &mut Problems::new()).ok()?;
     let newest_identity = identities
         .last()
@@ -285,7 +286,7 @@ impl AgentLoop {
 
         let retry_delay = |ending: &Ending| match ending {
             Ending::Refused(_) if !self.is_stalled() => Some(SHORT_PAUSE),
-            Ending::WaitsForOtherOrgs(plan) if self.awaits_partners(plan) => Some(SHORT_PAUSE),
+            Ending::WaitsForOtherOrgs(plan) if self.awaits_other_agents(plan) => Some(SHORT_PAUSE),
             _ => None,
         };
         let ending = tokio::select! {
@@ -306,7 +307,7 @@ impl AgentLoop {
     }
 
     /// Whether the agents of other namespaces may still do what a plan waits for.
-    fn awaits_partners(&self, plan: &Plan) -> bool {
+    fn awaits_other_agents(&self, plan: &Plan) -> bool {
         let awaited_msp_ids: BTreeSet<_> = plan
             .steps
             .iter()
@@ -350,7 +351,7 @@ impl AgentLoop {
                 forbidden_since = Some(Instant::now());
             }
             let is_forbidden_too_long =
-                forbidden_since.is_some_and(|since| since.elapsed() > RETRY_PERIOD);
+                forbidden_since.is_some_and(|since| since.elapsed() > RETRY_TIME_LIMIT);
 
             let foreign_rights = &state.plan.foreign_rights;
             let result = result.map(|ending| match ending {
@@ -405,7 +406,7 @@ impl AgentLoop {
             }
             RunEvent::Fault(finding) => {
                 let max_listed = 3;
-                let subjects = first_few(max_listed, finding.subjects.iter());
+                let subjects = list_at_most(max_listed, finding.subjects.iter());
                 let help = finding.help.without_options();
                 let message = format!("{subjects}: {}; {help}", finding.message);
                 self.log_once(Reason::PodFailure, message);
@@ -458,7 +459,7 @@ impl AgentLoop {
             .collect();
         for step in &plan.steps {
             if step.wait == Some(Wait::OtherOrgs) {
-                let awaited_orgs = first_few(MAX_LISTED_ORGS, step.awaited_orgs.iter());
+                let awaited_orgs = list_at_most(MAX_LISTED_ORGS, step.awaited_orgs.iter());
                 obstacles.insert(format!("{}: needs {awaited_orgs}", step.label()));
             }
         }
@@ -466,7 +467,7 @@ impl AgentLoop {
             obstacles.extend(plan.changes().map(Step::label));
         }
         if !obstacles.is_empty() {
-            let summary = first_few(MAX_LISTED_OBSTACLES, obstacles.iter());
+            let summary = list_at_most(MAX_LISTED_OBSTACLES, obstacles.iter());
             self.log_if_stalled(Reason::Waiting, vec![summary]);
         }
     }

@@ -44,7 +44,7 @@ pub struct Bench<'a> {
     start: Cell<Instant>,
     /// The time after which no call starts.
     end: Cell<Instant>,
-    last_commit: Cell<Instant>,
+    last_commit_at: Cell<Instant>,
     tally: RefCell<Tally>,
 }
 
@@ -81,7 +81,7 @@ impl<'a> Bench<'a> {
             started_calls: Cell::new(0),
             start: Cell::new(created_at),
             end: Cell::new(created_at),
-            last_commit: Cell::new(created_at),
+            last_commit_at: Cell::new(created_at),
             tally: RefCell::default(),
         };
 
@@ -233,9 +233,9 @@ impl<'a> Bench<'a> {
         }
 
         let times = CallTimes {
-            endorsed: endorsed_after,
-            submitted: submitted_after,
-            ended: due_at.elapsed(),
+            until_endorsed: endorsed_after,
+            until_submitted: submitted_after,
+            until_ended: due_at.elapsed(),
         };
         self.tally
             .borrow_mut()
@@ -291,7 +291,7 @@ impl<'a> Bench<'a> {
         };
         tokio::select! {
             commit = poll_commit_status => {
-                self.last_commit.set(Instant::now());
+                self.last_commit_at.set(Instant::now());
                 return Ok(commit);
             }
             () = self.wait_until_stalled() => {}
@@ -313,10 +313,10 @@ impl<'a> Bench<'a> {
         let mut since = Instant::now();
         loop {
             sleep_until(since + self.load.timeout).await;
-            if self.last_commit.get() <= since {
+            if self.last_commit_at.get() <= since {
                 return;
             }
-            since = self.last_commit.get();
+            since = self.last_commit_at.get();
         }
     }
 

@@ -86,7 +86,9 @@ impl Driver for ClusterDriver<'_> {
         let desired = &self.live.desired;
         let namespaces = self.live.lease_namespaces();
         let journaled_work = async {
-            cluster.check_no_restore(&desired.name, &namespaces).await?;
+            cluster
+                .check_no_unfinished_restore(&desired.name, &namespaces)
+                .await?;
             self.journal.begin(self.live).await;
             work.await
         };

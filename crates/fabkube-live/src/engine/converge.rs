@@ -5,7 +5,7 @@
 //! everything else is behind [`Driver`].
 
 use super::driver::{Driver, ObjectStates};
-use super::running::{EndedStep, Running};
+use super::running::{EndedStep, RunningSteps};
 use crate::cluster;
 use crate::reconcile::action::{Action, Effect, Step};
 use crate::reconcile::observed::ObjectState;
@@ -150,7 +150,7 @@ impl<O: Driver> Run<'_, O> {
         lease: Lease,
     ) -> Result<Transition, cluster::Error> {
         let input = self.driver.input();
-        let mut running_steps = Running::new(self.driver);
+        let mut running_steps = RunningSteps::new(self.driver);
         let mut cached_objects = None;
         loop {
             let is_full_observation = cached_objects.is_none() && running_steps.is_empty();

@@ -174,14 +174,14 @@ impl Live {
                 if self.project.backup_claim.as_ref() == Some(&key.name) {
                     continue;
                 }
-                let workload = Key::new(namespace, &claim.app);
+                let workload = Key::new(namespace, &claim.workload_name);
                 let is_named_after_workload = workload.owns_claim(&key.name);
                 let belongs_to_network = claim.network == self.desired.name
                     || (is_named_after_workload && workloads.contains(&workload));
                 if belongs_to_network {
                     let kind = "PersistentVolumeClaim".to_owned();
                     teardown.claims.push(ObjectKey { kind, key });
-                } else if is_named_after_workload && recorded_nodes.contains(&claim.app) {
+                } else if is_named_after_workload && recorded_nodes.contains(&claim.workload_name) {
                     // A record is no proof of ownership, because others may be able to edit it.
                     teardown.unproven_claims.push(key);
                 }

@@ -42,7 +42,7 @@ impl Caller {
             let first_effects = first_response.effects().ok()?;
             let second_effects = second_response.effects().ok()?;
             // The answers may differ if another transaction has changed a key between the calls.
-            let has_state_changed = first_effects.read_different_state(&second_effects);
+            let has_state_changed = first_effects.has_different_reads(&second_effects);
             Some(PeerAnswer {
                 peer: node.key.name.clone(),
                 is_repeatable: has_state_changed || first_response.agrees_with(&second_response),

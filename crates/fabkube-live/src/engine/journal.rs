@@ -4,7 +4,7 @@ use super::Live;
 use crate::reconcile::action::{ActionKind, Step};
 use crate::reconcile::history::{HistoryEntry, RunKind, RunOutcome};
 use crate::reconcile::progress::Ending;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use std::cell::RefCell;
 use std::time::Duration;
 use time::OffsetDateTime;
@@ -161,7 +161,7 @@ impl Journal {
         let mut lines: Vec<_> = changes
             .iter()
             .take(MAX_CHANGE_LINES)
-            .map(|(title, subjects)| format!("{title}: {}", first_few(4, subjects.iter())))
+            .map(|(title, subjects)| format!("{title}: {}", list_at_most(4, subjects.iter())))
             .collect();
         if changes.len() > MAX_CHANGE_LINES {
             lines.push(format!("and {} more", changes.len() - MAX_CHANGE_LINES));
@@ -176,7 +176,7 @@ fn history_subject(step: &Step) -> String {
         format!(
             "{} ({:.300})",
             step.subject,
-            first_few(3, step.details.iter())
+            list_at_most(3, step.details.iter())
         )
     } else {
         step.subject.clone()
@@ -198,7 +198,10 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
                 .chain(&plan.obstacles)
                 .map(|problem| &problem.message)
                 .collect();
-            (RunOutcome::Blocked, first_few(MAX_LISTED, messages.iter()))
+            (
+                RunOutcome::Blocked,
+                list_at_most(MAX_LISTED, messages.iter()),
+            )
         }
         Ending::Unconfirmed(_) => (RunOutcome::Blocked, "a new step needs consent".to_owned()),
         Ending::WaitsForOtherOrgs(plan) => {
@@ -209,15 +212,18 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
                 .collect();
             (
                 RunOutcome::Waiting,
-                format!("needs {}", first_few(MAX_LISTED_ORGS, awaited_orgs.iter())),
+                format!(
+                    "needs {}",
+                    list_at_most(MAX_LISTED_ORGS, awaited_orgs.iter())
+                ),
             )
         }
         Ending::Broken(findings) => {
             let lines = findings.iter().map(|finding| {
-                let subjects = first_few(MAX_LISTED, finding.subjects.iter());
+                let subjects = list_at_most(MAX_LISTED, finding.subjects.iter());
                 format!("{subjects}: {}", finding.message)
             });
-            (RunOutcome::Failed, first_few(MAX_LISTED, lines))
+            (RunOutcome::Failed, list_at_most(MAX_LISTED, lines))
         }
         Ending::Failed { step, reason } => {
             (RunOutcome::Failed, format!("{}: {reason}", step.label()))
@@ -238,7 +244,7 @@ pub fn outcome_and_reason(ending: &Ending) -> (RunOutcome, Option<String>) {
             let waits: Vec<_> = plan.network_waits().map(|(_, reason)| reason).collect();
             let reason = match &waits[..] {
                 [] => "timed out".to_owned(),
-                waits => format!("timed out: {}", first_few(MAX_LISTED, waits.iter())),
+                waits => format!("timed out: {}", list_at_most(MAX_LISTED, waits.iter())),
             };
             (RunOutcome::Failed, reason)
         }

@@ -98,7 +98,7 @@ impl Caller {
 
     /// Passes on each block in a range once, in order, and waits for those that do not exist yet.
     /// Continues at another node if one fails, and gives up after two minutes without any.
-    pub async fn follow<E: From<NodeFailure>>(
+    pub async fn follow_blocks<E: From<NodeFailure>>(
         &self,
         mut remaining_blocks: std::ops::Range<u64>,
         mut on_block: impl AsyncFnMut(Block) -> Result<(), E>,

@@ -47,7 +47,7 @@ use fabkube_generate::desired::{
 };
 use fabkube_model::clock;
 use fabkube_model::network::{Listener, Role, addresses};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabric_client::deliver::{BlockPosition, BlockStream};
 use fabric_client::endpoint::{ClientTls, Endpoint};
 use fabric_client::orderer::OrdererClient;
@@ -222,7 +222,7 @@ impl Live {
     /// A heading for output, which names the network, the kubectl context and the namespaces that
     /// this run may change.
     pub fn heading(&self) -> String {
-        let namespaces = first_few(3, self.scope().managed_namespaces().iter());
+        let namespaces = list_at_most(3, self.scope().managed_namespaces().iter());
         format!(
             "network `{}` (context {}, namespace {namespaces})",
             self.desired.name, self.cluster.context
@@ -242,16 +242,16 @@ impl Live {
         let mut namespaces = BTreeSet::from([scope.record_namespace()]);
         // All agents share the Lease of the first org.
         if let Some(first_org) = desired.orgs.first() {
-            namespaces.insert(first_org.secret.namespace.as_str());
+            namespaces.insert(first_org.msp_secret.namespace.as_str());
         }
         namespaces
     }
 
     /// Fails if a restore is unfinished in a namespace that this run may change.
-    pub async fn check_no_restore(&self) -> std::result::Result<(), cluster::Error> {
+    pub async fn check_no_unfinished_restore(&self) -> std::result::Result<(), cluster::Error> {
         let namespaces = self.scope().managed_namespaces();
         self.cluster
-            .check_no_restore(&self.desired.name, &namespaces)
+            .check_no_unfinished_restore(&self.desired.name, &namespaces)
             .await
     }
 
@@ -264,7 +264,7 @@ impl Live {
         let managed_namespaces = scope.managed_namespaces();
         let mut namespaces: BTreeSet<_> = scope
             .managed_orgs()
-            .map(|org| org.secret.namespace.as_str())
+            .map(|org| org.msp_secret.namespace.as_str())
             .filter(|namespace| managed_namespaces.contains(namespace))
             .collect();
         namespaces.insert(scope.record_namespace());

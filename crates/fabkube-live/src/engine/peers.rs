@@ -139,6 +139,6 @@ impl BlockSource for Peers {
         }
 
         // If that peer has failed, others deliver the remaining blocks.
-        self.caller.follow(remaining_blocks, on_block).await
+        self.caller.follow_blocks(remaining_blocks, on_block).await
     }
 }

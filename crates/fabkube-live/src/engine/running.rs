@@ -24,7 +24,7 @@ const TIME_FOR_SLOW_STEPS: Duration = Duration::from_secs(3);
 pub(super) type EndedStep = (Step, Result<(), Error>);
 
 /// The steps that have started, and whose results the loop has not collected yet.
-pub(super) struct Running<'a, O> {
+pub(super) struct RunningSteps<'a, O> {
     driver: &'a O,
     tasks: FuturesUnordered<LocalBoxFuture<'a, (StepId, Result<(), Error>)>>,
     /// The started steps, by ID. Each stays here until [`Self::collect_ended_steps`] returns it, so
@@ -36,7 +36,7 @@ pub(super) struct Running<'a, O> {
     slow_slots: Rc<Semaphore>,
 }
 
-impl<'a, O: Driver> Running<'a, O> {
+impl<'a, O: Driver> RunningSteps<'a, O> {
     pub(super) fn new(driver: &'a O) -> Self {
         Self {
             driver,
@@ -61,7 +61,7 @@ impl<'a, O: Driver> Running<'a, O> {
         let is_blocked = |step: &Step| {
             self.steps
                 .values()
-                .any(|running_step| disturbs(step, running_step))
+                .any(|running_step| conflicts_with(step, running_step))
         };
         let startable_steps: Vec<_> = ready_steps
             .filter(|step| !is_blocked(step))
@@ -140,7 +140,7 @@ impl<'a, O: Driver> Running<'a, O> {
 
 /// Whether a step has to wait until a slow one has ended. A peer makes or imports one snapshot at a
 /// time.
-fn disturbs(step: &Step, running_step: &Step) -> bool {
+fn conflicts_with(step: &Step, running_step: &Step) -> bool {
     let kind = step.action.kind();
     let are_both_snapshots = kind == ActionKind::Snapshot && running_step.action.kind() == kind;
     let is_exclusive = kind == ActionKind::Restart || are_both_snapshots;

@@ -132,15 +132,15 @@ impl ChannelActivity {
             }
         }
 
-        limit_invalid_only_names(&mut activity.orgs);
-        limit_invalid_only_names(&mut activity.chaincodes);
+        cap_names_without_valid_transactions(&mut activity.orgs);
+        cap_names_without_valid_transactions(&mut activity.chaincodes);
         activity
     }
 }
 
 /// Keeps only the first few names without a valid transaction, because invalid transactions can
 /// invent any number of names.
-fn limit_invalid_only_names(counts: &mut BTreeMap<String, Count>) {
+fn cap_names_without_valid_transactions(counts: &mut BTreeMap<String, Count>) {
     let mut invalid_only_names = 0;
     counts.retain(|_, count| {
         if count.valid > 0 {

@@ -11,7 +11,7 @@ use super::value::Value;
 use super::{policy, run_blocking};
 use fabkube_model::diag::Progress;
 use fabkube_model::fs::Dir;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabric_proto::block::{BlockTransaction, ValidationCode};
 use fabric_proto::common::Block;
 use fabric_proto::configtx::Config;
@@ -67,7 +67,7 @@ impl LocatedTransaction {
         let index = LedgerIndex::open(index_path, self.block.number())?;
         let has_full_history = index.has_block(&self.block)?
             && index.oldest_block()? == 0
-            && index.unreadable_warning()?.is_none();
+            && index.unreadable_transactions_warning()?.is_none();
         if !has_full_history {
             return Ok(Vec::new());
         }
@@ -103,7 +103,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
     /// Finds and describes a transaction by its ID, a unique prefix of the ID, or `BLOCK.POSITION`,
     /// which config transactions need because they have no ID. A prefix is looked up in the index.
     /// Fails with [`Error::NotFound`] if no transaction matches, or several do.
-    pub async fn find(
+    pub async fn find_transaction(
         &self,
         id: &str,
         progress: &dyn Progress,
@@ -131,7 +131,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
                 let max_listed = 3;
                 Err(Error::NotFound(format!(
                     "several transactions begin with `{id}`: {}",
-                    first_few(max_listed, short_ids)
+                    list_at_most(max_listed, short_ids)
                 )))
             }
         }
@@ -252,7 +252,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let oldest_block = loser.height.block.saturating_sub(SEARCH_DEPTH);
         let mut searched_blocks = 0;
         for number in (oldest_block..loser.height.block).rev() {
-            if search.is_exhausted() {
+            if search.has_no_suspects_left() {
                 break;
             }
             let Some(earlier_block) = self.source.block(number).await? else {

@@ -43,7 +43,7 @@ impl<'a> ConflictSearch<'a> {
 
     /// Whether the search can stop, because no read is left that an older block could have made
     /// stale.
-    pub(super) fn is_exhausted(&self) -> bool {
+    pub(super) fn has_no_suspects_left(&self) -> bool {
         self.suspect_reads.is_empty() && self.ranges.is_empty()
     }
 
@@ -137,7 +137,7 @@ impl<'a> ConflictSearch<'a> {
 
     /// The explanation if the search has found nothing in this many blocks.
     pub(super) fn fallback_explanation(&self, searched_blocks: u64) -> Explanation {
-        if self.is_exhausted() {
+        if self.has_no_suspects_left() {
             return Explanation::new(
                 "it read a version of a key that the ledger does not have: private data has \
                  expired, or the state of an endorser was altered",

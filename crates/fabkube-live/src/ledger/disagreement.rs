@@ -191,7 +191,7 @@ fn likely_cause(
     );
     let read_versions_differ = answers
         .windows(2)
-        .any(|pair| pair[0].effects.read_different_state(&pair[1].effects));
+        .any(|pair| pair[0].effects.has_different_reads(&pair[1].effects));
     let reads_state = answers.iter().any(|answer| {
         let has_range_query = !answer.effects.ranges.is_empty();
         let reads_existing_key = answer

@@ -10,7 +10,7 @@ use fabkube_generate::channel::{
     Verdict, commit_policy, endorsement_rule, implicit_collection_policies, signature_rule,
 };
 use fabkube_model::network::{PrincipalRole, Rule};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabric_proto::block::BlockTransaction;
 use fabric_proto::configtx::Config;
 use fabric_proto::effects::{StateKey, decode_key_policy};
@@ -181,5 +181,5 @@ fn describe_endorsers(endorsers: &[&str]) -> String {
         return "nobody endorsed it".to_owned();
     }
     let endorsers: BTreeSet<_> = endorsers.iter().collect();
-    format!("it was endorsed by {}", first_few(10, endorsers.iter()))
+    format!("it was endorsed by {}", list_at_most(10, endorsers.iter()))
 }

@@ -65,7 +65,7 @@ impl fmt::Display for LedgerIdentity {
 /// Whether the sender's signature is valid, as a transaction's validation code shows. Peers check
 /// that signature right after the headers (fabric `core/common/validation`, ValidateTransaction),
 /// but not in a genesis block.
-pub(super) fn verdict_on_sender(code: ValidationCode, height: Height) -> Verdict {
+pub(super) fn sender_signature_verdict(code: ValidationCode, height: Height) -> Verdict {
     match code {
         ValidationCode::BAD_CREATOR_SIGNATURE => Verdict::Invalid,
         ValidationCode::NIL_ENVELOPE
@@ -109,7 +109,7 @@ impl Summary {
             time: format_rfc3339(transaction.time),
             sender: LedgerIdentity::new(
                 &transaction.creator,
-                verdict_on_sender(transaction.code, transaction.height),
+                sender_signature_verdict(transaction.code, transaction.height),
             ),
             validity: transaction.code.to_string(),
             is_config: transaction.is_config,

@@ -62,7 +62,7 @@ impl Consent {
     }
 
     /// Whether the user has accepted a plan without some ledgers, and `plan` still lacks any.
-    pub(super) fn awaits_reading(&self, plan: &Plan) -> bool {
+    pub(super) fn awaits_unread_ledgers(&self, plan: &Plan) -> bool {
         let lacks_ledgers = |plan: &Plan| plan.has_silent_nodes || !plan.unread_channels.is_empty();
         matches!(self, Self::Shown { plan: shown_plan, .. } if lacks_ledgers(shown_plan))
             && lacks_ledgers(plan)

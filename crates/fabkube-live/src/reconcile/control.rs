@@ -22,8 +22,8 @@ pub(super) fn foreign_rights<'a>(
     let inventory = &observed.inventory;
     let config_map_name = names::digests_config_map(&desired.name, channel);
     let was_never_granted_by_us = |right: &&ForeignRight| {
-        let Some((setting, digest)) = &right.setting else {
-            return !right.may_be_outdated;
+        let Some((setting, digest)) = &right.fixable_setting else {
+            return !right.may_be_from_old_definition;
         };
         let setting = setting.to_string();
         let recorded_digests = inventory
@@ -46,7 +46,7 @@ pub(super) fn foreign_rights<'a>(
             && recorded_digests
                 .iter()
                 .all(|recorded_digest| recorded_digest != ABSENT_DIGEST);
-        was_in_channel || !right.may_be_outdated
+        was_in_channel || !right.may_be_from_old_definition
     };
 
     let Some(observed_channel) = observed.channels.get(channel) else {
@@ -81,7 +81,7 @@ pub(super) fn foreign_right_problems(
             "`{channel}` gives rights over `{msp_id}` that your files do not grant: {}",
             texts.join("; ")
         );
-        let can_take_back = rights.iter().all(|right| right.setting.is_some());
+        let can_take_back = rights.iter().all(|right| right.fixable_setting.is_some());
         let help = if can_take_back {
             advice!(
                 "take them back with {}; if you have granted them, add them to configtx.yaml or to \

@@ -2,7 +2,7 @@
 
 use fabkube_generate::channel::SettingHazard;
 use fabkube_generate::desired::digest;
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -50,11 +50,11 @@ pub enum Harm {
     /// Deletes a chaincode server that this channel still uses.
     RemovesServer { channel: String },
     /// Deletes an object in a namespace that the files do not name.
-    DeletesElsewhere { namespace: String },
+    DeletesInUnlistedNamespace { namespace: String },
     /// Takes over an object that fabkube has not created.
-    TakesOver,
+    TakesOverObject,
     /// Upgrades a node from Fabric 1.4, which cannot be undone.
-    LeavesFabric1,
+    UpgradesFromFabric1,
     /// Changes the consensus type of a channel, which cannot be undone.
     ChangesConsensus,
 }
@@ -106,9 +106,9 @@ impl Harm {
             Self::KeepsStaleState => "keep-state",
             Self::RemovesNode => "remove-node",
             Self::RemovesServer { .. } => "remove-server",
-            Self::DeletesElsewhere { .. } => "delete-elsewhere",
-            Self::TakesOver => "take-over",
-            Self::LeavesFabric1 => "upgrade",
+            Self::DeletesInUnlistedNamespace { .. } => "delete-elsewhere",
+            Self::TakesOverObject => "take-over",
+            Self::UpgradesFromFabric1 => "upgrade",
             Self::ChangesConsensus => "consensus",
         }
     }
@@ -163,7 +163,7 @@ impl fmt::Display for Harm {
                 readers,
             } => {
                 let max_listed = 5;
-                let readers = first_few(max_listed, readers.iter());
+                let readers = list_at_most(max_listed, readers.iter());
                 write!(
                     f,
                     "gives {readers} all private data of `{collection}`, also older data"
@@ -183,11 +183,13 @@ impl fmt::Display for Harm {
             }
             Self::RemovesNode => f.write_str("removes a node, but keeps its volumes"),
             Self::RemovesServer { channel } => write!(f, "`{channel}` still defines its chaincode"),
-            Self::DeletesElsewhere { namespace } => {
+            Self::DeletesInUnlistedNamespace { namespace } => {
                 write!(f, "your files do not name the namespace `{namespace}`")
             }
-            Self::TakesOver => f.write_str("takes over an object that fabkube has not created"),
-            Self::LeavesFabric1 => f.write_str("an upgrade from Fabric 1.4 cannot be undone"),
+            Self::TakesOverObject => {
+                f.write_str("takes over an object that fabkube has not created")
+            }
+            Self::UpgradesFromFabric1 => f.write_str("an upgrade from Fabric 1.4 cannot be undone"),
             Self::ChangesConsensus => {
                 f.write_str("a change of the consensus type cannot be undone")
             }

@@ -83,7 +83,7 @@ impl PlanInput {
         let Bundle { desired, facts, .. } = &agent_bundle.bundle;
         let base_limits = RunLimits {
             signers: run.signers,
-            checksum: run.checksum.to_owned(),
+            bundle_checksum: run.checksum.to_owned(),
             ..RunLimits::default()
         };
         let limits = match run.task {
@@ -92,7 +92,7 @@ impl PlanInput {
                 let namespace_orgs = desired
                     .orgs
                     .iter()
-                    .filter(|org| org.secret.namespace == run.bundle_key.namespace)
+                    .filter(|org| org.msp_secret.namespace == run.bundle_key.namespace)
                     .map(|org| org.name.clone())
                     .collect();
                 RunLimits {

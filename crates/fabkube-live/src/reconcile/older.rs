@@ -71,13 +71,13 @@ impl Inventory {
     }
 
     fn has_newer_ca(&self, org: &DesiredOrg) -> bool {
-        org.authorities
+        org.ca_fingerprints
             .iter()
             .any(|ca| !org.retired_cas.contains_key(ca) && self.retirement(ca).is_some())
     }
 
     fn is_further_in_ca_replacement(&self, org: &DesiredOrg) -> bool {
-        org.authorities
+        org.ca_fingerprints
             .iter()
             .any(|ca| self.retirement(ca) > Retirement::for_ca(ca, org))
     }
@@ -106,7 +106,7 @@ impl Inventory {
         };
         self.records
             .values()
-            .filter(|record| !record.authorities.is_disjoint(&org.authorities))
+            .filter(|record| !record.authorities.is_disjoint(&org.ca_fingerprints))
             .filter_map(|record| record.revoked.get(&org.msp_id))
             .flat_map(|recorded_revocations| recorded_revocations.difference(revocations))
             .any(|revocation| !is_from_retired_ca(revocation))
@@ -126,22 +126,22 @@ impl Observed {
         }
 
         let inventory = &self.inventory;
-        let Some(secret_cas) = self.ca_fingerprints.get(&org.secret) else {
+        let Some(secret_cas) = self.ca_fingerprints.get(&org.msp_secret) else {
             return false;
         };
         let latest_retirement = secret_cas
             .iter()
             .filter_map(|ca| inventory.retirement(ca))
             .max();
-        let secret_has_current_cas = org.authorities.is_subset(secret_cas);
+        let secret_has_current_cas = org.ca_fingerprints.is_subset(secret_cas);
         match latest_retirement {
             Some(Retirement::Dropped) => true,
             Some(Retirement::Unused) if !secret_has_current_cas => true,
             // Files that lack the newest CA cannot tell which revocations have ended with theirs.
             _ if inventory.has_newer_ca(org) => false,
             _ => self
-                .revoked
-                .get(&org.secret)
+                .revocations_by_secret
+                .get(&org.msp_secret)
                 .is_some_and(|revoked| inventory.has_revocations_beyond(desired, org, revoked)),
         }
     }
@@ -160,7 +160,7 @@ impl Observed {
         };
 
         self.inventory.records.values().any(|record| {
-            let is_node_recorded = record.keys.contains_key(&node.key.name);
+            let is_node_recorded = record.key_digests.contains_key(&node.key.name);
             let secret_has_recorded_key = certificates
                 .iter()
                 .any(|certificate| record.has_key(node, &certificate.key_fingerprint));

@@ -19,7 +19,7 @@ pub(super) enum VolumeOwner {
     OtherNetwork(ForeignVolume),
     /// All marks have the CAs of the files, but at least one has only other genesis blocks. Either
     /// the files or the mark can be wrong.
-    OtherBlocks(ForeignVolume),
+    OtherGenesisBlocks(ForeignVolume),
     /// The volumes are new, or from an earlier fabkube, or cannot be listed.
     Unknown,
 }
@@ -60,7 +60,7 @@ impl ForeignVolume {
         )
     }
 
-    /// The help for [`VolumeOwner::OtherBlocks`], from a command that reads no genesis block.
+    /// The help for [`VolumeOwner::OtherGenesisBlocks`], from a command that reads no genesis block.
     pub(super) fn other_blocks_help(&self, desired: &Desired) -> Advice {
         let Some(channel) = desired.channels.first() else {
             return self.help();
@@ -130,14 +130,18 @@ impl Observed {
             .values()
             .filter(|claim| claim.network == desired.name)
             .filter_map(|claim| claim.mark.as_ref())
-            .filter(|mark| !mark.blocks.is_disjoint(&desired.genesis_fingerprints))
-            .flat_map(|mark| mark.authorities.clone())
+            .filter(|mark| {
+                !mark
+                    .genesis_fingerprints
+                    .is_disjoint(&desired.genesis_fingerprints)
+            })
+            .flat_map(|mark| mark.ca_fingerprints.clone())
             .collect();
 
         let mut desired_with_cas = desired.clone();
         for org in &mut desired_with_cas.orgs {
-            if org.authorities.is_empty() {
-                org.authorities.extend(marked_cas.clone());
+            if org.ca_fingerprints.is_empty() {
+                org.ca_fingerprints.extend(marked_cas.clone());
             }
         }
         desired_with_cas
@@ -153,7 +157,7 @@ impl Observed {
         let mut matching_nodes = Vec::new();
         let mut foreign_marks = Vec::new();
         for node in &desired.nodes {
-            if let Some(claim) = claims.get(&node.key.claim("data"))
+            if let Some(claim) = claims.get(&node.key.claim_for_template("data"))
                 && let Some(mark) = &claim.mark
                 && let Some(desired_mark) = desired.volume_mark(node)
             {
@@ -166,20 +170,22 @@ impl Observed {
         }
 
         // Marks with other CAs sort first: unlike other genesis blocks, no ledger can refute them.
-        foreign_marks.sort_by_key(|(node, _)| self.is_marked_with_other_blocks(desired, node));
+        foreign_marks.sort_by_key(|(node, _)| self.is_marked_with_other_genesis(desired, node));
         if let Some(&(node, mark)) = foreign_marks.first() {
             // A volume is a stray if others belong to this network. Other namespaces count
             // only with a shared genesis block, because each Job marks without seeing the others.
-            let shares_genesis_block = !mark.blocks.is_disjoint(&desired.genesis_fingerprints);
+            let shares_genesis_block = !mark
+                .genesis_fingerprints
+                .is_disjoint(&desired.genesis_fingerprints);
             let is_stray = matching_nodes.iter().any(|matching_node| {
                 shares_genesis_block || matching_node.namespace == node.key.namespace
             });
             let volume = ForeignVolume {
-                claim: node.key.claim("data"),
+                claim: node.key.claim_for_template("data"),
                 stray_node: is_stray.then(|| node.key.clone()),
             };
-            return if self.is_marked_with_other_blocks(desired, node) {
-                VolumeOwner::OtherBlocks(volume)
+            return if self.is_marked_with_other_genesis(desired, node) {
+                VolumeOwner::OtherGenesisBlocks(volume)
             } else {
                 VolumeOwner::OtherNetwork(volume)
             };
@@ -192,7 +198,9 @@ impl Observed {
         for (key, claim) in claims {
             if let Some(mark) = &claim.mark
                 && claim.network == desired.name
-                && mark.blocks.is_disjoint(&desired.genesis_fingerprints)
+                && mark
+                    .genesis_fingerprints
+                    .is_disjoint(&desired.genesis_fingerprints)
             {
                 return VolumeOwner::OtherNetwork(ForeignVolume {
                     claim: key.clone(),
@@ -204,15 +212,18 @@ impl Observed {
     }
 
     /// Whether the mark of a node's volume has a CA of the files, but none of their genesis blocks.
-    fn is_marked_with_other_blocks(&self, desired: &Desired, node: &DesiredNode) -> bool {
+    fn is_marked_with_other_genesis(&self, desired: &Desired, node: &DesiredNode) -> bool {
         self.inventory
             .claims
-            .get(&node.key.claim("data"))
+            .get(&node.key.claim_for_template("data"))
             .and_then(|claim| claim.mark.as_ref())
             .zip(desired.volume_mark(node))
             .is_some_and(|(mark, desired_mark)| {
-                mark.blocks.is_disjoint(&desired_mark.blocks)
-                    && !mark.authorities.is_disjoint(&desired_mark.authorities)
+                mark.genesis_fingerprints
+                    .is_disjoint(&desired_mark.genesis_fingerprints)
+                    && !mark
+                        .ca_fingerprints
+                        .is_disjoint(&desired_mark.ca_fingerprints)
             })
     }
 
@@ -239,7 +250,7 @@ impl Observed {
         let mut doubtful_nodes: Vec<_> = desired
             .nodes
             .iter()
-            .filter(|node| self.is_marked_with_other_blocks(desired, node))
+            .filter(|node| self.is_marked_with_other_genesis(desired, node))
             .collect();
 
         let has_only_other_channels = doubtful_nodes
@@ -257,7 +268,7 @@ impl Observed {
         let proves_ownership = |node: &DesiredNode| {
             self.matching_ledgers(input, node).any(|ledger| {
                 let has_grown_past_genesis = ledger.height > 1;
-                has_grown_past_genesis || self.is_marked_with_other_blocks(desired, node)
+                has_grown_past_genesis || self.is_marked_with_other_genesis(desired, node)
             })
         };
         if doubtful_nodes.is_empty() || desired.nodes.iter().any(proves_ownership) {

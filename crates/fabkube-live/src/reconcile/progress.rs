@@ -7,7 +7,7 @@ pub use super::consent::Consent;
 
 use super::action::{Action, ActionKind, Effect, Step, StepId, Wait};
 use super::consent::starting_channels;
-use super::retry::RETRY_PERIOD;
+use super::retry::RETRY_TIME_LIMIT;
 use super::status::{Cause, Finding};
 use super::{Observed, Plan};
 use crate::reconcile::RunScope;
@@ -88,7 +88,7 @@ pub(crate) struct RunState {
     /// The pods for which waiting no longer helps.
     broken_pods: Vec<Finding>,
     /// The steps whose last attempts were refused.
-    refusals: BTreeMap<StepId, Refusal>,
+    refused_steps: BTreeMap<StepId, Refusal>,
     /// How often each step has succeeded. Only steps that change objects are still counted after
     /// they have left the plan.
     success_counts: BTreeMap<StepId, usize>,
@@ -156,7 +156,7 @@ impl RunState {
             .extend(starting_channels(&self.plan).cloned());
         self.is_unconfirmed = !consent.covers(&self.plan, &self.created_channels);
         if self.is_unconfirmed {
-            if !consent.awaits_reading(&self.plan) {
+            if !consent.awaits_unread_ledgers(&self.plan) {
                 return Some(Ending::Unconfirmed(self.plan.clone()));
             }
             // Until the user is asked again, only the steps that make ledgers readable may run.
@@ -168,7 +168,7 @@ impl RunState {
         }
 
         let ready_ids: BTreeSet<_> = self.plan.ready_steps().map(Step::id).collect();
-        self.refusals.retain(|id, _| ready_ids.contains(id));
+        self.refused_steps.retain(|id, _| ready_ids.contains(id));
 
         self.prune_success_counts();
         let ineffective_step = self.ineffective_step()?;
@@ -222,7 +222,7 @@ impl RunState {
         let waits_for_machines = !scope.is_agent() || !are_only_restarts_left;
 
         self.faults
-            .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_PERIOD);
+            .retain(|_, fault| now.saturating_sub(fault.last_seen) < RETRY_TIME_LIMIT);
         self.broken_pods.clear();
         let mut new_findings = Vec::new();
         for finding in &findings {
@@ -262,7 +262,7 @@ impl RunState {
                     fault.is_reported = true;
                     is_new = true;
                 }
-                is_broken |= !is_worth_waiting && fault_age > grace_period + RETRY_PERIOD;
+                is_broken |= !is_worth_waiting && fault_age > grace_period + RETRY_TIME_LIMIT;
             }
             if is_new {
                 new_findings.push(finding.clone());
@@ -303,7 +303,7 @@ impl RunState {
     /// Notes how an attempt at a step has ended, to detect repeated refusals and ineffective steps.
     pub(crate) fn note_attempt(&mut self, step: &Step, attempt: Attempt, now: Duration) {
         let id = step.id();
-        let last_refusal = self.refusals.remove(&id);
+        let last_refusal = self.refused_steps.remove(&id);
         // A restart may have happened, even if its answer was lost.
         if step.action.kind() == ActionKind::Restart {
             self.last_restart = Some(now);
@@ -317,7 +317,7 @@ impl RunState {
             Attempt::FailedTransiently => {}
             Attempt::Refused(reason) => {
                 let since = last_refusal.map_or(now, |refusal| refusal.since);
-                self.refusals.insert(id, Refusal { since, reason });
+                self.refused_steps.insert(id, Refusal { since, reason });
             }
         }
     }
@@ -376,14 +376,14 @@ impl RunState {
 
     fn ending_if_step_keeps_failing(&self, now: Duration) -> Option<Ending> {
         // The success of another step can remove the cause of a refusal.
-        if self.idle_time(now) <= RETRY_PERIOD {
+        if self.idle_time(now) <= RETRY_TIME_LIMIT {
             return None;
         }
 
         self.plan.ready_steps().find_map(|step| {
-            let refusal = self.refusals.get(&step.id())?;
+            let refusal = self.refused_steps.get(&step.id())?;
             let refusal_age = now.saturating_sub(refusal.since);
-            (refusal_age > RETRY_PERIOD).then(|| Ending::Failed {
+            (refusal_age > RETRY_TIME_LIMIT).then(|| Ending::Failed {
                 step: Box::new(step.clone()),
                 reason: refusal.reason.clone(),
             })

@@ -37,7 +37,7 @@ pub(super) struct Quorum<'a> {
     /// count unless the leader cannot reach them.
     pub available_votes: usize,
     /// Whether the channel may have a leader. False only if all reliable consenters report none.
-    pub has_leader: bool,
+    pub may_have_leader: bool,
     /// The state of each consenter in `own_consenters`, in the same order.
     votes: Vec<Vote>,
 }
@@ -122,7 +122,7 @@ impl<'a> Quorum<'a> {
             size,
             needed_votes,
             available_votes,
-            has_leader: may_have_leader,
+            may_have_leader,
             own_consenters,
             votes,
         }
@@ -156,7 +156,7 @@ impl<'a> Quorum<'a> {
 
     /// Whether a transaction can be expected to get into a block.
     pub(super) fn can_order(&self) -> bool {
-        self.available_votes >= self.needed_votes && self.has_leader
+        self.available_votes >= self.needed_votes && self.may_have_leader
     }
 
     /// Whether too few consenters are left for a quorum, even if all unchecked ones work.
@@ -180,7 +180,10 @@ fn consenter_vote(
             Vote::Unknown
         };
     }
-    if observed.hidden_namespaces.contains_key(&node.key.namespace) {
+    if observed
+        .forbidden_namespaces
+        .contains_key(&node.key.namespace)
+    {
         return Vote::InOtherNamespace;
     }
     let Some(observed_node) = observed.nodes.get(&node.key) else {

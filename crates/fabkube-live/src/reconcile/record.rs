@@ -57,11 +57,11 @@ pub struct Record {
     pub removed_chaincodes: BTreeSet<String>,
     /// The names of the peers whose CouchDB has the state of the channel.
     #[serde(rename = "peers")]
-    pub peers: BTreeSet<String>,
+    pub couchdb_peers: BTreeSet<String>,
     /// The digests of the TLS key and the signing key with which each node was last seen to run,
     /// by its name.
     #[serde(rename = "keys")]
-    pub keys: BTreeMap<String, String>,
+    pub key_digests: BTreeMap<String, String>,
     /// The certificates that each org has revoked, by its MSP ID. Older files may not even be able
     /// to read the channel.
     pub revoked: BTreeMap<String, BTreeSet<String>>,
@@ -76,7 +76,7 @@ pub struct Record {
     /// name. It is the channel's height when the follower joined, because in a busy channel,
     /// followers never have the newest block.
     #[serde(rename = "goals")]
-    pub goals: BTreeMap<String, u64>,
+    pub goal_heights: BTreeMap<String, u64>,
     /// The orderer addresses in the running configuration, each prefixed with the key of the
     /// setting that lists it.
     pub endpoints: BTreeSet<String>,
@@ -96,7 +96,7 @@ pub struct OwnApprovals {
     pub packages: BTreeSet<String>,
     /// Whether the org's approval has ever matched the files.
     #[serde(rename = "isAdopted")]
-    pub is_adopted: bool,
+    pub has_ever_matched_files: bool,
     /// Whether the approval is from before records listed packages, so that any package counts.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_unlisted_packages: bool,
@@ -104,19 +104,19 @@ pub struct OwnApprovals {
 
 impl OwnApprovals {
     /// The entry of an org that has approved the package in the files, and no other.
-    pub(super) fn only(package_id: &str) -> Self {
+    pub(super) fn with_only_package(package_id: &str) -> Self {
         Self {
             packages: [digest(package_id.as_bytes())].into(),
-            is_adopted: true,
+            has_ever_matched_files: true,
             has_unlisted_packages: false,
         }
     }
 
-    pub(super) fn add(&mut self, package_id: &str) {
+    pub(super) fn add_package(&mut self, package_id: &str) {
         self.packages.insert(digest(package_id.as_bytes()));
     }
 
-    pub(super) fn has(&self, package_id: &str) -> bool {
+    pub(super) fn has_package(&self, package_id: &str) -> bool {
         self.has_unlisted_packages || self.packages.contains(&digest(package_id.as_bytes()))
     }
 }
@@ -137,7 +137,7 @@ impl Retirement {
     pub fn for_ca(ca: &str, org: &DesiredOrg) -> Option<Self> {
         if !org.has_stopped_using_ca(ca) {
             None
-        } else if org.authorities.contains(ca) {
+        } else if org.ca_fingerprints.contains(ca) {
             Some(Self::Unused)
         } else {
             Some(Self::Dropped)
@@ -163,7 +163,7 @@ pub struct PublishedSignature {
     pub channel: String,
     /// The sequence of the configuration that the update changes.
     pub sequence: u64,
-    /// The checksum of the signer's bundle ([`super::RunLimits::checksum`]). Agents with other
+    /// The checksum of the signer's bundle ([`super::RunLimits::bundle_checksum`]). Agents with other
     /// files ignore the signature.
     pub checksum: String,
     /// The change that was signed.
@@ -219,7 +219,7 @@ fn tls_digest(node: &DesiredNode) -> String {
     )
 }
 
-/// The digests of a node's TLS key and signing key, as stored in [`Record::keys`]. Both are needed,
+/// The digests of a node's TLS key and signing key, as stored in [`Record::key_digests`]. Both are needed,
 /// because a signing key in an HSM changes without the TLS key.
 pub(super) fn key_digest(node: &DesiredNode, facts: &PlanFacts) -> String {
     let signing_digest = digest(facts.signing_key_of(node).as_bytes());
@@ -243,7 +243,7 @@ impl Record {
 
     /// Adds the digests, chaincode versions and approvals that only `other`, the record of another
     /// namespace, knows. The orderers' operator cannot see chaincodes.
-    pub fn complete_from(&mut self, other: &Record) {
+    pub fn fill_gaps_from(&mut self, other: &Record) {
         for (key, digests) in &mut self.values {
             if digests.is_empty()
                 && let Some(other_digests) = other.values.get(key)
@@ -272,7 +272,7 @@ impl Record {
         desired
             .orgs
             .iter()
-            .any(|org| !org.authorities.is_disjoint(&self.authorities))
+            .any(|org| !org.ca_fingerprints.is_disjoint(&self.authorities))
     }
 
     /// Whether a node was last seen to run with the TLS key in the files.
@@ -285,14 +285,14 @@ impl Record {
 
     /// Whether a node was last seen to run with the key that has this fingerprint.
     pub fn has_key(&self, node: &DesiredNode, fingerprint: &str) -> bool {
-        self.keys
+        self.key_digests
             .get(&node.key.name)
             .is_some_and(|digests| digests.contains(&digest(fingerprint.as_bytes())))
     }
 
     /// Whether the node `name` was last seen to run without the key that has this fingerprint.
     pub fn has_other_key(&self, name: &str, fingerprint: &str) -> bool {
-        self.keys
+        self.key_digests
             .get(name)
             .is_some_and(|digests| !digests.contains(&digest(fingerprint.as_bytes())))
     }

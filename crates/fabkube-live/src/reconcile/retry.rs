@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// How long a failure may last before it counts as permanent. API servers restart, and pods crash
 /// once if they start before their database.
-pub(crate) const RETRY_PERIOD: Duration = Duration::from_secs(20);
+pub(crate) const RETRY_TIME_LIMIT: Duration = Duration::from_secs(20);
 
 /// The pause before the next attempt, if the first one was `elapsed` ago. It grows, because on a
 /// busy machine, questions slow down what they wait for.

@@ -20,7 +20,7 @@ pub struct RunLimits {
     /// org. An ID can occur more than once.
     pub additional_admins: Vec<String>,
     /// The checksum of the bundle that the files render to. Empty if no pod runs fabkube.
-    pub checksum: String,
+    pub bundle_checksum: String,
     /// The problem that forbids creating a channel, by channel name. A plan reports it only if the
     /// channel does not exist yet.
     pub creation_problems: BTreeMap<String, Problem>,
@@ -124,7 +124,7 @@ impl<'a> RunScope<'a> {
         self.desired
             .orgs
             .iter()
-            .filter(move |org| self.is_partner_namespace(&org.secret.namespace))
+            .filter(move |org| self.is_partner_namespace(&org.msp_secret.namespace))
     }
 
     /// Whether [`Self::partners`] has any org.

@@ -93,7 +93,7 @@ impl Controller for World {
                     self.apply(name);
                 }
                 if plural == "statefulsets" {
-                    let claim = key(name).claim("data").name;
+                    let claim = key(name).claim_for_template("data").name;
                     let object = json!({"metadata": {"name": claim, "labels": {"app": name}}});
                     objects
                         .entry(path("PersistentVolumeClaim", &claim))

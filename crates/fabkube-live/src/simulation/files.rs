@@ -294,8 +294,8 @@ impl Files {
             name: "fabric".into(),
             version: FabricVersion::new(2, 5, 16),
             orgs: vec![desired::DesiredOrg {
-                secret: key("msp"),
-                authorities: ["ca".into()].into(),
+                msp_secret: key("msp"),
+                ca_fingerprints: ["ca".into()].into(),
                 current_revocations: self.revoked(),
                 ..Default::default()
             }],
@@ -319,7 +319,7 @@ impl Files {
         for name in &self.nodes() {
             if org(name) == "o" {
                 let secret = (format!("{name}-tls"), digest(self.key(name).as_bytes()));
-                facts.secrets.insert(key(name), [secret].into());
+                facts.certificate_digests.insert(key(name), [secret].into());
             } else {
                 facts
                     .installs

@@ -256,7 +256,7 @@ fn confirm_cause(world: &World, plan: &Plan) -> Verdict {
                 world
                     .records
                     .get(name)
-                    .is_none_or(|record| !record.keys.contains_key(*node))
+                    .is_none_or(|record| !record.key_digests.contains_key(*node))
             })
             .collect();
         world.has_lost_records

@@ -249,7 +249,12 @@ impl World {
         inventory.claims = self
             .volumes
             .keys()
-            .map(|node| (key(node).claim("data"), observed::Claim::default()))
+            .map(|node| {
+                (
+                    key(node).claim_for_template("data"),
+                    observed::Claim::default(),
+                )
+            })
             .collect();
         inventory.records = self.records.clone();
 
@@ -341,7 +346,7 @@ impl World {
             ..Default::default()
         };
         observed::ObservedWorkload {
-            package: (!is_node).then(|| name.into()),
+            package_id: (!is_node).then(|| name.into()),
             replicas: 1,
             pods: vec![pod],
             ..Default::default()

@@ -11,7 +11,7 @@ pub(super) struct Guard {
     token: String,
     /// The random start of all paths. Browsers send a cookie to all ports of a host, but only for
     /// its path, which other servers do not know.
-    pub root: String,
+    pub root_path: String,
     port: u16,
 }
 
@@ -41,7 +41,7 @@ impl Guard {
     pub(super) fn new(port: u16) -> Self {
         Self {
             token: random_hex(24),
-            root: format!("/{}", random_hex(12)),
+            root_path: format!("/{}", random_hex(12)),
             port,
         }
     }
@@ -53,7 +53,11 @@ impl Guard {
 
     /// The `Set-Cookie` header value that stores the token for the paths below the root.
     pub(super) fn cookie(&self) -> String {
-        let Self { token, root, .. } = self;
+        let Self {
+            token,
+            root_path: root,
+            ..
+        } = self;
         format!("fabkube={token}; Path={root}/; HttpOnly; SameSite=Strict")
     }
 
@@ -101,7 +105,10 @@ impl Guard {
     }
 
     fn strip_root(&self, uri: &Uri) -> Option<Uri> {
-        let rest = uri.path_and_query()?.as_str().strip_prefix(&self.root)?;
+        let rest = uri
+            .path_and_query()?
+            .as_str()
+            .strip_prefix(&self.root_path)?;
         rest.parse().ok()
     }
 
@@ -131,7 +138,7 @@ mod tests {
             )
         };
         let own = "localhost:8080";
-        let events = format!("{}/events", guard.root);
+        let events = format!("{}/events", guard.root_path);
         assert_eq!(
             check("GET", own, &events, &cookie),
             Access::Granted(Uri::from_static("/events"))

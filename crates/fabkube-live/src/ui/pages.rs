@@ -197,7 +197,7 @@ impl<S: BlockSource> Pages<'_, S> {
                         index.invalid_transactions(query.before_height(), ROWS_WITH_LOOKAHEAD)?;
                     Ok(paginate(transactions))
                 };
-                let index_values = self.index_values(ledger, read).await?;
+                let index_values = self.read_index_for_template(ledger, read).await?;
                 html_page("invalid", json!({"index": index_values}))
             }
             ["blocks", number] => {
@@ -212,7 +212,7 @@ impl<S: BlockSource> Pages<'_, S> {
                     .ok_or_else(page_not_found)?;
                 // Any read updates the index, which lets the page show the values before writes.
                 let read_nothing = |_: &LedgerIndex| Ok(json!({}));
-                self.index_values(ledger, read_nothing).await?;
+                self.read_index_for_template(ledger, read_nothing).await?;
                 let transaction = ledger.transaction(tx_height, &NoProgress).await?;
                 html_page(
                     "transaction",
@@ -228,7 +228,7 @@ impl<S: BlockSource> Pages<'_, S> {
     /// Reads a ledger's index for a template: `{value, first, doubt}` with the result of `read`,
     /// the oldest indexed block, and the warning about unreadable transactions. If the index is not
     /// ready, its progress or its error.
-    async fn index_values(
+    async fn read_index_for_template(
         &self,
         ledger: &LedgerBrowser<S>,
         read: impl Fn(&LedgerIndex) -> Result<Value, Error>,
@@ -237,7 +237,7 @@ impl<S: BlockSource> Pages<'_, S> {
             Ok(json!({
                 "value": read(index)?,
                 "first": index.oldest_block()?,
-                "doubt": index.unreadable_warning()?,
+                "doubt": index.unreadable_transactions_warning()?,
             }))
         };
         match self.watcher.read_index(ledger, read_with_coverage).await? {
@@ -344,7 +344,7 @@ impl<S: BlockSource> Pages<'_, S> {
         Ok(json!({
             "height": ledger.source.height().await?,
             "config": Outline::from_config(&ledger.source.config().await?),
-            "index": self.index_values(ledger, read).await?,
+            "index": self.read_index_for_template(ledger, read).await?,
         }))
     }
 
@@ -379,7 +379,7 @@ impl<S: BlockSource> Pages<'_, S> {
                 })
             });
             let indexed_collections = index.collections(&selection.chaincode)?;
-            let keys = index.state(
+            let keys = index.state_entries(
                 &selection,
                 start_after.as_ref(),
                 ROWS_WITH_LOOKAHEAD as usize,
@@ -396,7 +396,7 @@ impl<S: BlockSource> Pages<'_, S> {
         Ok(json!({
             "name": selection.chaincode,
             "status": self.watcher.latest_poll_result("status"),
-            "index": self.index_values(ledger, read).await?,
+            "index": self.read_index_for_template(ledger, read).await?,
         }))
     }
 
@@ -410,11 +410,11 @@ impl<S: BlockSource> Pages<'_, S> {
             let key = index.find_key(&selection)?.ok_or_else(|| {
                 Error::NotFound("no valid transaction has written this key".to_owned())
             })?;
-            let policy = index.policy(&key)?;
+            let policy = index.key_policy_text(&key)?;
             let changes = index.history(&key, query.before_height(), ROWS_WITH_LOOKAHEAD)?;
             Ok(json!({"policy": policy, "changes": paginate(changes), "key": key}))
         };
-        Ok(json!({"index": self.index_values(ledger, read).await?}))
+        Ok(json!({"index": self.read_index_for_template(ledger, read).await?}))
     }
 }
 

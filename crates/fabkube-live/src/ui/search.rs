@@ -183,7 +183,7 @@ fn search_keys(
     };
     let start_after = None;
     let mut keys: Vec<LedgerKey> = index
-        .state(&public_selection, start_after, MAX_KEY_MATCHES)?
+        .state_entries(&public_selection, start_after, MAX_KEY_MATCHES)?
         .into_iter()
         .map(|entry| entry.key)
         .collect();

@@ -64,7 +64,7 @@ const SECURITY_HEADERS: [(&str, &str); 5] = [
 pub struct Server {
     listener: TcpListener,
     guard: Guard,
-    html: Arc<Html>,
+    templates: Arc<Html>,
 }
 
 impl Server {
@@ -74,7 +74,7 @@ impl Server {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await?;
         let guard = Guard::new(listener.local_addr()?.port());
         Ok(Self {
-            html: Html::new(&guard.root).into(),
+            templates: Html::new(&guard.root_path).into(),
             listener,
             guard,
         })
@@ -136,7 +136,7 @@ impl Server {
         request: &Request<Incoming>,
         pages: &Pages<'_, S>,
     ) -> Response<Body> {
-        let root_path = &self.guard.root;
+        let root_path = &self.guard.root_path;
         let uri = match self.guard.check(request) {
             Access::Granted(uri) => uri,
             // After a redirect from another site, browsers would withhold the cookie.
@@ -181,11 +181,11 @@ impl Server {
                 with_header(
                     redirect,
                     LOCATION,
-                    &format!("{}{location}", self.guard.root),
+                    &format!("{}{location}", self.guard.root_path),
                 )
             }
             Page::Html(view) => {
-                let templates = self.html.clone();
+                let templates = self.templates.clone();
                 let status = view.status;
                 match run_blocking(move || templates.render(&view, &layout_values)).await {
                     Ok(html) => text_response(status, HTML_CONTENT_TYPE, html),

@@ -83,14 +83,14 @@ impl Problem {
     /// Adds a place. The first one is where the problem is. Ignores an empty place, which is all
     /// that a Job or an operator knows of the user's files.
     pub fn at(mut self, place: &Place) -> Self {
-        if !place.name().is_empty() && !self.places.contains(place) {
+        if !place.source_name().is_empty() && !self.places.contains(place) {
             self.places.push(place.clone());
         }
         self
     }
 
     /// Adds the first `MAX_PLACES` of many places.
-    pub fn at_all(self, places: impl IntoIterator<Item = Place>) -> Self {
+    pub fn at_places(self, places: impl IntoIterator<Item = Place>) -> Self {
         places
             .into_iter()
             .take(MAX_PLACES)
@@ -165,7 +165,7 @@ impl Problems {
     /// [`SourceText::new`] for the files that are allowed.
     pub(crate) fn add_excerpt_source(&mut self, file: &Path, text: &str) {
         if let Some(source) = SourceText::new(text) {
-            let name = Place::file(file).name().to_owned();
+            let name = Place::file(file).source_name().to_owned();
             self.sources.insert(name, source);
         }
     }
@@ -185,7 +185,7 @@ impl Problems {
             problem.severity = Severity::Error;
         }
         if let Some(place) = problem.places.first()
-            && let Some(source) = self.sources.get(place.name())
+            && let Some(source) = self.sources.get(place.source_name())
         {
             problem = problem.with_excerpt(source);
         }
@@ -232,7 +232,7 @@ impl Problems {
             }
             let free_slots = MAX_PLACES.saturating_sub(group.places.len());
             let new_places = problem.places.into_iter().take(free_slots);
-            *group = group.clone().at_all(new_places);
+            *group = group.clone().at_places(new_places);
         } else {
             problem.message += &format!(": {item}");
             self.push(problem);
@@ -252,7 +252,7 @@ impl Problems {
     /// Adds a help text to the problems of a file that have none.
     pub fn set_default_help(&mut self, file: &Place, help: &Advice) {
         for problem in &mut self.list {
-            if problem.places.first().map(Place::name) == Some(file.name()) {
+            if problem.places.first().map(Place::source_name) == Some(file.source_name()) {
                 problem.help.get_or_insert_with(|| help.clone());
             }
         }

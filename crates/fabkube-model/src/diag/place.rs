@@ -35,7 +35,7 @@ impl Place {
     }
 
     /// An option on the command line, such as `--set peer.image.tag`.
-    pub fn option(text: &str) -> Self {
+    pub fn cli_option(text: &str) -> Self {
         Self {
             file: text.into(),
             line: 0,
@@ -58,7 +58,7 @@ impl Place {
     }
 
     /// The path of the file as the user named it, or the text of the command-line option.
-    pub fn name(&self) -> &str {
+    pub fn source_name(&self) -> &str {
         &self.file
     }
 

@@ -44,7 +44,7 @@ impl From<PathRefusal> for Problem {
             RefusalReason::MergeConflict { line } => {
                 return Problem::merge_conflict(&refusal.path, *line);
             }
-            RefusalReason::RenderedConflict => {
+            RefusalReason::ConflictInRenderedFile => {
                 let help = "run the command again without `--check`, and commit the folder";
                 return Problem::new(Code::GeneratedFileConflict, refusal.to_string())
                     .at(&place)

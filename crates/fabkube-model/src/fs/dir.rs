@@ -116,7 +116,7 @@ impl Dir {
 
     /// A path from the command line, as a `UserPath` for the same project as this folder. The path
     /// is not relative to this folder.
-    pub fn for_same_project(&self, path: &str) -> UserPath {
+    pub fn user_path_in_project(&self, path: &str) -> UserPath {
         UserPath {
             path: path.into(),
             project: self.project.clone(),

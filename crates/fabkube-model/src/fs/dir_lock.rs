@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 pub struct DirLock {
     dir: PathBuf,
     /// Whether the folder was created for the lock. It is then removed again if it stays empty.
-    is_new: bool,
+    was_dir_created: bool,
     /// The open folder that holds the lock; `None` if the system or the disk does not support such
     /// locks (folders on Windows, some network disks).
     _lock: Option<fs::File>,
@@ -18,7 +18,7 @@ pub struct DirLock {
 
 impl Drop for DirLock {
     fn drop(&mut self) {
-        if self.is_new {
+        if self.was_dir_created {
             let _ = fs::remove_dir(&self.dir);
         }
     }
@@ -48,7 +48,7 @@ impl Dir {
             };
             return Ok(Some(DirLock {
                 dir: dir.to_path_buf(),
-                is_new: is_missing,
+                was_dir_created: is_missing,
                 _lock: locked_file,
             }));
         }

@@ -1,6 +1,6 @@
 //! Why a file cannot be used: the system has failed, or a rule forbids it.
 
-use crate::conflict::Conflict;
+use crate::conflict::MergeConflict;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -61,7 +61,7 @@ pub enum RefusalReason {
     MergeConflict { line: u32 },
     /// A rendered manifest has git's conflict markers.
     #[error("has a merge conflict")]
-    RenderedConflict,
+    ConflictInRenderedFile,
     /// A file such as `.gitignore` has an unsupported pattern at this line.
     #[error("has an unsupported pattern")]
     UnsupportedPattern { line: u32 },
@@ -113,7 +113,7 @@ pub(super) type Result<T> = std::result::Result<T, Error>;
 /// Fails for a certificate, a template or the like with a merge conflict. Their parsers would
 /// silently take one side, or both. Other files, such as a chaincode's, may quote markers.
 pub(super) fn check_no_merge_conflict(path: &Path, bytes: &[u8]) -> Result<()> {
-    let Some(Conflict { line, .. }) = Conflict::find(bytes) else {
+    let Some(MergeConflict { line, .. }) = MergeConflict::find(bytes) else {
         return Ok(());
     };
     match path.extension().and_then(|extension| extension.to_str()) {

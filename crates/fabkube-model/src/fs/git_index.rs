@@ -14,7 +14,7 @@ const FLAGS_OFFSET: usize = 40 + HASH_LENGTH;
 
 /// The bits of an entry's flags that hold the length of its name.
 const NAME_LENGTH_MASK: usize = 0xfff;
-const HAS_MORE_FLAGS: usize = 0x4000;
+const EXTENDED_FLAG: usize = 0x4000;
 
 const SIGNATURE: &[u8] = b"DIRC";
 
@@ -37,7 +37,7 @@ pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for _ in 0..entry_count {
         let flags = read_big_endian(rest.get(FLAGS_OFFSET..FLAGS_OFFSET + 2)?);
-        let flags_length = if flags & HAS_MORE_FLAGS == 0 { 2 } else { 4 };
+        let flags_length = if flags & EXTENDED_FLAG == 0 { 2 } else { 4 };
         let name_start = FLAGS_OFFSET + flags_length;
         let name = rest.get(name_start..)?.split(|byte| *byte == 0).next()?;
         let declared_name_length = flags & NAME_LENGTH_MASK;

@@ -197,17 +197,17 @@ fn scan_yaml_for_key(file: &UserPath, key: &str) -> Vec<String> {
 fn values_in_text(text: &str, key: &str) -> Vec<String> {
     let parse = |text: &str| yaml::parse(Path::new(""), text, &mut Problems::new());
     match parse(text) {
-        Some(root) => values_below(&root, key),
+        Some(root) => find_values_of_key(&root, key),
         // A mistake elsewhere in the file must not hide the keys, or new ones would be generated.
         None => text
             .lines()
             .filter_map(parse)
-            .flat_map(|line| values_below(&line, key))
+            .flat_map(|line| find_values_of_key(&line, key))
             .collect(),
     }
 }
 
-fn values_below(node: &YamlNode, wanted_key: &str) -> Vec<String> {
+fn find_values_of_key(node: &YamlNode, wanted_key: &str) -> Vec<String> {
     let mut values = Vec::new();
     for (key, value) in node.entries() {
         // configtxgen ignores the case of keys.
@@ -217,10 +217,10 @@ fn values_below(node: &YamlNode, wanted_key: &str) -> Vec<String> {
         if is_wanted && let Some(text) = value.text() {
             values.push(text.to_owned());
         }
-        values.extend(values_below(value, wanted_key));
+        values.extend(find_values_of_key(value, wanted_key));
     }
     for item in node.items() {
-        values.extend(values_below(item, wanted_key));
+        values.extend(find_values_of_key(item, wanted_key));
     }
     values
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 /// The kubeconfig files that kubectl reads, in its order: the paths in `KUBECONFIG`, or else
 /// `~/.kube/config`. Missing files are left out.
-pub fn files() -> Vec<PathBuf> {
+pub fn kubeconfig_paths() -> Vec<PathBuf> {
     let mut paths = match env::var_os("KUBECONFIG") {
         Some(list) if !list.is_empty() => env::split_paths(&list).collect(),
         _ => env::home_dir()
@@ -23,9 +23,9 @@ pub fn files() -> Vec<PathBuf> {
     clippy::disallowed_methods,
     reason = "the user has chosen these files, not the project"
 )]
-pub fn context(selected_context: Option<&str>) -> Result<String, String> {
+pub fn resolve_context(selected_context: Option<&str>) -> Result<String, String> {
     // The parser's errors are dropped, because they quote credentials.
-    let kubeconfigs: Vec<Value> = files()
+    let kubeconfigs: Vec<Value> = kubeconfig_paths()
         .iter()
         .map(|path| {
             let bytes = std::fs::read(path).ok()?;

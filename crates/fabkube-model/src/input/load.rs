@@ -244,7 +244,7 @@ fn load_network(
             return Ok(None);
         };
         tree.overlay(apply_network_merges(file_tree, problems));
-        remove_anchor_holders(&mut tree);
+        remove_extension_keys(&mut tree);
         pivt::remove_unsupported_keys(&mut tree, problems);
     }
 
@@ -282,7 +282,7 @@ fn channel_from_options(project: &Project) -> Option<Spanned<ChannelEntry>> {
     let spanned_option = |option_name: &str, value: &str| {
         Spanned::new(
             value.to_owned(),
-            Place::option(&format!("{option_name} {value}")),
+            Place::cli_option(&format!("{option_name} {value}")),
         )
     };
 
@@ -297,7 +297,7 @@ fn channel_from_options(project: &Project) -> Option<Spanned<ChannelEntry>> {
 }
 
 /// Removes the top-level keys that begin with `x-`. As in Docker Compose, they only hold anchors.
-fn remove_anchor_holders(tree: &mut YamlNode) {
+fn remove_extension_keys(tree: &mut YamlNode) {
     if let YamlContent::Mapping(entries) = &mut tree.content {
         entries.retain(|(key, _)| !key.text().is_some_and(|name| name.starts_with("x-")));
     }
@@ -351,7 +351,8 @@ fn merge_values_files(
 ) -> Result<YamlNode, Stop> {
     let optional_files = project.default_values_files();
     let requested_files = &project.extra_values_files;
-    let mut merged_tree = YamlNode::empty_map(Place::file(&project.env_path("values.yaml")));
+    let mut merged_tree =
+        YamlNode::empty_map(Place::file(&project.environment_path("values.yaml")));
 
     for file in optional_files.iter().chain(requested_files) {
         let bytes = match project.piped_values.get(file) {
@@ -381,7 +382,7 @@ fn merge_values_files(
         }
 
         let mut file_tree = file_tree.apply_merges(Dialect::Strict, problems);
-        remove_anchor_holders(&mut file_tree);
+        remove_extension_keys(&mut file_tree);
         pivt::remove_unsupported_keys(&mut file_tree, problems);
         network_overrides.files.push(NetworkValues {
             tree: pivt::take_network_keys(&mut file_tree),

@@ -4,7 +4,7 @@
 use super::{collections, pivt};
 use crate::diag::{Code, Problem, Problems, Stop};
 use crate::fs::UserPath;
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::{Assignment, PathStep, YamlContent, YamlNode};
 
 /// The keys of network.yaml that were given as values.
@@ -40,7 +40,7 @@ impl NetworkOverrides {
         let values_file_names: Vec<String> = self
             .files
             .iter()
-            .map(|file| file.tree.place.name().to_owned())
+            .map(|file| file.tree.place.source_name().to_owned())
             .collect();
         // Only expanded entries have names, and each override can add new shorthands.
         expand_shorthands(tree, base_dir, problems)?;
@@ -153,7 +153,7 @@ impl Merger<'_> {
         let is_from_values_file = self
             .values_file_names
             .iter()
-            .any(|name| name == list.place.name());
+            .any(|name| name == list.place.source_name());
         if is_from_values_file || list.items().is_empty() {
             list.clone_from(replacement);
         } else if !list.has_same_content(replacement) {
@@ -225,7 +225,7 @@ fn index_of_name(entries: &[YamlNode], name: &str, list_path: &str) -> Result<us
         .rposition(|known| *known == name)
         .ok_or_else(|| {
             let message = format!("`{list_path}` has no entry `{name}`");
-            let help = list_names_or("choose from", &names, "add it to network.yaml");
+            let help = list_names_or_fallback("choose from", &names, "add it to network.yaml");
             Problem::new(Code::InvalidSet, message).help(help)
         })
 }

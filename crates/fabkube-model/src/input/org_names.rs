@@ -33,7 +33,7 @@ pub(super) fn replace_with_domains(
             OrgNames { domain, names }
         })
         .collect();
-    values.rename_orgs(&|org_name| domain_of(org_name, &orgs));
+    values.rename_orgs(&|org_name| domain_for_alias(org_name, &orgs));
 }
 
 /// The names and MSP IDs of the entries whose `MSPDir` is that of the org with this domain.
@@ -54,7 +54,7 @@ fn names_in_configtx<'a>(configtx: &'a ConfigTx, domain: &str) -> Vec<&'a str> {
 
 /// The Domain of the org with this name; `None` if the name is already a Domain, unknown or
 /// ambiguous.
-fn domain_of(org_name: &str, orgs: &[OrgNames<'_>]) -> Option<String> {
+fn domain_for_alias(org_name: &str, orgs: &[OrgNames<'_>]) -> Option<String> {
     let is_already_domain = orgs.iter().any(|org| org.domain == org_name);
     if is_already_domain {
         return None;
@@ -91,7 +91,7 @@ mod tests {
             org("org2.example.com", &["org2.example.com", "Org2", "Org2MSP"]),
             org("other.example.com", &["other.example.com", "ORG2"]),
         ];
-        let meant = |word| domain_of(word, &known);
+        let meant = |word| domain_for_alias(word, &known);
         for word in ["org1", "Org1", "ORG1MSP", "Org1.example.com"] {
             assert_eq!(meant(word).as_deref(), Some("org1.example.com"), "{word}");
         }

@@ -16,7 +16,7 @@ pub(super) fn warn(project: &Project, crypto_config_files: &[PathBuf], problems:
         .chain(&project.explicit_network_file)
         .map(|file| to_absolute_path(file))
         .collect();
-    let mut search = Search {
+    let mut search = UnreadFileSearch {
         project,
         loaded_files,
         problems,
@@ -28,14 +28,14 @@ pub(super) fn warn(project: &Project, crypto_config_files: &[PathBuf], problems:
     search.report_unread_in_environments();
 }
 
-struct Search<'a> {
+struct UnreadFileSearch<'a> {
     project: &'a Project,
     /// The absolute paths of files that are read, whatever their names.
     loaded_files: Vec<PathBuf>,
     problems: &'a mut Problems,
 }
 
-impl Search<'_> {
+impl UnreadFileSearch<'_> {
     /// Reports misnamed files in the folder of a project or an environment.
     fn report_misnamed_files(&mut self, folder: &Path) {
         let names = self.list_dir(folder);

@@ -13,7 +13,7 @@ use std::time::SystemTime;
 type Stamp = Option<(SystemTime, u64)>;
 
 /// Detects changes to a project's files and chaincode folders, by comparing their modification
-/// times and sizes with those at the last [`Watch::restart`].
+/// times and sizes with those at the last [`Watch::record_baseline`].
 #[derive(Default)]
 pub struct Watch {
     files: BTreeSet<PathBuf>,
@@ -33,7 +33,7 @@ impl Watch {
 
     /// Finds the project's files and records their current state, so that only later changes count.
     /// While the project has errors, the files of its last good state stay watched.
-    pub fn restart(&mut self, project: &Project) {
+    pub fn record_baseline(&mut self, project: &Project) {
         let ignored_problems = &mut Problems::new();
         let watched_files = &mut self.files;
         watched_files.extend(find::crypto_config(project, ignored_problems).unwrap_or_default());
@@ -44,8 +44,9 @@ impl Watch {
         watched_files.insert(project.network_file());
         watched_files.extend(project.default_values_files());
         // An environment may get these later.
-        watched_files
-            .extend(["crypto-config.yaml", "network.yaml"].map(|name| project.env_path(name)));
+        watched_files.extend(
+            ["crypto-config.yaml", "network.yaml"].map(|name| project.environment_path(name)),
+        );
         watched_files.extend(project.extra_values_files.iter().cloned());
 
         if let Ok(inputs) = load(project, ignored_problems)
@@ -58,7 +59,7 @@ impl Watch {
                 .iter()
                 .flat_map(|chaincode| &chaincode.collections);
             let collection_files =
-                collections.map(|collection| PathBuf::from(collection.place.name()));
+                collections.map(|collection| PathBuf::from(collection.place.source_name()));
             watched_files.extend(collection_files);
 
             self.source_folders = network_input
@@ -70,7 +71,7 @@ impl Watch {
         self.stamps = self.read_stamps();
     }
 
-    /// A file that was changed, added or removed since the last [`Self::restart`]; `None` if there
+    /// A file that was changed, added or removed since the last [`Self::record_baseline`]; `None` if there
     /// is none.
     pub fn changed_file(&self) -> Option<PathBuf> {
         let current_stamps = self.read_stamps();

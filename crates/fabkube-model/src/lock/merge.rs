@@ -2,7 +2,7 @@
 //! that are only neighbors, and none when a key or a node port ends up in two places.
 
 use super::Lock;
-use crate::conflict::{Conflict, ConflictSide};
+use crate::conflict::{ConflictSide, MergeConflict};
 use crate::diag::{Code, Place, Problem, Problems};
 use crate::yaml::{OrderedMap, Spanned};
 use crate::{advice, command};
@@ -20,13 +20,13 @@ enum Tree {
 
 /// The values in one version of the file, by the keys that lead to them.
 #[derive(Default)]
-struct LockVersion {
+struct LockRevision {
     label: String,
     values: BTreeMap<Vec<String>, Vec<Value>>,
     has_duplicate_keys: bool,
 }
 
-impl LockVersion {
+impl LockRevision {
     fn parse(text: &str) -> Option<Self> {
         let tree = serde_yaml::from_str(text).ok()?;
         let mut version = Self::default();
@@ -68,8 +68,8 @@ impl LockVersion {
 /// A lock file that git has not merged properly.
 pub(super) struct Merge {
     /// Our side and their side of the conflict; only one if the file has no markers.
-    sides: Vec<LockVersion>,
-    base: Option<LockVersion>,
+    sides: Vec<LockRevision>,
+    base: Option<LockRevision>,
     /// The lock file, at its first conflict marker if it has one.
     pub place: Place,
 }
@@ -78,9 +78,9 @@ impl Merge {
     /// Finds the traces of a merge in the text of a lock file: conflict markers, repeated keys or
     /// repeated node ports. `None` if there are none, or if a side is damaged.
     pub(super) fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
-        let Some(conflict) = Conflict::find(text.as_bytes()) else {
+        let Some(conflict) = MergeConflict::find(text.as_bytes()) else {
             // Even without markers, a merge can have combined lines that contradict each other.
-            let merged_revision = LockVersion::parse(text)?;
+            let merged_revision = LockRevision::parse(text)?;
             if !merged_revision.has_duplicate_keys && !has_duplicate_ports(lock) {
                 return None;
             }
@@ -91,11 +91,11 @@ impl Merge {
             });
         };
 
-        let our_side = LockVersion::from_side(conflict.ours)?;
-        let their_side = LockVersion::from_side(conflict.theirs)?;
+        let our_side = LockRevision::from_side(conflict.ours)?;
+        let their_side = LockRevision::from_side(conflict.theirs)?;
         Some(Self {
             sides: vec![our_side, their_side],
-            base: conflict.base.as_deref().and_then(LockVersion::parse),
+            base: conflict.base.as_deref().and_then(LockRevision::parse),
             place: place.with_line(conflict.line),
         })
     }
@@ -127,7 +127,7 @@ impl Merge {
 
         let mut lock = Lock::deserialize(merged_json).ok()?;
         self.release_duplicate_ports(&mut lock, problems);
-        lock.is_merged = true;
+        lock.has_conflicts_on_disk = true;
         Some(lock)
     }
 

@@ -34,7 +34,7 @@ pub enum LockPolicy {
 pub struct Lock {
     /// Whether this value was merged from a file that still has its merge conflicts on disk.
     #[serde(skip)]
-    pub is_merged: bool,
+    pub has_conflicts_on_disk: bool,
     /// The YAML files and templates that the project had at its last render, relative to its
     /// folder.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
@@ -297,7 +297,7 @@ pub fn folder_key(dir: &Path) -> String {
 
 /// The lock file as the place of a problem, for problems about recorded data.
 pub fn place() -> Place {
-    Place::option("fabkube.lock")
+    Place::cli_option("fabkube.lock")
 }
 
 /// The comment at the top of the file.

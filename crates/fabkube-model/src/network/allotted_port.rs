@@ -13,11 +13,11 @@ use std::path::Path;
 #[derive(Clone, Debug)]
 pub struct PortAllocation {
     /// The folder of the node, or of the gateway's org, in cryptogen's tree.
-    pub folder: String,
+    pub crypto_dir: String,
     pub listener: Listener,
     pub port: u16,
     /// The name of the Service.
-    pub name: String,
+    pub service_name: String,
     pub place: Place,
 }
 
@@ -27,7 +27,7 @@ impl fmt::Display for PortAllocation {
             f,
             "node port {} of {} ({})",
             self.port,
-            self.name,
+            self.service_name,
             self.listener.as_str()
         )
     }
@@ -37,7 +37,7 @@ impl PortAllocation {
     /// The port that a lock has for the same owner.
     fn recorded_port(&self, recorded_ports: &NodePorts) -> Option<u16> {
         recorded_ports
-            .get(&self.folder)?
+            .get(&self.crypto_dir)?
             .get(self.listener.as_str())
             .copied()
     }
@@ -56,16 +56,16 @@ impl Network {
     /// Whether the node port of an exposure was allocated in this run, and so was not in the lock
     /// file.
     pub fn is_newly_allotted(&self, exposure: &Exposure, port: &ExposedPort) -> bool {
-        self.new_port_allocations
-            .iter()
-            .any(|allocation| allocation.name == exposure.name && allocation.listener == port.name)
+        self.new_port_allocations.iter().any(|allocation| {
+            allocation.service_name == exposure.name && allocation.listener == port.name
+        })
     }
 
     /// Adds the new ports to the lock file.
     pub fn record_new_ports(&self, lock: &mut Lock) {
         for allocation in &self.new_port_allocations {
             lock.node_ports
-                .entry(allocation.folder.clone())
+                .entry(allocation.crypto_dir.clone())
                 .or_default()
                 .insert(allocation.listener.as_str().to_owned(), allocation.port);
         }
@@ -102,7 +102,7 @@ impl Network {
         for allocation in &self.new_port_allocations {
             let message = format!(
                 "`{}` has no node port yet, and this command does not assign one",
-                allocation.name
+                allocation.service_name
             );
             let help = advice!(
                 "run {}, or {} without `--frozen` or `--check`, and commit fabkube.lock; or \
@@ -130,11 +130,11 @@ mod tests {
     fn ports_that_another_run_has_taken_fail() {
         let mut network = sample::two_orgs();
         let port = |folder: &str, port: u16| PortAllocation {
-            folder: folder.to_owned(),
+            crypto_dir: folder.to_owned(),
             listener: Listener::Grpc,
             port,
-            name: folder.to_owned(),
-            place: Place::option(folder),
+            service_name: folder.to_owned(),
+            place: Place::cli_option(folder),
         };
         network.new_port_allocations = vec![port("a", 30000), port("b", 30001)];
         let codes = |known: &[(&str, u16)]| {

@@ -197,7 +197,7 @@ pub struct ChaincodeServer {
 impl ChaincodeServer {
     /// The variables with the package ID, as Fabric's Go samples and its libraries for Java and
     /// Node call them.
-    pub const ID_VARIABLES: [&str; 3] = [
+    pub const PACKAGE_ID_VARIABLES: [&str; 3] = [
         "CHAINCODE_ID",
         "CORE_CHAINCODE_ID_NAME",
         "CORE_CHAINCODE_ID",
@@ -211,7 +211,7 @@ pub struct ImageBuild {
     /// The platform to build for, such as `linux/amd64`; `None` for that of the builder.
     pub platform: Option<String>,
     /// Whether the image goes to a registry. Otherwise, it is loaded into a local cluster.
-    pub is_pushed: bool,
+    pub pushes_to_registry: bool,
     /// The builder's `--build-arg`s. They are public.
     pub arguments: BTreeMap<String, String>,
     /// The prefix of the names of base images: `image.registry` with a final slash, or empty.
@@ -263,7 +263,7 @@ pub struct ChaincodeTls {
 pub struct ChaincodeInChannel<'n> {
     pub chaincode: &'n Chaincode,
     /// The channel, with the chaincode's orgs and endorsement policy there.
-    pub channel: &'n ChaincodeChannel,
+    pub channel_settings: &'n ChaincodeChannel,
 }
 
 /// Each pair of one of `chaincodes` and one of its channels, or `only_channel` if that is given.
@@ -283,10 +283,13 @@ pub fn chaincodes_in_channels<'n>(
                 // A later version replaces an earlier one.
                 definitions.retain(|earlier| {
                     let is_replaced = earlier.chaincode.name == chaincode.name
-                        && earlier.channel.name == channel.name;
+                        && earlier.channel_settings.name == channel.name;
                     !is_replaced
                 });
-                definitions.push(ChaincodeInChannel { chaincode, channel });
+                definitions.push(ChaincodeInChannel {
+                    chaincode,
+                    channel_settings: channel,
+                });
             }
         }
     }

@@ -69,7 +69,7 @@ impl Channel {
             && self
                 .config
                 .orgs()
-                .any(|(_, org)| org.place.name() == self.place.name())
+                .any(|(_, org)| org.place.source_name() == self.place.source_name())
     }
 
     /// Whether the channel's capabilities let peers accept chaincode definitions (the lifecycle of

@@ -145,7 +145,7 @@ fn parse_service_host<'h>(host: &'h str, cluster_domain: &str) -> Option<(&'h st
         .strip_suffix(cluster_domain)?
         .strip_suffix(".svc.")?
         .split_once('.')?;
-    let is_valid = names::check_label(name, names::MAX_LABEL_LENGTH).is_ok()
+    let is_valid = names::check_dns_1035_label(name, names::MAX_LABEL_LENGTH).is_ok()
         && names::check_namespace(namespace).is_ok();
     is_valid.then_some((name, namespace))
 }

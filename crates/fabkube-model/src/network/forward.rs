@@ -31,7 +31,7 @@ pub struct Upstream {
 
 /// A port on localhost that `fabkube connect` forwards to a gateway, an orderer or a Fabric CA.
 #[derive(Clone, Debug)]
-pub struct LocalPort {
+pub struct PortForward {
     /// The name of the Service or the node that the port leads to.
     pub name: String,
     pub org: OrgId,
@@ -46,7 +46,7 @@ pub struct LocalPort {
 impl Network {
     /// The local ports that `fabkube connect` forwards: to the gateways (7051, 9051, …), the
     /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
-    pub fn forwarded_ports(&self) -> Vec<LocalPort> {
+    pub fn forwarded_ports(&self) -> Vec<PortForward> {
         let mut orgs_peers_first: Vec<_> = self.orgs.iter().collect();
         orgs_peers_first.sort_by_key(|org| org.kind != OrgKind::Peer);
 
@@ -57,7 +57,7 @@ impl Network {
                 Some(service) => &service.name,
                 None => &org.name,
             };
-            local_ports.push(LocalPort {
+            local_ports.push(PortForward {
                 name: gateway_name.clone(),
                 org: org.id,
                 role: Some(Role::Peer),
@@ -68,7 +68,7 @@ impl Network {
 
         let orderers = self.nodes().filter(|node| node.role == Role::Orderer);
         for (index, node) in orderers.enumerate() {
-            local_ports.push(LocalPort {
+            local_ports.push(PortForward {
                 name: node.name.clone(),
                 org: node.id.org(),
                 role: Some(Role::Orderer),
@@ -79,7 +79,7 @@ impl Network {
 
         for (index, org) in orgs_peers_first.iter().enumerate() {
             let Some(ca) = &org.fabric_ca else { continue };
-            local_ports.push(LocalPort {
+            local_ports.push(PortForward {
                 name: ca.name.clone(),
                 org: org.id,
                 role: None,

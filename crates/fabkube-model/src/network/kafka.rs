@@ -61,7 +61,7 @@ pub struct PodSet {
     pub workload: Workload,
     /// The Service that gives each pod its name.
     #[serde(rename = "headless")]
-    pub headless: String,
+    pub headless_service: String,
     pub replicas: usize,
     /// The heap size of the JVM, as in `-Xmx`.
     pub heap: String,

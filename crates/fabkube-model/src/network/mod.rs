@@ -82,7 +82,7 @@ pub use fabric::versions::FabricVersion;
 pub(crate) use fabric::versions::{DEFAULT_VERSION, WITH_BFT as BFT_VERSION};
 pub use fabric_ca::FabricCa;
 pub(crate) use fabric_ca::{FabricCaPaths, FabricCaSecrets};
-pub use forward::{LOCALHOST, LocalPort, Upstream};
+pub use forward::{LOCALHOST, PortForward, Upstream};
 pub use host_port::HostPort;
 pub use ids::{NodeId, OrgId};
 pub use kafka::Kafka;
@@ -107,7 +107,7 @@ pub use pod::PodSecurity;
 pub(crate) use pod::{AffinityMode, AffinityNamespaces, AntiAffinity, HostAlias, PodOptions};
 pub(crate) use ports::SessionAffinity;
 pub use ports::{Listener, Port, ServicePort};
-pub use resolve::{cluster_domain, organization, parse_fabric_version, resolve};
+pub use resolve::{cluster_domain, parse_fabric_version, resolve, resolve_standalone_org};
 pub use roots::OrgRoot;
 pub use stage::Stage;
 pub use state_database::StateDatabase;
@@ -116,7 +116,7 @@ pub(crate) use workload::PodTemplate;
 pub use workload::Workload;
 
 use crate::diag::{Code, Place, Problem, Problems, Stop};
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -233,8 +233,14 @@ impl Network {
             .ok_or_else(|| {
                 let org_names: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
                 let message = format!("unknown organization `{name}`");
-                let help = list_names_or("use `--org` with one of", &org_names, "remove `--org`");
-                problems.report_at(Code::UnknownName, &Place::option("--org"), message, help);
+                let help =
+                    list_names_or_fallback("use `--org` with one of", &org_names, "remove `--org`");
+                problems.report_at(
+                    Code::UnknownName,
+                    &Place::cli_option("--org"),
+                    message,
+                    help,
+                );
                 Stop::Reported
             })
     }
@@ -492,7 +498,7 @@ impl Network {
             if org.kind == OrgKind::Peer {
                 org.nodes.clear();
             }
-            if !org.node_ous.lists_admins() {
+            if !org.node_ous.uses_admincerts() {
                 org.users.clear();
             }
             org.fabric_ca = None;

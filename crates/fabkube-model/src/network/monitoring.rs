@@ -10,7 +10,7 @@ pub struct Monitoring {
     pub matchers: String,
     /// Label matchers for other time series in its namespaces: `namespace="fabric"`.
     #[serde(rename = "namespaces")]
-    pub namespaces: String,
+    pub namespace_matcher: String,
     pub rule: Option<NetworkRule>,
     pub dashboard: Option<Dashboard>,
 }
@@ -35,10 +35,10 @@ pub struct MonitoredQuorum {
     pub channel: String,
     /// A regular expression for the names of the orderers.
     #[serde(rename = "nodes")]
-    pub nodes: String,
+    pub node_pattern: String,
     /// How many of these orderers must run, if those of other companies do. At least one.
     #[serde(rename = "needed")]
-    pub needed: usize,
+    pub quorum_size: usize,
 }
 
 /// The volume claims of identical pods.

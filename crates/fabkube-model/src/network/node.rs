@@ -59,7 +59,7 @@ pub struct Node {
     pub secrets: NodeSecrets,
     /// Whether the private key of its identity is in an HSM, and not in a file.
     #[serde(rename = "hsm")]
-    pub hsm: bool,
+    pub uses_hsm: bool,
     /// How it is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
     /// The ports that the node's containers listen on.
@@ -93,7 +93,7 @@ pub struct Node {
     /// They are filled once it has joined a channel and has a chaincode. Empty for orderers, and
     /// for peers that join no channel.
     #[serde(rename = "awaited")]
-    pub awaited: Vec<&'static str>,
+    pub awaited_folders: Vec<&'static str>,
     pub operations: OperationsPort,
     /// A peer's state database; `None` for an orderer.
     pub state_database: Option<StateDatabase>,

@@ -157,7 +157,7 @@ impl Org {
 
     /// The one user who is the org's administrator.
     pub fn admin(&self) -> Option<&User> {
-        self.users.iter().find(|user| user.admin)
+        self.users.iter().find(|user| user.is_default_admin)
     }
 }
 
@@ -219,7 +219,7 @@ pub struct User {
     pub common_name: String,
     /// Whether this is the user `Admin`, as whom fabkube acts.
     #[serde(rename = "admin")]
-    pub admin: bool,
+    pub is_default_admin: bool,
     /// Whether a node asks this user for a TLS client certificate: with mutual TLS, or, for
     /// `Admin`, at the admin port of an orderer or at an operations port with TLS.
     #[serde(skip)]
@@ -251,7 +251,7 @@ impl User {
 
     /// Whether this user is `Admin`, or a named user with the same rights.
     pub fn has_admin_rights(&self) -> bool {
-        self.admin
+        self.is_default_admin
             || self
                 .named
                 .as_ref()

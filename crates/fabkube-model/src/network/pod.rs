@@ -85,7 +85,7 @@ pub struct AntiAffinity {
     pub selector: Labels,
     /// The namespaces in which `selector` looks for pods.
     #[serde(rename = "reach")]
-    pub reach: AffinityNamespaces,
+    pub namespaces: AffinityNamespaces,
 }
 
 /// The namespaces that an anti-affinity covers.

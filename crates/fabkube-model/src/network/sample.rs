@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const NO_LOCK: &Lock = &Lock {
     files: BTreeSet::new(),
     edits_since_genesis: BTreeMap::new(),
-    is_merged: false,
+    has_conflicts_on_disk: false,
     orgs: BTreeMap::new(),
     ca_rotations: BTreeMap::new(),
     channels: BTreeMap::new(),

@@ -60,7 +60,7 @@ fn org_domain(org: &str, domain: &str) -> String {
 
 /// An organization as configtx.yaml needs it.
 #[derive(Clone, Debug)]
-pub(super) struct Member {
+pub(super) struct ConfigTxOrg {
     pub(super) kind: OrgKind,
     /// The organization's name, as `--channel` of `fabkube init` refers to it.
     pub(super) name: String,
@@ -72,10 +72,10 @@ pub(super) struct Member {
     /// Whether its certificates have roles, such as `peer`.
     has_node_ou_roles: bool,
     /// The common names of its nodes.
-    pub(super) hosts: Vec<String>,
+    pub(super) node_hosts: Vec<String>,
 }
 
-impl From<&Org> for Member {
+impl From<&Org> for ConfigTxOrg {
     fn from(org: &Org) -> Self {
         Self {
             kind: org.kind,
@@ -89,7 +89,7 @@ impl From<&Org> for Member {
                 .collect(),
             dir: fs::to_slash_path(&org.dir()),
             has_node_ou_roles: org.node_ous.has_roles(org.kind),
-            hosts: org
+            node_hosts: org
                 .nodes
                 .iter()
                 .map(|node| node.common_name.clone())
@@ -99,16 +99,16 @@ impl From<&Org> for Member {
 }
 
 /// The organizations of [`crypto_config_yaml`].
-pub(super) fn members(choices: &Choices) -> Vec<Member> {
+pub(super) fn members(choices: &Choices) -> Vec<ConfigTxOrg> {
     let new_member =
-        |kind: OrgKind, name: &str, domain: &str, host_prefix: &str, node_count: u32| Member {
+        |kind: OrgKind, name: &str, domain: &str, host_prefix: &str, node_count: u32| ConfigTxOrg {
             kind,
             name: name.to_owned(),
             yaml_anchor: name.to_owned(),
             msp_id: format!("{name}MSP"),
             dir: fs::to_slash_path(&kind.dir(domain)),
             has_node_ou_roles: true,
-            hosts: (0..node_count)
+            node_hosts: (0..node_count)
                 .map(|i| format!("{host_prefix}{i}.{domain}"))
                 .collect(),
         };
@@ -137,7 +137,7 @@ pub(super) fn members(choices: &Choices) -> Vec<Member> {
 
 /// Gives an orderer org another MSP ID if a peer org has the same one. The two can have the same
 /// `Name`, but not the same MSP ID.
-pub(super) fn disambiguate_msp_ids(members: &mut [Member]) {
+pub(super) fn disambiguate_msp_ids(members: &mut [ConfigTxOrg]) {
     let (orderer_orgs, peer_orgs): (Vec<_>, Vec<_>) = members
         .iter_mut()
         .partition(|org| org.kind == OrgKind::Orderer);
@@ -152,7 +152,7 @@ pub(super) fn disambiguate_msp_ids(members: &mut [Member]) {
 }
 
 /// The text of the new project's configtx.yaml.
-pub(super) fn configtx_yaml(choices: &Choices, members: &[Member]) -> String {
+pub(super) fn configtx_yaml(choices: &Choices, members: &[ConfigTxOrg]) -> String {
     let (orderer_orgs, peer_orgs): (Vec<_>, Vec<_>) =
         members.iter().partition(|org| org.kind == OrgKind::Orderer);
     let mut org_entries = Vec::new();
@@ -160,7 +160,7 @@ pub(super) fn configtx_yaml(choices: &Choices, members: &[Member]) -> String {
         // An org without channels will join those of others. It sends its definition before its
         // peers have ports, and `apply` adds them later.
         let has_addresses = org.kind == OrgKind::Orderer || !choices.channels.is_empty();
-        let hosts: &[String] = if has_addresses { &org.hosts } else { &[] };
+        let hosts: &[String] = if has_addresses { &org.node_hosts } else { &[] };
         org_entries.push(organization_entry(org, hosts));
     }
 
@@ -186,7 +186,7 @@ Organizations:
 }
 
 /// The sections that all profiles share, and the heading of the profiles.
-fn defaults_yaml(consensus: ConsensusChoice, orderer_orgs: &[&Member]) -> String {
+fn defaults_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> String {
     let consensus_lines = consensus_yaml(consensus, orderer_orgs);
     let channel_capability = match consensus {
         ConsensusChoice::Raft => "V2_0",
@@ -223,7 +223,11 @@ Profiles:
     )
 }
 
-fn profile_yaml(channel: &NewChannel, orderer_orgs: &[&Member], peer_orgs: &[&Member]) -> String {
+fn profile_yaml(
+    channel: &NewChannel,
+    orderer_orgs: &[&ConfigTxOrg],
+    peer_orgs: &[&ConfigTxOrg],
+) -> String {
     let find_peer_org = |org_name: &String| {
         peer_orgs
             .iter()
@@ -231,7 +235,7 @@ fn profile_yaml(channel: &NewChannel, orderer_orgs: &[&Member], peer_orgs: &[&Me
             .find(|org| org.name.eq_ignore_ascii_case(org_name))
     };
     let includes_all_orgs = channel.orgs.is_empty();
-    let channel_orgs: Vec<&Member> = if includes_all_orgs {
+    let channel_orgs: Vec<&ConfigTxOrg> = if includes_all_orgs {
         peer_orgs.to_vec()
     } else {
         channel.orgs.iter().filter_map(find_peer_org).collect()
@@ -253,7 +257,7 @@ fn profile_yaml(channel: &NewChannel, orderer_orgs: &[&Member], peer_orgs: &[&Me
     )
 }
 
-fn yaml_aliases(members: &[&Member]) -> String {
+fn yaml_aliases(members: &[&ConfigTxOrg]) -> String {
     let aliases: Vec<_> = members
         .iter()
         .map(|org| format!("*{}", org.yaml_anchor))
@@ -262,8 +266,8 @@ fn yaml_aliases(members: &[&Member]) -> String {
 }
 
 /// An entry of `Organizations`.
-fn organization_entry(org: &Member, hosts: &[String]) -> String {
-    let Member {
+fn organization_entry(org: &ConfigTxOrg, hosts: &[String]) -> String {
+    let ConfigTxOrg {
         yaml_anchor,
         msp_id,
         dir,
@@ -326,7 +330,7 @@ fn organization_entry(org: &Member, hosts: &[String]) -> String {
 }
 
 /// The lines of configtx.yaml with the `OrdererType` and the consenters.
-fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&Member]) -> String {
+fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&ConfigTxOrg]) -> String {
     let mut text = match consensus {
         ConsensusChoice::Raft => "  OrdererType: etcdraft\n  EtcdRaft:\n    Consenters:\n",
         ConsensusChoice::Bft => "  OrdererType: BFT\n  ConsenterMapping:\n",
@@ -335,7 +339,7 @@ fn consensus_yaml(consensus: ConsensusChoice, orderer_orgs: &[&Member]) -> Strin
 
     let orderers = orderer_orgs
         .iter()
-        .flat_map(|org| org.hosts.iter().map(move |host| (org, host)));
+        .flat_map(|org| org.node_hosts.iter().map(move |host| (org, host)));
     for (consenter_id, (org, host)) in (1..).zip(orderers) {
         let dir = format!("crypto-config/{}/orderers/{host}", org.dir);
         let tls_cert = format!("{dir}/tls/server.crt");

@@ -9,7 +9,7 @@ use crate::network::{
     BFT_VERSION, DEFAULT_VERSION, FabricVersion, Network, OrgKind, names, parse_fabric_version,
 };
 use crate::yaml::Spanned;
-use fabric::Member;
+use fabric::ConfigTxOrg;
 use sample::Sample;
 use serde_json::json;
 use std::fmt::Write;
@@ -104,8 +104,13 @@ pub fn missing_files(
     existing_network: &Network,
     problems: &mut Problems,
 ) -> Result<Vec<ProjectFile>, Stop> {
-    let mut members: Vec<_> = existing_network.orgs.iter().map(Member::from).collect();
-    let is_empty_orderer_org = |org: &Member| org.kind == OrgKind::Orderer && org.hosts.is_empty();
+    let mut members: Vec<_> = existing_network
+        .orgs
+        .iter()
+        .map(ConfigTxOrg::from)
+        .collect();
+    let is_empty_orderer_org =
+        |org: &ConfigTxOrg| org.kind == OrgKind::Orderer && org.node_hosts.is_empty();
     members.retain(|org| !is_empty_orderer_org(org));
     fabric::disambiguate_msp_ids(&mut members);
 
@@ -121,7 +126,7 @@ pub fn missing_files(
 /// All files but crypto-config.yaml.
 fn files_except_crypto_config(
     choices: &Choices,
-    members: &[Member],
+    members: &[ConfigTxOrg],
     problems: &mut Problems,
 ) -> Result<Vec<ProjectFile>, Stop> {
     check_choices(choices, members, problems);
@@ -251,7 +256,7 @@ fn check_domain_and_org_names(choices: &Choices, problems: &mut Problems) {
     }
 }
 
-fn check_choices(choices: &Choices, members: &[Member], problems: &mut Problems) {
+fn check_choices(choices: &Choices, members: &[ConfigTxOrg], problems: &mut Problems) {
     let mut report = |message: String, help: &str| {
         problems.push(Problem::new(Code::UnknownName, message).help(help));
     };
@@ -323,7 +328,7 @@ fn choose_version(choices: &Choices, problems: &mut Problems) -> FabricVersion {
         return default_version;
     };
 
-    let place = Place::option(&format!("--fabric-version {version_text}"));
+    let place = Place::cli_option(&format!("--fabric-version {version_text}"));
     let requested_version = Spanned::new(version_text.clone(), place);
     let (protocol, min_major, min_minor) = match choices.consensus {
         ConsensusChoice::Raft => ("Raft", 2, 5),

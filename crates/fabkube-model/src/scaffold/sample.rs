@@ -3,10 +3,10 @@
 use super::ProjectFile;
 
 /// The name of the sample's chaincode, which is also that in its client.
-pub const CHAINCODE: &str = "assets";
+pub const CHAINCODE_NAME: &str = "assets";
 
 /// The folder of the sample chaincode's sources, in the project.
-pub const FOLDER: &str = "chaincode";
+pub const CHAINCODE_DIR: &str = "chaincode";
 
 /// The channel name in the sources of the sample clients, which `init` replaces with the project's
 /// first channel.

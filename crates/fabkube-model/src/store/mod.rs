@@ -23,9 +23,9 @@ use time::Date;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Added {
     /// Created the folder, which contains only the added files.
-    Folder,
+    NewFolder,
     /// Added files to an existing folder.
-    Files,
+    ToExistingFolder,
 }
 
 /// A folder where files are only added. All paths are relative to it.
@@ -59,14 +59,14 @@ impl Store {
     }
 
     /// Like [`Store::open`], for a command that uses or generates private keys.
-    pub fn with_keys(dir: &UserPath) -> Result<Self, fs::Error> {
+    pub fn open_for_private_keys(dir: &UserPath) -> Result<Self, fs::Error> {
         let mut store = Self::open(dir)?;
         store.key_dir = Some(KeyDir::new(&store.dir));
         Ok(store)
     }
 
     /// The access to the store's private keys; `None` unless the store comes from
-    /// [`Store::with_keys`].
+    /// [`Store::open_for_private_keys`].
     pub fn key_dir(&self) -> Option<&KeyDir> {
         self.key_dir.as_ref()
     }
@@ -117,7 +117,7 @@ impl Store {
     }
 
     /// The bytes of a file that may contain a private key. `None` if it does not exist, or if it is
-    /// a private key and the store does not come from [`Store::with_keys`].
+    /// a private key and the store does not come from [`Store::open_for_private_keys`].
     pub fn read_secret(&self, relative_path: &Path) -> Result<Option<SecretBytes>, fs::Error> {
         if let Some(staged) = self.staged()
             && let Some(staged_file) = staged.files.get(relative_path)
@@ -216,19 +216,19 @@ impl Store {
         if !self.exists(relative_path)? {
             if let Some(mut staged) = self.staged_mut() {
                 staged.add_folder(relative_path, files);
-                return Ok(Added::Folder);
+                return Ok(Added::NewFolder);
             }
             self.has_written.store(true, Ordering::Relaxed);
             let was_created = self.dir.write_new_dir(relative_path, files)?;
             if was_created {
-                return Ok(Added::Folder);
+                return Ok(Added::NewFolder);
             }
         }
 
         for file in files {
             self.add(&relative_path.join(file.path), file.bytes, file.mode)?;
         }
-        Ok(Added::Files)
+        Ok(Added::ToExistingFolder)
     }
 
     /// Keeps other runs from changing the store until the result is dropped, and removes the

@@ -114,7 +114,7 @@ impl<'de> SeqAccess<'de> for SpannedAccess<'_> {
 
         // A `Spanned` is read as five parts: file name, line, start column, end column and value.
         match self.parts_read {
-            1 => seed.deserialize(StrDeserializer::new(node.place.name())),
+            1 => seed.deserialize(StrDeserializer::new(node.place.source_name())),
             2 => seed.deserialize(U32Deserializer::new(node.place.line().unwrap_or_default())),
             3 => seed.deserialize(UsizeDeserializer::new(node.place.columns().start)),
             4 => seed.deserialize(UsizeDeserializer::new(node.place.columns().end)),

@@ -47,7 +47,7 @@ pub fn parse_assignments(
         rest: text.chars().peekable(),
         kind,
         option,
-        place: Place::option(option),
+        place: Place::cli_option(option),
     };
 
     match reader.read_assignments() {
@@ -55,7 +55,7 @@ pub fn parse_assignments(
         Err(message) => {
             // The value may be a secret, and messages end up in logs.
             let text_before_value = text.split('=').next().unwrap_or_default();
-            let place = Place::option(&format!("{option} {text_before_value}"));
+            let place = Place::cli_option(&format!("{option} {text_before_value}"));
             let help = format!(
                 "write `{option} path.to.key=value`; put a backslash before a `.` or `=` in the \
                  name of a key, and before a `,` in a value"
@@ -79,7 +79,7 @@ impl Reader<'_> {
         let mut assignments = Vec::new();
         while self.rest.peek().is_some() {
             let path = self.read_path()?;
-            self.place = Place::option(&format!("{} {}", self.option, format_path(&path)));
+            self.place = Place::cli_option(&format!("{} {}", self.option, format_path(&path)));
             let value = self.read_value()?;
             assignments.push(Assignment { path, value });
         }
@@ -270,11 +270,14 @@ mod tests {
         let mut problems = Problems::new();
         let text = r"a.b[0]=secret,f\.g={x,y}";
         let found = parse_assignments(text, SetKind::Typed, &mut problems).unwrap();
-        let places: Vec<&str> = found.iter().map(|one| one.value.place.name()).collect();
+        let places: Vec<&str> = found
+            .iter()
+            .map(|one| one.value.place.source_name())
+            .collect();
         assert_eq!(places, ["--set a.b[0]", r"--set f\.g"]);
         parse_assignments("pin=secret,b", SetKind::Typed, &mut problems);
         assert_eq!(
-            problems.iter().next().unwrap().places[0].name(),
+            problems.iter().next().unwrap().places[0].source_name(),
             "--set pin"
         );
     }

@@ -4,7 +4,7 @@ use serde::de::{Deserialize, Deserializer, EnumAccess, Visitor};
 use std::fmt;
 
 /// The enum name by which a [`VariantName`] tells the deserializer to accept any text.
-pub(super) const CHOICE_ENUM_NAME: &str = "$fabkube::yaml::Choice";
+pub(super) const VARIANT_NAME_MARKER: &str = "$fabkube::yaml::Choice";
 
 /// An enum whose variants have names in files.
 pub trait Variants: Copy + PartialEq + 'static {
@@ -71,7 +71,7 @@ impl<'de, T: Variants> Deserialize<'de> for VariantName<T> {
         }
 
         // Deserialized as an enum, so that the JSON schema can list the names.
-        let text = deserializer.deserialize_enum(CHOICE_ENUM_NAME, T::NAMES, NameVisitor)?;
+        let text = deserializer.deserialize_enum(VARIANT_NAME_MARKER, T::NAMES, NameVisitor)?;
         let variant = std::iter::zip(T::NAMES, T::ALL)
             .find(|(name, _)| **name == text)
             .map(|(_, variant)| *variant);

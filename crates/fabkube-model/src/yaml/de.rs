@@ -2,7 +2,7 @@
 //! `report`.
 
 use super::access::{Field, FieldsAccess, ItemsAccess, SpannedAccess};
-use super::choice::CHOICE_ENUM_NAME;
+use super::choice::VARIANT_NAME_MARKER;
 use super::convert::{IntType, parse_bracketed_list, to_bool, to_integer, to_text};
 use super::merge::Dialect;
 use super::node::{YamlContent, YamlNode};
@@ -357,7 +357,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         visitor: V,
     ) -> Result<V::Value> {
         // A `VariantName` accepts any text: unknown names are reported when they are used.
-        if name == CHOICE_ENUM_NAME {
+        if name == VARIANT_NAME_MARKER {
             return visitor.visit_enum(self.read_string().into_deserializer());
         }
 

@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn setting_a_path_creates_missing_parents() {
         let mut node = tree("", "a: 1\n");
-        let place = Place::option("--set");
+        let place = Place::cli_option("--set");
         let path = [
             PathStep::Key("a".into()),
             PathStep::Key("b".into()),

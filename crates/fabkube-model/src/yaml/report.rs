@@ -159,7 +159,7 @@ impl Context {
     /// The help for an unknown key: the one that is probably meant, or all `known_keys`.
     fn unknown_key_help(&self, key: &YamlNode, known_keys: &[&str]) -> String {
         let key_text = key.text().unwrap_or_default();
-        let is_from_set_option = key.place.name().starts_with("--set");
+        let is_from_set_option = key.place.source_name().starts_with("--set");
         match (closest_match(key_text, known_keys), self.rules.key_matching) {
             (Some(similar_key), KeyMatching::Exact)
                 if similar_key.eq_ignore_ascii_case(key_text) =>

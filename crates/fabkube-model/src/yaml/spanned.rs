@@ -81,7 +81,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Spanned<T> {
             fn visit_seq<A: SeqAccess<'de>>(self, seq: A) -> Result<Spanned<T>, A::Error> {
                 let (source_name, line, start_column, end_column, value) =
                     <(String, u32, usize, usize, T)>::deserialize(SeqAccessDeserializer::new(seq))?;
-                let place = Place::option(&source_name).with_line(line);
+                let place = Place::cli_option(&source_name).with_line(line);
                 Ok(Spanned::new(
                     value,
                     place.with_columns(start_column..end_column),
@@ -107,7 +107,7 @@ impl<V> OrderedMap<V> {
     }
 
     /// Renames keys for which `new_name_for` returns a new name.
-    pub fn rename(&mut self, new_name_for: &dyn Fn(&str) -> Option<String>) {
+    pub fn rename_keys(&mut self, new_name_for: &dyn Fn(&str) -> Option<String>) {
         for (key, _) in &mut self.0 {
             if let Some(name) = new_name_for(key) {
                 key.value = name;

@@ -13,7 +13,7 @@ use fabkube_generate::desired::ProjectFacts;
 use fabkube_generate::pipeline;
 use fabkube_live::engine::{Live, Teardown, VolumeFate};
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use fabkube_model::{advice, command};
 use std::path::Path;
 use std::time::Duration;
@@ -224,7 +224,7 @@ impl Args {
                 "warning: you may not list these kinds, so any such objects stay: {}\n  \
                  help: if somebody else has created them, ask that person to delete those with \
                  the label `{selector}`",
-                first_few(usize::MAX, teardown.unlistable_kinds.iter())
+                list_at_most(usize::MAX, teardown.unlistable_kinds.iter())
             ));
         }
 

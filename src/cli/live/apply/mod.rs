@@ -108,7 +108,7 @@ impl Args {
         let project = &project_args.project();
         let templates_dir = self.plan_args.templates.dir_or_default(project);
         let mut input_watch = Watch::with_templates(templates_dir);
-        input_watch.restart(project);
+        input_watch.record_baseline(project);
 
         live_args::block_on(self.apply(project, project_args))?;
         if let Some(file) = input_watch.changed_file() {

@@ -7,7 +7,7 @@ use crate::cli::report::{self, Reporter};
 use crate::cli::terminal::one_line;
 use fabkube_live::engine::RunEvent;
 use fabkube_live::reconcile::action::Step;
-use fabkube_model::words::{and_more, first_few};
+use fabkube_model::words::{and_more, list_at_most};
 use indicatif::ProgressBar;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,7 +91,7 @@ impl Printer {
             |left: &Step, right: &Step| left.title == right.title && left.reason == right.reason;
 
         for group in text::group_steps(&changes, is_alike) {
-            let subjects = first_few(4, group.iter().map(|step| &step.subject));
+            let subjects = list_at_most(4, group.iter().map(|step| &step.subject));
             let Step { title, reason, .. } = group[0];
             let reason_suffix = if reason.is_empty() {
                 String::new()

@@ -6,7 +6,7 @@ use crate::cli::terminal::one_line;
 use fabkube_generate::channel::{ConfigChange, Review, SignableUpdate};
 use fabkube_live::deploy::WaitingProposal;
 use fabkube_model::advice::Advice;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::path::PathBuf;
 
@@ -22,7 +22,7 @@ pub(crate) fn read(
             let proposal = SignableUpdate::read(&project_args.user_path(file), problems)?;
             let was_merged = proposals
                 .iter_mut()
-                .any(|earlier_proposal| earlier_proposal.merge(&proposal));
+                .any(|earlier_proposal| earlier_proposal.try_merge_signatures(&proposal));
             if !was_merged {
                 proposals.push(proposal);
             }
@@ -65,7 +65,7 @@ pub(crate) fn review_text(proposal: &SignableUpdate, review: &Review) -> String 
     if let Some(missing_signers) = review.missing_signers() {
         lines.push(format!(
             "  needs more signatures, from {}",
-            first_few(10, missing_signers.iter())
+            list_at_most(10, missing_signers.iter())
         ));
     }
     for hazard in &review.hazards {
@@ -84,7 +84,7 @@ pub(crate) fn signing_advice(proposals: &[WaitingProposal]) -> Vec<Advice> {
         let path = proposal.file.display();
         let missing_external_signers = &proposal.missing_signers - &proposal.missing_own_signers;
         if !missing_external_signers.is_empty() {
-            let recipients = one_line(&first_few(10, missing_external_signers.iter()));
+            let recipients = one_line(&list_at_most(10, missing_external_signers.iter()));
             lines.push(advice!(
                 "send `{path}` to {recipients}, who sign it with `fabkube apply --proposal \
                  {file_name}`"

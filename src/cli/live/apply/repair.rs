@@ -10,7 +10,7 @@ use fabkube_generate::desired::Key;
 use fabkube_live::deploy::{self, DeployTarget};
 use fabkube_live::reconcile::RunScope;
 use fabkube_model::diag::{Code, Place, Problem, Stop};
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 use std::time::Duration;
 
 #[derive(Debug, clap::Args)]
@@ -91,8 +91,12 @@ impl Args {
         }
 
         let problem = Problem::new(Code::UnknownName, format!("unknown node `{name}`"))
-            .at(&Place::option("NODE"))
-            .help(list_names_or("use one of", &node_names, "leave it out"));
+            .at(&Place::cli_option("NODE"))
+            .help(list_names_or_fallback(
+                "use one of",
+                &node_names,
+                "leave it out",
+            ));
         Err(problem.into())
     }
 }

@@ -5,7 +5,7 @@ use crate::cli::terminal::{self, Text, one_line};
 use anstyle::{AnsiColor, Style};
 use fabkube_live::reconcile::Plan;
 use fabkube_live::reconcile::action::{Action, Effect, Step};
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
@@ -48,7 +48,7 @@ pub(crate) fn plan_text(plan: &Plan, heading: &str) -> Text {
 fn format_plan(plan: &Plan) -> Text {
     let mut text = format_steps(&visible_steps(plan));
     if plan.refusals.is_empty() && !plan.unread_channels.is_empty() {
-        let channels = first_few(usize::MAX, plan.unread_channels.iter());
+        let channels = list_at_most(usize::MAX, plan.unread_channels.iter());
         text.paint(AnsiColor::Cyan.on_default(), "? not read yet")
             .push(format!(": {channels}\n"))
             .push("    if the ledgers lead to a destructive step or a new member, `apply` asks again\n")
@@ -114,7 +114,7 @@ pub(crate) fn format_steps(steps: &[&Step]) -> Text {
         } else {
             usize::MAX
         };
-        let subjects = one_line(&first_few(
+        let subjects = one_line(&list_at_most(
             max_subjects,
             group.iter().map(|step| &step.subject),
         ));
@@ -174,7 +174,7 @@ fn signature_notes(step: &Step) -> Vec<String> {
     for (label, names) in [("signed by", &signers), ("needs", &missing_signers)] {
         let only_repeats_subject = *names == [step.subject.as_str()];
         if !names.is_empty() && !only_repeats_subject {
-            notes.push(format!("{label} {}", first_few(10, names.iter())));
+            notes.push(format!("{label} {}", list_at_most(10, names.iter())));
         }
     }
     notes

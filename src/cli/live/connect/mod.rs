@@ -11,7 +11,7 @@ use crate::cli::{Exit, print};
 use anyhow::{Context, bail};
 use fabkube_generate::commands::UserOptions;
 use fabkube_live::cluster::{Cluster, Tunnel};
-use fabkube_model::network::{LOCALHOST, LocalPort, Network};
+use fabkube_model::network::{LOCALHOST, Network, PortForward};
 use fabkube_model::{advice, command};
 use futures_util::future::join_all;
 use std::cell::RefCell;
@@ -97,11 +97,11 @@ impl Args {
         &self,
         variables: &Variables,
         network: &Network,
-        forwards: &[LocalPort],
+        forwards: &[PortForward],
     ) -> anyhow::Result<()> {
         let [program, arguments @ ..] = &self.command[..] else {
             print(variables.for_shell())?;
-            for LocalPort { name, port, .. } in forwards.iter().take(report::MAX_LIST_LINES) {
+            for PortForward { name, port, .. } in forwards.iter().take(report::MAX_LIST_LINES) {
                 report::line(format!("{LOCALHOST}:{port} → {name}"));
             }
             report::line(format!(
@@ -130,10 +130,10 @@ impl Args {
 
 /// Listens on localhost at each port of `forwards`. A port that is taken is replaced there by a
 /// free one.
-async fn bind_listeners(forwards: &mut [LocalPort]) -> anyhow::Result<Vec<TcpListener>> {
+async fn bind_listeners(forwards: &mut [PortForward]) -> anyhow::Result<Vec<TcpListener>> {
     let mut listeners = Vec::new();
     let mut busy_ports = Vec::new();
-    for LocalPort { port, .. } in forwards {
+    for PortForward { port, .. } in forwards {
         let mut bind_result = TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).await;
         if bind_result.is_err() {
             busy_ports.push(port.to_string());
@@ -145,7 +145,7 @@ async fn bind_listeners(forwards: &mut [LocalPort]) -> anyhow::Result<Vec<TcpLis
     }
 
     if !busy_ports.is_empty() {
-        let busy_ports = fabkube_model::words::first_few(5, busy_ports.iter());
+        let busy_ports = fabkube_model::words::list_at_most(5, busy_ports.iter());
         report::line(format!(
             "note: using other ports, because another program listens at {busy_ports}"
         ));
@@ -177,7 +177,7 @@ async fn wait_for_exit(child: &mut Child) -> std::io::Result<ExitStatus> {
 async fn forward_connections(
     cluster: &Cluster,
     listeners: Vec<TcpListener>,
-    forwards: &[LocalPort],
+    forwards: &[PortForward],
     warnings: &ThrottledWarnings,
 ) {
     let all_upstreams = &forwards

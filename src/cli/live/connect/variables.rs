@@ -2,7 +2,7 @@
 
 use fabkube_generate::commands::LocalUser;
 use fabkube_model::command::shell_quoted;
-use fabkube_model::network::{LOCALHOST, LocalPort, Role, Tls};
+use fabkube_model::network::{LOCALHOST, PortForward, Role, Tls};
 use std::path::Path;
 
 /// The environment variables of `fabkube connect`, grouped by the programs that read them.
@@ -19,7 +19,7 @@ struct Group {
 impl Variables {
     /// The variables for a user and the forwarded ports. Paths are absolute, because applications
     /// run in their own folders.
-    pub(super) fn new(user: &LocalUser, forwards: &[LocalPort]) -> Self {
+    pub(super) fn new(user: &LocalUser, forwards: &[PortForward]) -> Self {
         let network = &user.network;
         let org = user.network.org(user.org);
         let forward_with_role = |role| {
@@ -58,7 +58,7 @@ impl Variables {
             .iter()
             .find(|forward| forward.role == Some(Role::Orderer));
         if let Some(orderer) = orderer
-            && let Some(orderer_roots) = &user.orderer_roots
+            && let Some(orderer_roots) = &user.orderer_tls_roots
         {
             variables.set("ORDERER_ADDRESS", &local_address(orderer));
             variables.set("ORDERER_CA", &absolute_path(orderer_roots));
@@ -125,6 +125,6 @@ fn absolute_path(path: &Path) -> String {
     absolute.display().to_string()
 }
 
-fn local_address(forward: &LocalPort) -> String {
+fn local_address(forward: &PortForward) -> String {
     format!("{LOCALHOST}:{}", forward.port)
 }

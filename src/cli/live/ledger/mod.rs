@@ -4,7 +4,7 @@ pub(super) mod text;
 
 use super::live_args::CallerArgs;
 use crate::cli::formats::TextOrJson;
-use crate::cli::progress::Bar;
+use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::ErrorWithAdvice;
 use crate::cli::terminal::one_line;
@@ -117,7 +117,9 @@ impl Command {
                         .output
                         .print_transactions(block.transactions().iter().map(Summary::new))
                 };
-                caller.follow(first_block..end_block, print_block).await
+                caller
+                    .follow_blocks(first_block..end_block, print_block)
+                    .await
             }),
             Self::Tx { id, common } => common.print_transaction(id, project_args),
             Self::State { keys, prefix } => {
@@ -141,7 +143,7 @@ impl CommonArgs {
     fn print_transaction(&self, id: &str, project_args: &ProjectArgs) -> anyhow::Result<()> {
         self.caller.run_on_channel(project_args, async |caller| {
             let transaction = open_ledger(caller)?
-                .find(id, &Bar::new())
+                .find_transaction(id, &TerminalBar::new())
                 .await
                 .map_err(with_remedy)?;
             match self.output {
@@ -183,7 +185,7 @@ impl TextOrJson {
 impl KeyArgs {
     fn print_state(&self, prefix: &str, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let selection = self.selection(prefix);
-        let read = |index: &LedgerIndex| index.state(&selection, None, usize::MAX);
+        let read = |index: &LedgerIndex| index.state_entries(&selection, None, usize::MAX);
         self.print_rows(prefix, project_args, read, text::state_table)
     }
 
@@ -306,11 +308,11 @@ async fn read_index<T>(
         Ok((
             read(index)?,
             index.oldest_block()?,
-            index.unreadable_warning()?,
+            index.unreadable_transactions_warning()?,
         ))
     };
     let (value, oldest_block, warning) = open_ledger(caller)?
-        .with_index(&Bar::new(), read_with_coverage)
+        .with_index(&TerminalBar::new(), read_with_coverage)
         .await
         .map_err(with_remedy)?;
 

@@ -8,7 +8,7 @@ use fabkube_live::ledger::{
     Explanation, KeyChange, StateEntry, Summary, TransactionDetails, Value,
 };
 use fabkube_model::guard::truncate_redacted;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabric_proto::effects::Height;
 
 /// How many characters of a key or a value a table shows.
@@ -140,7 +140,7 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
     if !missing_endorsers.is_empty() {
         lines.push(format!(
             "not endorsed by: {}",
-            first_few(10, missing_endorsers.iter())
+            list_at_most(10, missing_endorsers.iter())
         ));
     }
 

@@ -75,7 +75,7 @@ impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let mut file_watch = Watch::default();
         if self.watch {
-            file_watch.restart(&project_args.project());
+            file_watch.record_baseline(&project_args.project());
         }
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
@@ -210,7 +210,7 @@ impl Monitor {
             }
 
             if file_watch.changed_file().is_some() {
-                file_watch.restart(&project_args.project());
+                file_watch.record_baseline(&project_args.project());
                 // While the files have errors, which get printed, the last good ones count.
                 if let Ok((network, wallets)) = live_args::load_network(project_args)
                     && let Ok(desired) =

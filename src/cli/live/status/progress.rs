@@ -15,7 +15,7 @@ pub(super) struct WaitProgress {
     spinner: ProgressBar,
     last_summary: String,
     /// The message of the last problem that was printed.
-    last_problem: String,
+    last_finding_message: String,
 }
 
 impl WaitProgress {
@@ -24,7 +24,7 @@ impl WaitProgress {
             started_at: Instant::now(),
             spinner: spinner().with_finish(ProgressFinish::AndClear),
             last_summary: String::new(),
-            last_problem: String::new(),
+            last_finding_message: String::new(),
         }
     }
 
@@ -33,8 +33,8 @@ impl WaitProgress {
         // The summary already quotes the last line of an unfinished Job.
         let is_in_summary =
             worst_finding.cause == Cause::JobUnfinished && !worst_finding.details.is_empty();
-        if !is_in_summary && worst_finding.message != self.last_problem {
-            self.last_problem.clone_from(&worst_finding.message);
+        if !is_in_summary && worst_finding.message != self.last_finding_message {
+            self.last_finding_message.clone_from(&worst_finding.message);
             self.print_line(&format!("waiting: {}", text::headline(worst_finding)));
         }
 

@@ -9,7 +9,7 @@ use fabkube_live::reconcile::status::{
     ChaincodeStatus, Finding, FindingSeverity, Health, LedgerStatus, NodeStatus, QuorumStatus,
     Status,
 };
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use std::collections::BTreeMap;
 
 /// The number of nodes above which those in the same state share a row.
@@ -26,7 +26,7 @@ pub(super) fn status_text(status: &Status, context: &str, reporter: &Reporter) -
         Health::Unhealthy => bold_text(AnsiColor::Red, "not healthy"),
         Health::Unknown => bold_text(AnsiColor::Yellow, "only partly visible"),
     };
-    let namespaces = first_few(3, status.namespaces.iter());
+    let namespaces = list_at_most(3, status.namespaces.iter());
     let mut text = Text::from(format!("network `{}` is ", status.network));
     text.push(health)
         .push(format!(" (context {context}, namespace {namespaces})\n"));
@@ -51,7 +51,7 @@ pub(super) fn status_text(status: &Status, context: &str, reporter: &Reporter) -
 pub(crate) fn headline(finding: &Finding) -> String {
     one_line(&format!(
         "{}: {}",
-        first_few(4, finding.subjects.iter()),
+        list_at_most(4, finding.subjects.iter()),
         finding.message
     ))
 }
@@ -118,7 +118,7 @@ fn node_table(status: &Status) -> Table {
 
     let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
     for Row { nodes, cells } in rows {
-        let names = first_few(2, nodes.iter().map(|node| &node.name));
+        let names = list_at_most(2, nodes.iter().map(|node| &node.name));
         let mut row = vec![names];
         row.extend(cells);
         table.add_row(&row);
@@ -146,7 +146,7 @@ fn format_heights(ledgers: &[(&str, &LedgerStatus)]) -> String {
         Some(lag @ 1..) => format!("{channel} {} ({lag} behind)", cell_or_dash(ledger.height)),
         _ => format!("{channel} {}", cell_or_dash(ledger.height)),
     });
-    first_few(MAX_LISTED_CHANNELS, heights)
+    list_at_most(MAX_LISTED_CHANNELS, heights)
 }
 
 fn format_lagging_heights(ledgers: &[(&str, &LedgerStatus)]) -> String {

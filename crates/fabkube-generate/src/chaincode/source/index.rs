@@ -4,7 +4,7 @@ use super::File;
 use fabkube_model::diag::{Code, Place, Problems};
 use fabkube_model::input::sources::SourceFolder;
 use fabkube_model::network::Chaincode;
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 use serde_json::Value;
 use std::path::Path;
 
@@ -30,7 +30,7 @@ pub(super) fn check(file: &Path, content: &[u8], problems: &mut Problems) {
 
 /// Warns of an index in a folder that peers skip (fabric `core/ledger/kvledger/txmgmt/
 /// privacyenabledstate/db.go`, HandleChaincodeDeploy). `files` are those of a package.
-pub(crate) fn check_folders(
+pub(crate) fn check_index_locations(
     chaincode: &Chaincode,
     folder: &SourceFolder,
     files: &[File],
@@ -64,7 +64,7 @@ pub(crate) fn check_folders(
                     "the chaincode `{}` has no collection `{collection}`",
                     chaincode.name
                 );
-                let help = list_names_or(
+                let help = list_names_or_fallback(
                     "add it to `collections` in network.yaml, or name the folder after one of",
                     &collection_names,
                     "add it to the chaincode's `collections` in network.yaml",

@@ -24,13 +24,13 @@ const ORDERER_METADATA_INDEX: usize = 0;
 
 /// The creation time and the random nonce that make each genesis block unique.
 #[derive(Clone, Debug)]
-pub(crate) struct Stamp {
+pub(crate) struct TimeAndNonce {
     /// The creation time, in seconds since the Unix epoch.
     pub seconds: i64,
     pub nonce: [u8; 24],
 }
 
-impl Stamp {
+impl TimeAndNonce {
     /// The current time and a random nonce.
     pub(crate) fn now() -> Result<Self, Stop> {
         let Timestamp { seconds, nanos: _ } = current_timestamp();
@@ -98,7 +98,7 @@ pub(crate) fn encode_genesis(
     channel_id: &str,
     channel_group: ConfigGroup,
     fabric_version: FabricVersion,
-    stamp: &Stamp,
+    stamp: &TimeAndNonce,
 ) -> Vec<u8> {
     let channel_header = ChannelHeader {
         r#type: HEADER_TYPE_CONFIG,

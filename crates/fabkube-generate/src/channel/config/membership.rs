@@ -17,7 +17,7 @@ pub struct Membership {
     pub consenter_keys: Vec<String>,
     /// The number of anchor peers, by the name of the organization.
     pub anchor_peer_counts: BTreeMap<String, usize>,
-    /// The certificates that each member has revoked, as [`Revocations::names`] names them, by MSP
+    /// The certificates that each member has revoked, as [`Revocations::cert_names`] names them, by MSP
     /// ID.
     pub revoked_certs: BTreeMap<String, BTreeSet<String>>,
 }
@@ -51,7 +51,7 @@ impl Membership {
             .filter_map(msp_of)
             .map(|msp| {
                 let revocations = Revocations::from_msp(&MspFolder::from_channel_msp(&msp));
-                (msp.name, revocations.names().collect())
+                (msp.name, revocations.cert_names().collect())
             })
             .collect();
 
@@ -86,12 +86,12 @@ impl Membership {
 
     /// How many consenters must agree; `None` for Solo and Kafka.
     pub fn quorum(&self) -> Option<usize> {
-        self.quorum_of(self.consenter_keys.len())
+        self.quorum_for_size(self.consenter_keys.len())
     }
 
     /// How many consenters must agree if the channel has `count` of them; `None` for Solo and
     /// Kafka.
-    pub fn quorum_of(&self, count: usize) -> Option<usize> {
+    pub fn quorum_for_size(&self, count: usize) -> Option<usize> {
         match self.consensus {
             OrdererType::Raft => Some(raft_quorum(count)),
             OrdererType::Bft => Some(bft_quorum(count)),

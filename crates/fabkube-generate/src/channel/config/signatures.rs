@@ -63,7 +63,7 @@ pub fn verify_signatures(transaction: &BlockTransaction, config: &Config) -> Vec
 fn membership_verdict(msp: Option<&ChannelMsp<'_>>, certificate: &Certificate) -> Verdict {
     let accepting_msp = msp.filter(|msp| !msp.roles(certificate).is_empty());
     match accepting_msp {
-        Some(msp) if msp.has_signed_or_lists(certificate) => Verdict::Valid,
+        Some(msp) if msp.is_issuer_or_lists_admin(certificate) => Verdict::Valid,
         Some(_) => Verdict::Unverified,
         None => Verdict::Invalid,
     }

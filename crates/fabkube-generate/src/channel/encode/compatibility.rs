@@ -65,7 +65,7 @@ impl MspRoleSupport {
             return Ok(Self::for_new_msp(org));
         }
 
-        let node_ous = OuConfig::read_unchecked(folder.config.as_ref())
+        let node_ous = OuConfig::parse_or_default(folder.config.as_ref())
             .node_ous
             .filter(|node_ous| node_ous.enable == Some(true));
         Ok(MspRoleSupport {
@@ -238,7 +238,7 @@ pub(super) fn check_policies(
     let places = locked_out_orgs.iter().map(|member| member.place.clone());
     problems.push(
         Problem::new(Code::RolesWithoutNodeOus, message)
-            .at_all(places)
+            .at_places(places)
             .help(help),
     );
     Ok(())

@@ -18,6 +18,6 @@ pub(crate) fn genesis_block(
         &channel.name,
         group,
         encoding.network.fabric_version,
-        &block::Stamp::now()?,
+        &block::TimeAndNonce::now()?,
     ))
 }

@@ -42,7 +42,7 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
         let is_revoked =
             |certificate: &Certificate| org_material.revocations.is_revoked(certificate);
         let (admins, mut clients): (Vec<_>, Vec<_>) = org_material
-            .certified_users(org)
+            .users_with_certificates(org)
             .filter(|(_, user_material)| !is_revoked(&user_material.certificate))
             .partition(|(user, _)| user.has_admin_rights());
         clients.truncate(MAX_CLIENTS);
@@ -76,7 +76,7 @@ fn endorsement_policies_by_chaincode(
         if definition.chaincode.lifecycle == Lifecycle::Definition
             && channel.supports_v2_lifecycle()
         {
-            let policy = encode_endorsement(definition.channel.endorsement.as_ref());
+            let policy = encode_endorsement(definition.channel_settings.endorsement.as_ref());
             policies.insert(definition.chaincode.name.clone(), policy);
         }
     }

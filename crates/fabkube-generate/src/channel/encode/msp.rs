@@ -172,7 +172,7 @@ impl MspEncoder<'_> {
                 config_file,
                 problems,
             ),
-            None => OuConfig::read_unchecked(config_file),
+            None => OuConfig::parse_or_default(config_file),
         };
 
         let config = FabricMspConfig {

@@ -20,7 +20,7 @@ pub struct Inspection {
     schema: &'static Schema,
     decoded: Decoded,
     /// The fingerprint of the config update; `None` for other messages.
-    fingerprint: Option<String>,
+    update_fingerprint: Option<String>,
 }
 
 impl Inspection {
@@ -74,7 +74,7 @@ impl Inspection {
         Ok(Self {
             schema,
             decoded,
-            fingerprint: config_update.as_ref().map(update_file::fingerprint),
+            update_fingerprint: config_update.as_ref().map(update_file::fingerprint),
         })
     }
 
@@ -86,7 +86,7 @@ impl Inspection {
     /// The content as a page for people.
     pub fn summary(&self) -> String {
         let page = summary::summarize(self.schema.name, &self.decoded.value);
-        match &self.fingerprint {
+        match &self.update_fingerprint {
             Some(fingerprint) => format!("{page}\nfingerprint {fingerprint}\n"),
             None => page,
         }

@@ -1,7 +1,7 @@
 //! The MSP of an organization in a channel, as canonical data.
 
 use super::summary::{json_array, json_bytes, json_entries, json_str};
-use crate::crypto::{Certificate, MspFolder, Revocations, TrustedKey};
+use crate::crypto::{Certificate, MspFolder, Revocations, TrustedItem};
 use fabric_proto::msp::FabricMspConfig;
 use serde::Serialize;
 use serde_json::Value;
@@ -41,7 +41,7 @@ pub enum MspPart {
     /// A revocation list whose signature is wrong, or of an unknown type.
     UnverifiedCrl(Vec<u8>),
     /// One of the units to which members must belong.
-    Unit(Unit),
+    Unit(OrganizationalUnit),
     /// The units that define roles.
     NodeOus(Vec<RoleUnit>),
     DisabledNodeOus,
@@ -58,7 +58,7 @@ pub enum MspPart {
 
 /// An organizational unit.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Unit {
+pub struct OrganizationalUnit {
     pub name: String,
     /// The certificate of the CA that must issue those of the unit; empty if any CA may.
     pub issuer: Vec<u8>,
@@ -69,7 +69,7 @@ pub struct Unit {
 pub struct RoleUnit {
     /// Fabric's name for the role, such as `admin`.
     pub role: &'static str,
-    pub unit: Unit,
+    pub unit: OrganizationalUnit,
 }
 
 impl MspContent {
@@ -89,7 +89,7 @@ impl MspContent {
         parts.extend(
             ou_identifiers
                 .iter()
-                .map(Unit::from_json)
+                .map(OrganizationalUnit::from_json)
                 .map(MspPart::Unit),
         );
         parts.extend(node_ous(&config["fabric_node_ous"]));
@@ -145,7 +145,7 @@ impl MspPart {
     }
 }
 
-impl Unit {
+impl OrganizationalUnit {
     fn from_json(identifier: &Value) -> Self {
         Self {
             name: json_str(&identifier["organizational_unit_identifier"]).to_owned(),
@@ -167,7 +167,7 @@ fn root_ca_keys(config: &Value) -> BTreeSet<String> {
     let keys_by_entry = |field: &str| {
         json_array(&config[field])
             .iter()
-            .map(|entry| TrustedKey::from_pem("", &json_bytes(entry)))
+            .map(|entry| TrustedItem::from_pem("", &json_bytes(entry)))
     };
     // An MSP reads only the first certificate of each entry, and TLS reads all.
     keys_by_entry("root_certs")
@@ -220,7 +220,7 @@ fn node_ous(value: &Value) -> Option<MspPart> {
     for role in ["client", "peer", "admin", "orderer"] {
         let identifier = &value[format!("{role}_ou_identifier")];
         if identifier.is_object() {
-            let unit = Unit::from_json(identifier);
+            let unit = OrganizationalUnit::from_json(identifier);
             role_units.push(RoleUnit { role, unit });
         }
     }

@@ -111,7 +111,7 @@ pub(crate) fn ensure_genesis_blocks(
 
         if channel.followed.is_some() {
             let Some(stored_genesis) = stored_genesis else {
-                problems.push(followed::followed_channel_problem(channel));
+                problems.push(followed::missing_followed_block_problem(channel));
                 continue;
             };
             drift::check(&stored_genesis, channel, encoding, problems);
@@ -168,7 +168,7 @@ pub(crate) fn ensure_genesis_blocks(
                 &channel.name,
                 desired_config,
                 network.fabric_version,
-                &block::Stamp::now()?,
+                &block::TimeAndNonce::now()?,
             );
             let block_file = PathBuf::from(channel.artifact_file());
             store.add(&block_file, &block, FileMode::Public)?;
@@ -209,7 +209,7 @@ fn may_be_running_problem(channel: &Channel, system_channel: &str, store: &Store
 }
 
 /// The note for a channel that gets a new genesis block, although its keys come from elsewhere.
-pub(crate) fn second_block_note(channel: &Channel, store: &Store) -> Problem {
+pub(crate) fn new_block_for_existing_keys_note(channel: &Channel, store: &Store) -> Problem {
     let name = &channel.name;
     let path = store.path(Path::new(&channel.artifact_file()));
     let message = format!(

@@ -86,7 +86,7 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
     };
 
     let mut host_ports = BTreeSet::new();
-    for headless_address in service_addresses(&pods.headless) {
+    for headless_address in service_addresses(&pods.headless_service) {
         for ordinal in 0..pods.replicas {
             host_ports.insert(format!("{}-{ordinal}.{headless_address}", pods.name));
         }

@@ -40,10 +40,10 @@ impl BlockContent {
         let root_path = &[];
         let mut differences = Mapping::new();
         for (heading, group, baseline) in [
-            ("OnlyInFirstBlock", &self.group, wanted_config.group()),
-            ("NotInFirstBlock", wanted_config.group(), &self.group),
+            ("OnlyInFirstBlock", &self.group, wanted_config.root_group()),
+            ("NotInFirstBlock", wanted_config.root_group(), &self.group),
         ] {
-            let lines = rights_beyond(group, baseline, root_path);
+            let lines = describe_rights_beyond(group, baseline, root_path);
             if !lines.is_empty() {
                 differences.insert(heading.into(), lines.into());
             }
@@ -99,7 +99,11 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
 
 /// The facts about rights that `group` at `path` has, and `baseline` lacks. Equal bytes are not
 /// decoded.
-fn rights_beyond(group: &ConfigGroup, baseline: &ConfigGroup, path: &[&str]) -> Vec<String> {
+fn describe_rights_beyond(
+    group: &ConfigGroup,
+    baseline: &ConfigGroup,
+    path: &[&str],
+) -> Vec<String> {
     let path_text = absolute_path(path);
     let mut lines = Vec::new();
     for (key, entry) in &group.values {
@@ -136,7 +140,11 @@ fn rights_beyond(group: &ConfigGroup, baseline: &ConfigGroup, path: &[&str]) -> 
         let subgroup_path = [path, &[name.as_str()]].concat();
         match baseline.groups.get(name) {
             Some(baseline_subgroup) => {
-                lines.extend(rights_beyond(subgroup, baseline_subgroup, &subgroup_path));
+                lines.extend(describe_rights_beyond(
+                    subgroup,
+                    baseline_subgroup,
+                    &subgroup_path,
+                ));
             }
             None => lines.push(absolute_path(&subgroup_path)),
         }

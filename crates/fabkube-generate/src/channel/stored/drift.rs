@@ -20,7 +20,7 @@ pub(super) fn check(
     problems: &mut Problems,
 ) {
     let errors_before = problems.count(Severity::Error);
-    check_roots(genesis, channel, encoding, problems);
+    check_root_cas(genesis, channel, encoding, problems);
     let roots_match = problems.count(Severity::Error) == errors_before;
 
     // The orderers of a followed channel are not ours, even if they have the same names.
@@ -74,7 +74,7 @@ fn check_hosts(
 
 /// Reports orgs that have other CAs in a block than in the store. A channel recognizes the nodes
 /// and users of an org by the root certificates in its block.
-fn check_roots(
+fn check_root_cas(
     genesis: &StoredGenesis,
     channel: &Channel,
     encoding: Encoding<'_>,

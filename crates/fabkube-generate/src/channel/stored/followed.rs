@@ -66,7 +66,7 @@ impl BlockContent {
 
     /// Why a block from another company is unsafe to use in files, output or nodes; `None` if it is
     /// safe.
-    pub(crate) fn defect(&self) -> Option<&'static str> {
+    pub(crate) fn rejection_reason(&self) -> Option<&'static str> {
         let is_printable = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
         let has_printable_msp_ids = || self.lock_entry().members.iter().all(is_printable);
         if self.channel.len() > MAX_CHANNEL_NAME_LENGTH || !has_printable_msp_ids() {
@@ -106,7 +106,7 @@ impl BlockContent {
     }
 
     /// A capability that the network's peers lack. They would crash when they reach it.
-    fn unknown_capability(&self, network: &Network) -> Option<String> {
+    fn unsupported_capability(&self, network: &Network) -> Option<String> {
         let root_path: &[&str] = &[];
         for path in [root_path, &["Application"]] {
             let value: Capabilities = self
@@ -197,7 +197,7 @@ pub(super) fn read_newest_block(
         problems.report_at(Code::ChangedBlock, &lock::place(), message, help);
     }
 
-    if let Some(capability) = newest_block.content.unknown_capability(network) {
+    if let Some(capability) = newest_block.content.unsupported_capability(network) {
         let message = format!(
             "peers of Fabric {} cannot join `{name}`, which has the capability `{capability}`",
             network.fabric_version
@@ -267,7 +267,7 @@ pub(crate) fn imported_orderers(
 }
 
 /// The problem of a command that would create the genesis block of a followed channel.
-pub(crate) fn followed_channel_problem(channel: &Channel) -> Problem {
+pub(crate) fn missing_followed_block_problem(channel: &Channel) -> Problem {
     let message = format!(
         "`{}` belongs to other companies, so fabkube creates no block or transaction for it",
         channel.name

@@ -10,13 +10,13 @@ use fabkube_model::{advice, command};
 /// a second channel beside theirs.
 pub(crate) fn check_founders(network: &Network, history: &StoredChannels, problems: &mut Problems) {
     for channel in history.channels_without_block(network) {
-        check_founder(channel, problems);
+        report_if_shared(channel, problems);
     }
 }
 
 /// Reports a channel whose genesis block must not be generated automatically, because it is shared
 /// with another company.
-pub(crate) fn check_founder(channel: &Channel, problems: &mut Problems) {
+pub(crate) fn report_if_shared(channel: &Channel, problems: &mut Problems) {
     if let Some(partner) = first_external_participant(channel) {
         let message = format!(
             "channel `{}` is shared with `{partner}`, so its genesis block is not generated \
@@ -51,6 +51,6 @@ pub(crate) fn first_external_participant(channel: &Channel) -> Option<String> {
     let consenters = channel.config.consenters();
     let external_consenter = consenters
         .iter()
-        .find(|consenter| consenter.node().is_none())?;
+        .find(|consenter| consenter.certificate_node().is_none())?;
     Some(external_consenter.address.written.to_string())
 }

@@ -263,7 +263,7 @@ fn consenter_keys(
             is_same_address(&entry.address.written) || is_same_address(entry.address.deployed())
         });
         let is_project_node = match configtx_entry {
-            Some(entry) => entry.node().is_some(),
+            Some(entry) => entry.certificate_node().is_some(),
             None => network
                 .nodes()
                 .filter(|node| node.role == Role::Orderer)
@@ -282,7 +282,7 @@ fn consenter_keys(
                 keys.push(KeyInBlock {
                     fingerprint,
                     kind: key_kind,
-                    holder: consenter.address(),
+                    consenter_address: consenter.address(),
                     place: Place::file(&genesis.path),
                 });
             }

@@ -56,8 +56,8 @@ pub(super) fn unexpected_rights_problem(
 
     let root_path = &[];
     normalize(&genesis.group, &mut desired_config, root_path);
-    use_addresses_of_block(&genesis.group, &mut desired_config);
-    use_revocations_of_block(&genesis.group, &mut desired_config);
+    adopt_consenter_addresses(&genesis.group, &mut desired_config);
+    adopt_revocations(&genesis.group, &mut desired_config);
 
     // Only a founder's files describe the genesis block. Those of a later member describe the
     // channel as it is now.
@@ -68,7 +68,8 @@ pub(super) fn unexpected_rights_problem(
         changes::changes_between(&desired_config, &genesis.group)
             .into_iter()
             .filter(|change| {
-                gives_rights(change, &desired_config) || (is_founder && shifts_control(change))
+                gives_rights(change, &desired_config)
+                    || (is_founder && changes_members_or_consensus(change))
             }),
     );
     if differences.is_empty() {
@@ -99,7 +100,7 @@ pub(super) fn unexpected_rights_problem(
 
 /// Copies the revocation list of each MSP from the block to `desired_config`, so that the
 /// comparison ignores them. A revocation cannot grant rights.
-fn use_revocations_of_block(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
+fn adopt_revocations(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
     if let Some(block_msp) = msp_of(block_config)
         && let Some(mut desired_msp) = msp_of(desired_config)
         && desired_msp.revocation_list != block_msp.revocation_list
@@ -110,7 +111,7 @@ fn use_revocations_of_block(block_config: &ConfigGroup, desired_config: &mut Con
 
     for (name, desired_group) in &mut desired_config.groups {
         if let Some(block_group) = block_config.groups.get(name) {
-            use_revocations_of_block(block_group, desired_group);
+            adopt_revocations(block_group, desired_group);
         }
     }
 }
@@ -131,7 +132,7 @@ fn gives_rights(change: &ConfigChange, desired_config: &ConfigGroup) -> bool {
 }
 
 /// Whether a change leaves out a member, or concerns who orders.
-fn shifts_control(change: &ConfigChange) -> bool {
+fn changes_members_or_consensus(change: &ConfigChange) -> bool {
     if change.kind == ChangeKind::Reencoded {
         return false;
     }
@@ -149,7 +150,7 @@ fn shifts_control(change: &ConfigChange) -> bool {
 
 /// Gives the consenters in `desired_config` the addresses that they have in the block. A consenter's
 /// key gives rights, but its address does not, and configtxgen writes other addresses than fabkube.
-fn use_addresses_of_block(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
+fn adopt_consenter_addresses(block_config: &ConfigGroup, desired_config: &mut ConfigGroup) {
     let block_consenters = consenters(block_config);
     let mut desired_consenters = consenters(desired_config);
     for consenter in &mut desired_consenters {

@@ -313,7 +313,7 @@ impl OrdererHistory {
 
     /// Finds an override that this history has and `new_history` lacks, for a followed channel
     /// other than `changed_channel`. Returns the name of that channel and the address.
-    pub(crate) fn lost_override(
+    pub(crate) fn find_channel_losing_override(
         &self,
         new_history: &Self,
         changed_channel: &str,
@@ -353,7 +353,7 @@ impl OrdererHistory {
         let mut overrides = Vec::new();
         for (index, from) in changed_addresses.into_iter().enumerate() {
             // Taking turns keeps a new peer from depending on a single orderer.
-            if let Some((to, roots)) = pick_round_robin(&self.successors(from), index) {
+            if let Some((to, roots)) = pick_round_robin(&self.redirect_targets(from), index) {
                 overrides.push(AddressOverride { from, to, roots });
             }
         }
@@ -363,7 +363,7 @@ impl OrdererHistory {
     /// The current orderers to which an address may be redirected. An override applies to all
     /// channels of a peer. So an address that any channel still uses is its own successor, and
     /// others get the orderers that serve most of their channels.
-    fn successors(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
+    fn redirect_targets(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
         for channel in self.own_channels.values() {
             if let Some(same_orderer) = channel.current_endpoints.get_key_value(address) {
                 return vec![same_orderer];

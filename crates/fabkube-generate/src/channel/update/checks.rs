@@ -30,8 +30,8 @@ pub(super) fn report_refused_structure(
 ) {
     let mut report = |message, help| problems.push(refusal_problem(running, target, message, help));
     for section in ["Orderer", "Application", "Consortiums"] {
-        let existed = running.group.groups.contains_key(section);
-        let will_exist = target.group.groups.contains_key(section);
+        let existed = running.root_group.groups.contains_key(section);
+        let will_exist = target.root_group.groups.contains_key(section);
         if existed && !will_exist {
             report(
                 format!("the update would remove `/Channel/{section}`"),
@@ -47,8 +47,8 @@ pub(super) fn report_refused_structure(
         }
     }
 
-    let target_msp_ids = msp_ids_by_path(&target.group);
-    for (path, old_id) in msp_ids_by_path(&running.group) {
+    let target_msp_ids = msp_ids_by_path(&target.root_group);
+    for (path, old_id) in msp_ids_by_path(&running.root_group) {
         let new_id = target_msp_ids.get(&path).and_then(Option::as_ref);
         if let (Some(old_id), Some(new_id)) = (old_id, new_id)
             && old_id != *new_id
@@ -67,7 +67,7 @@ pub(super) fn report_refused_structure(
 
 /// Reports changes that orderers refuse even in several steps: of sections and MSP IDs, of the
 /// consensus type outside maintenance mode, and of the state together with other settings.
-pub(super) fn report_refused(
+pub(super) fn report_refused_changes(
     running: &RunningConfig,
     target: &TargetConfig,
     problems: &mut Problems,
@@ -76,8 +76,8 @@ pub(super) fn report_refused(
 
     let mut report = |message, help| problems.push(refusal_problem(running, target, message, help));
     let (Some(old_consensus), Some(new_consensus)) = (
-        consensus_type_of(&running.group),
-        consensus_type_of(&target.group),
+        consensus_type_of(&running.root_group),
+        consensus_type_of(&target.root_group),
     ) else {
         return;
     };
@@ -96,7 +96,7 @@ pub(super) fn report_refused(
              all orderers have restarted and elected a leader",
         );
     } else if old_consensus.state != new_consensus.state {
-        let mut config_with_new_state = running.group.clone();
+        let mut config_with_new_state = running.root_group.clone();
         if let Some(orderer) = config_with_new_state.group_at_mut(&["Orderer"]) {
             let consensus = ConsensusType {
                 state: new_consensus.state,
@@ -104,7 +104,7 @@ pub(super) fn report_refused(
             };
             orderer.replace_value("ConsensusType", &consensus);
         }
-        let other_changes = changes::changes_between(&config_with_new_state, &target.group);
+        let other_changes = changes::changes_between(&config_with_new_state, &target.root_group);
         if !other_changes.is_empty() {
             report(
                 "the update would change `ConsensusType.State` together with other settings"
@@ -122,8 +122,8 @@ pub(super) fn report_removed_orgs(
     target: &TargetConfig,
     problems: &mut Problems,
 ) {
-    let target_msp_ids = msp_ids_by_path(&target.group);
-    let removed_org_paths = msp_ids_by_path(&running.group)
+    let target_msp_ids = msp_ids_by_path(&target.root_group);
+    let removed_org_paths = msp_ids_by_path(&running.root_group)
         .into_keys()
         .filter(|path| !target_msp_ids.contains_key(path));
 
@@ -153,8 +153,8 @@ fn msp_ids_by_path(group: &ConfigGroup) -> BTreeMap<String, Option<String>> {
 }
 
 /// The MSP IDs of all orgs in and below a group, and those that its policies name.
-pub(super) fn named_msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
-    let mut ids: BTreeSet<_> = group.groups.values().flat_map(named_msp_ids).collect();
+pub(super) fn mentioned_msp_ids(group: &ConfigGroup) -> BTreeSet<String> {
+    let mut ids: BTreeSet<_> = group.groups.values().flat_map(mentioned_msp_ids).collect();
     if let Some(id) = msp_id_of(group) {
         ids.insert(id);
     }

@@ -4,7 +4,7 @@
 use super::changes::{self, ConfigChange};
 use super::current::{RunningConfig, TargetConfig};
 use super::{checks, normalize, order};
-use crate::channel::config::trial::{Places, TrialInputs};
+use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
 use crate::channel::config::{block, delta};
 use crate::channel::file::read_required_file;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
@@ -64,10 +64,10 @@ impl RunningConfig {
             }
         };
 
-        normalize::normalize_values(&self.group, &mut group);
+        normalize::normalize_values(&self.root_group, &mut group);
         Ok(TargetConfig {
-            group,
-            places: Places::single(&place),
+            root_group: group,
+            places: ChannelPlaces::single(&place),
             trial_inputs: TrialInputs::default(),
         })
     }
@@ -80,15 +80,15 @@ impl RunningConfig {
         format: UpdateFormat,
         problems: &mut Problems,
     ) -> Result<Vec<ChannelUpdate>, Stop> {
-        checks::report_refused(self, &target, problems);
+        checks::report_refused_changes(self, &target, problems);
         problems.stop_on_errors()?;
-        let objections = self.objections(&target.group, &target.trial_inputs);
+        let objections = self.objections_to(&target.root_group, &target.trial_inputs);
         problems.extend(objections.problems(&self.channel, &target.places));
         problems.stop_on_errors()?;
 
         let mut updates = Vec::new();
-        let mut current_config = self.group.clone();
-        for next_config in order::successive_configs(&self.group, target.group) {
+        let mut current_config = self.root_group.clone();
+        for next_config in order::successive_configs(&self.root_group, target.root_group) {
             let Some(update) = delta::config_update(&self.channel, &current_config, &next_config)
             else {
                 continue;
@@ -112,7 +112,7 @@ impl RunningConfig {
         }
 
         let final_target = TargetConfig {
-            group: current_config,
+            root_group: current_config,
             ..target
         };
         checks::report_removed_orgs(self, &final_target, problems);

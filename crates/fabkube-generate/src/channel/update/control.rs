@@ -9,7 +9,7 @@ use super::wanted::WantedConfig;
 use crate::channel::config::orgs::{all_orgs, msp_id_of, msp_of, orgs_with_paths};
 use crate::channel::config::policy::{decode_policy, required_signatures};
 use crate::channel::encode::groups::ADMINS;
-use crate::crypto::{Certificate, MspFolder, Revocations, TrustedKey, Usage};
+use crate::crypto::{Certificate, MspFolder, Revocations, TrustedItem, Usage};
 use fabkube_model::advice::Advice;
 use fabkube_model::network::{MemberOrg, Policy, Principal, PrincipalRole, Rule};
 use fabkube_model::{advice, command};
@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct OwnOrg {
     msp_id: String,
     /// The number of the channel's sections that have the organization.
-    section_count: usize,
+    expected_copies: usize,
     policies: Vec<(String, Policy)>,
     msp: MspFolder,
     ou_issuers: OuIssuers,
@@ -38,10 +38,10 @@ pub struct ForeignRight {
     pub text: String,
     /// The setting that gives the right, and its digest. `None` unless our own administrators can
     /// take the right back by making that setting match the files.
-    pub setting: Option<(SettingKey, String)>,
+    pub fixable_setting: Option<(SettingKey, String)>,
     /// Whether an older definition of our own explains the right, such as one from before a
     /// revocation.
-    pub may_be_outdated: bool,
+    pub may_be_from_old_definition: bool,
 }
 
 impl ForeignRight {
@@ -60,8 +60,8 @@ impl ForeignRight {
 struct DetectedRight {
     text: String,
     /// The part of the organization that gives the right; `None` if the files cannot set it.
-    part: Option<SettingPart>,
-    may_be_outdated: bool,
+    fixable_part: Option<SettingPart>,
+    may_be_from_old_definition: bool,
 }
 
 impl DetectedRight {
@@ -69,8 +69,8 @@ impl DetectedRight {
     fn not_fixable_by_files(text: String) -> Self {
         Self {
             text,
-            part: None,
-            may_be_outdated: false,
+            fixable_part: None,
+            may_be_from_old_definition: false,
         }
     }
 }
@@ -103,7 +103,7 @@ impl OwnOrg {
         Self {
             msp_id: msp_id.to_owned(),
             // An org without an entry in configtx.yaml may still be defined once in the channel.
-            section_count: configtx_entries.len().max(1),
+            expected_copies: configtx_entries.len().max(1),
             policies: configtx_entries
                 .iter()
                 .flat_map(|entry| &entry.policies)
@@ -127,7 +127,7 @@ impl OwnOrg {
             detected_rights.extend(self.rights_from_policies(root, &path, group));
             detected_rights.extend(self.rights_from_msp(group));
             // Orderers accept a change of an MSP only if all of its copies change.
-            let has_extra_copies = org_groups.len() > self.section_count;
+            let has_extra_copies = org_groups.len() > self.expected_copies;
             if has_extra_copies {
                 detected_rights.push(DetectedRight::not_fixable_by_files(format!(
                     "`{msp_id}` is defined several times, once as `/Channel/{}`",
@@ -150,8 +150,8 @@ impl OwnOrg {
             rights.extend(detected_rights.into_iter().map(|right| ForeignRight {
                 msp_id: msp_id.clone(),
                 text: right.text,
-                setting: right.part.and_then(setting_if_fixable),
-                may_be_outdated: right.may_be_outdated,
+                fixable_setting: right.fixable_part.and_then(setting_if_fixable),
+                may_be_from_old_definition: right.may_be_from_old_definition,
             }));
         }
         rights
@@ -258,8 +258,8 @@ impl OwnOrg {
             };
             rights.push(DetectedRight {
                 text,
-                part: Some(SettingPart::Policy(name.clone())),
-                may_be_outdated: false,
+                fixable_part: Some(SettingPart::Policy(name.clone())),
+                may_be_from_old_definition: false,
             });
         }
         rights
@@ -338,8 +338,8 @@ impl OwnOrg {
         let mut add_right = |text, origin: Origin| {
             rights.push(DetectedRight {
                 text,
-                part: Some(SettingPart::Value("MSP".to_owned())),
-                may_be_outdated: origin == Origin::FormerDefinition,
+                fixable_part: Some(SettingPart::Value("MSP".to_owned())),
+                may_be_from_old_definition: origin == Origin::FormerDefinition,
             });
         };
 
@@ -362,9 +362,9 @@ impl OwnOrg {
         }
 
         let channel_revocations: BTreeSet<_> =
-            Revocations::from_msp(&channel_msp).names().collect();
+            Revocations::from_msp(&channel_msp).cert_names().collect();
         let channel_ca_keys = ca_keys(&channel_msp);
-        for (cert_name, ca) in Revocations::from_msp(&self.msp).names_with_issuers() {
+        for (cert_name, ca) in Revocations::from_msp(&self.msp).cert_names_with_issuers() {
             let channel_trusts_ca = channel_ca_keys.contains(ca.key_fingerprint.as_bytes());
             if channel_trusts_ca && !channel_revocations.contains(&cert_name) {
                 let cert_name = cert_name.escape_debug();
@@ -379,11 +379,11 @@ impl OwnOrg {
         rights
     }
 
-    fn formerly_trusted_keys(&self, channel_msp: &MspFolder) -> Vec<TrustedKey> {
-        let former_admin_certs = channel_msp
-            .admincerts
-            .iter()
-            .filter(|file| file.certificate().is_ok_and(|admin| self.was_admin(admin)));
+    fn formerly_trusted_keys(&self, channel_msp: &MspFolder) -> Vec<TrustedItem> {
+        let former_admin_certs = channel_msp.admincerts.iter().filter(|file| {
+            file.certificate()
+                .is_ok_and(|admin| self.may_have_been_admin(admin))
+        });
         let msp_of_former_admins = MspFolder {
             admincerts: former_admin_certs.cloned().collect(),
             ..MspFolder::default()
@@ -403,8 +403,8 @@ impl OwnOrg {
         for ca in channel_msp.issuers(Usage::Identity) {
             let has_own_key = own_ca_keys.contains(ca.key_fingerprint.as_bytes());
             let is_genuine = || {
-                ca.is_signed_by_one_of(self.issuers())
-                    || self.issuers().any(|own_ca| own_ca.is_same_as(ca))
+                ca.is_signed_by_one_of(self.all_identity_cas())
+                    || self.all_identity_cas().any(|own_ca| own_ca.is_same_as(ca))
             };
             if has_own_key && !is_genuine() {
                 rights.push(DetectedRight::not_fixable_by_files(format!(
@@ -417,7 +417,7 @@ impl OwnOrg {
     }
 
     /// The present and former CAs of the organization's identities.
-    fn issuers(&self) -> impl Iterator<Item = &Certificate> {
+    fn all_identity_cas(&self) -> impl Iterator<Item = &Certificate> {
         self.all_msps().flat_map(|msp| msp.issuers(Usage::Identity))
     }
 
@@ -428,8 +428,8 @@ impl OwnOrg {
 
     /// Whether one of our CAs has issued a certificate that is revoked now, or that belongs to one
     /// of our administrators. `crypto revoke` keeps no copy of what it takes out of `admincerts`.
-    fn was_admin(&self, certificate: &Certificate) -> bool {
-        if !certificate.is_issued_by_one_of(self.issuers()) {
+    fn may_have_been_admin(&self, certificate: &Certificate) -> bool {
+        if !certificate.is_issued_by_one_of(self.all_identity_cas()) {
             return false;
         }
 
@@ -523,7 +523,7 @@ pub(in crate::channel) fn foreign_rights(
         rights.extend(
             org.foreign_rights_in(root)
                 .into_iter()
-                .filter(|right| !right.may_be_outdated || is_newly_granted(right)),
+                .filter(|right| !right.may_be_from_old_definition || is_newly_granted(right)),
         );
     }
     rights
@@ -535,7 +535,7 @@ impl RunningConfig {
     pub fn foreign_rights(&self, own_orgs: &[OwnOrg]) -> Vec<ForeignRight> {
         own_orgs
             .iter()
-            .flat_map(|org| org.foreign_rights_in(&self.group))
+            .flat_map(|org| org.foreign_rights_in(&self.root_group))
             .collect()
     }
 }
@@ -544,7 +544,7 @@ impl WantedConfig {
     /// Our organizations in this configuration, without their former MSPs.
     pub fn own_orgs(&self) -> Vec<OwnOrg> {
         let mut orgs_by_id = BTreeMap::<String, OwnOrg>::new();
-        for group in all_orgs(self.group()) {
+        for group in all_orgs(self.root_group()) {
             let Some(msp_config) =
                 msp_of(group).filter(|msp_config| self.is_own_msp(&msp_config.name))
             else {
@@ -554,13 +554,13 @@ impl WantedConfig {
                 .entry(msp_config.name.clone())
                 .or_insert_with(|| OwnOrg {
                     msp_id: msp_config.name.clone(),
-                    section_count: 0,
+                    expected_copies: 0,
                     policies: Vec::new(),
                     msp: MspFolder::from_channel_msp(&msp_config),
                     ou_issuers: ou_issuers_from_config(&msp_config),
                     former_msps: Vec::new(),
                 });
-            org.section_count += 1;
+            org.expected_copies += 1;
             for (name, entry) in &group.policies {
                 if let Some(policy) = entry.policy.as_ref().and_then(decode_policy) {
                     org.policies.push((name.clone(), policy));

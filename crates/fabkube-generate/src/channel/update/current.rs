@@ -1,7 +1,7 @@
 //! The running configuration of a channel, and the one that it should get.
 
 use crate::channel::config::block;
-use crate::channel::config::trial::{Objections, Places, TrialInputs, objections_to_change};
+use crate::channel::config::trial::{ChannelPlaces, Objections, TrialInputs, objections_to_change};
 use crate::channel::file::read_required_file;
 use fabkube_model::diag::{Code, Place, Problems, Stop};
 use fabkube_model::fs::UserPath;
@@ -17,7 +17,7 @@ pub struct RunningConfig {
     pub channel: String,
     /// The number of the config block; 0 if the configuration comes from a node's answer.
     pub block_number: u64,
-    pub(super) group: ConfigGroup,
+    pub(super) root_group: ConfigGroup,
     /// The source of the configuration, for messages.
     pub(super) place: Place,
 }
@@ -25,9 +25,9 @@ pub struct RunningConfig {
 /// The configuration that a channel should get.
 #[derive(Clone, Debug)]
 pub struct TargetConfig {
-    pub(super) group: ConfigGroup,
+    pub(super) root_group: ConfigGroup,
     /// Where the channel and its orgs are defined, for messages.
-    pub(super) places: Places,
+    pub(super) places: ChannelPlaces,
     /// The identities and chaincodes with which the configuration is tried. Empty if it does not
     /// come from the files.
     pub(super) trial_inputs: TrialInputs,
@@ -52,8 +52,8 @@ impl RunningConfig {
         Self {
             channel: channel.to_owned(),
             block_number: 0,
-            group: config.channel_group.unwrap_or_default(),
-            place: Place::option(&format!("the running channel {channel}")),
+            root_group: config.channel_group.unwrap_or_default(),
+            place: Place::cli_option(&format!("the running channel {channel}")),
         }
     }
 
@@ -72,7 +72,7 @@ impl RunningConfig {
             Ok(block) => Ok(Self {
                 channel: block.channel_id,
                 block_number: block.number,
-                group: block.group,
+                root_group: block.group,
                 place,
             }),
             Err(reason) => {
@@ -117,7 +117,7 @@ impl RunningConfig {
         state: ConsensusState,
         problems: &mut Problems,
     ) -> Result<TargetConfig, Stop> {
-        let mut group = self.group.clone();
+        let mut group = self.root_group.clone();
         let orderer = group.groups.entry("Orderer".into()).or_default();
         let capabilities: Capabilities = orderer.value("Capabilities").unwrap_or_default();
         // `V1_1` is the only orderer capability that is older than maintenance mode.
@@ -140,14 +140,18 @@ impl RunningConfig {
             orderer.replace_value("ConsensusType", &ConsensusType { state, ..consensus });
         }
         Ok(TargetConfig {
-            group,
-            places: Places::single(&self.place),
+            root_group: group,
+            places: ChannelPlaces::single(&self.place),
             trial_inputs: TrialInputs::default(),
         })
     }
 
     /// The reasons not to change the channel from this configuration to `after`.
-    pub(super) fn objections(&self, after: &ConfigGroup, trial_inputs: &TrialInputs) -> Objections {
-        objections_to_change(&self.group, after, trial_inputs)
+    pub(super) fn objections_to(
+        &self,
+        after: &ConfigGroup,
+        trial_inputs: &TrialInputs,
+    ) -> Objections {
+        objections_to_change(&self.root_group, after, trial_inputs)
     }
 }

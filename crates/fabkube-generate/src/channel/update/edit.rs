@@ -8,7 +8,7 @@ use super::wanted::WantedConfig;
 use crate::channel::config::consensus::{consenters, replace_consenters};
 use crate::channel::config::delta;
 use crate::channel::config::orgs::{msp_of, to_msp_value};
-use crate::channel::config::trial::Places;
+use crate::channel::config::trial::ChannelPlaces;
 use crate::crypto::Revocations;
 use fabkube_model::diag::{Problems, Stop};
 use fabric_proto::configtx::{ConfigGroup, ConfigSignature};
@@ -44,15 +44,16 @@ impl RunningConfig {
         problems: &mut Problems,
     ) -> Result<Option<Vec<u8>>, Stop> {
         let edited_config = match edit {
-            Edit::State(state) => self.target_with_state(*state, problems)?.group,
+            Edit::State(state) => self.target_with_state(*state, problems)?.root_group,
             Edit::RemoveConsenter(fingerprint) => {
                 let target = wanted_config.clone().into_target(self, problems)?;
-                let old_fingerprints_by_new = replaced_tls_keys(&self.group, &target.group);
+                let old_fingerprints_by_new =
+                    replaced_tls_keys(&self.root_group, &target.root_group);
                 let running_fingerprint = old_fingerprints_by_new
                     .get(fingerprint)
                     .unwrap_or(fingerprint);
-                let mut config = self.group.clone();
-                let mut remaining_consenters = consenters(&self.group);
+                let mut config = self.root_group.clone();
+                let mut remaining_consenters = consenters(&self.root_group);
                 remaining_consenters
                     .retain(|consenter| tls_key_fingerprint(consenter) != *running_fingerprint);
                 replace_consenters(&mut config, remaining_consenters);
@@ -63,8 +64,8 @@ impl RunningConfig {
                 serials,
             } => {
                 let target = wanted_config.clone().into_target(self, problems)?;
-                let mut config = self.group.clone();
-                if let Some(target_org) = target.group.group_at(&msp_setting.group)
+                let mut config = self.root_group.clone();
+                if let Some(target_org) = target.root_group.group_at(&msp_setting.group)
                     && let Some(org) = config.group_at_mut(&msp_setting.group)
                 {
                     copy_revocations(serials, target_org, org);
@@ -73,18 +74,20 @@ impl RunningConfig {
             }
             Edit::Settings(setting_keys) => {
                 let target = wanted_config.clone().into_target(self, problems)?;
-                with_settings_from(&self.group, &target.group, setting_keys)
+                with_settings_from(&self.root_group, &target.root_group, setting_keys)
             }
         };
 
         // The plan has checked the whole change, but one step of it can still break the channel.
-        let objections = self.objections(&edited_config, wanted_config.trial_inputs());
-        if let Some(problem) = objections.refusal(&self.channel, &Places::single(&self.place)) {
+        let objections = self.objections_to(&edited_config, wanted_config.trial_inputs());
+        if let Some(problem) =
+            objections.refusal(&self.channel, &ChannelPlaces::single(&self.place))
+        {
             problems.push(problem);
         }
         problems.stop_on_errors()?;
 
-        let update = delta::config_update(&self.channel, &self.group, &edited_config);
+        let update = delta::config_update(&self.channel, &self.root_group, &edited_config);
         Ok(update.map(|update| update.encode_to_vec()))
     }
 
@@ -168,7 +171,7 @@ pub(super) fn with_settings_from(
                 consenters_changed = true;
             }
         }
-        if key.is_value("ConsensusType") {
+        if key.is_value_named("ConsensusType") {
             // BFT lists its consenters in `Orderers`, which must change with the type.
             copy_or_remove("Orderers", &source.values, &mut destination.values);
             consenters_changed = true;

@@ -4,7 +4,7 @@ use super::setting_key::{SettingKey, SettingPart};
 use super::wanted::WantedConfig;
 use crate::channel::config::block;
 use crate::channel::config::orgs::{all_orgs, msp_of};
-use crate::channel::config::trial::{self, Objections, Places, TrialInputs};
+use crate::channel::config::trial::{self, ChannelPlaces, Objections, TrialInputs};
 use crate::crypto::OwnCertificates;
 use fabkube_model::diag::{Code, Problem, Severity, help_start_again_or};
 use fabkube_model::network::{Channel, Network};
@@ -33,15 +33,15 @@ impl Faults {
             doubts,
         } = &self.objections;
         let is_about_rights = match &key.part {
-            SettingPart::Value(_) => key.is_value("ACLs"),
+            SettingPart::Value(_) => key.is_value_named("ACLs"),
             SettingPart::Group | SettingPart::Policy(_) | SettingPart::Consenter(_) => true,
         };
         let relevant_doubt = doubts
             .iter()
             .find(|(doubt_key, _)| match doubt_key.as_str() {
-                trial::BATCH_TIMEOUT_DOUBT => key.is_value("BatchTimeout"),
-                trial::SIGNED_SIZE_DOUBT => true,
-                trial::ENDPOINTS_DOUBT | trial::SLOW_ELECTION_DOUBT => false,
+                trial::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
+                trial::SIGNED_SIZE_DOUBT_KEY => true,
+                trial::ENDPOINTS_DOUBT_KEY | trial::SLOW_ELECTION_DOUBT_KEY => false,
                 _ => is_about_rights,
             })
             .map(|(_, reason)| reason);
@@ -61,8 +61,8 @@ impl WantedConfig {
         let mut chaincode_problems = trial::capability_problems(network, channel);
         let mut objections = Objections::default();
         let mut genesis_fault = None;
-        if self.is_complete() {
-            let root = self.group();
+        if self.is_fully_defined_by_files() {
+            let root = self.root_group();
             let identities = self.trial_inputs().identities.clone();
             chaincode_problems.extend(trial::chaincode_problems(
                 network,
@@ -99,22 +99,23 @@ impl WantedConfig {
             // The problems of a chaincode describe failing endorsements more exactly.
             reported_objections
                 .doubts
-                .retain(|key, _| !key.starts_with(trial::ENDORSERS_DOUBT));
+                .retain(|key, _| !key.starts_with(trial::ENDORSERS_DOUBT_KEY_PREFIX));
         }
         let mut problems = reported_objections.warnings(channel);
 
         if let Some(problem) = first_serious_problem {
-            objections
-                .doubts
-                .insert(trial::ENDORSERS_DOUBT.to_owned(), problem.message.clone());
+            objections.doubts.insert(
+                trial::ENDORSERS_DOUBT_KEY_PREFIX.to_owned(),
+                problem.message.clone(),
+            );
         }
-        if let Some((key, reason)) = trial::max_bytes_doubt(self.group()) {
+        if let Some((key, reason)) = trial::max_bytes_doubt(self.root_group()) {
             objections.doubts.insert(key, reason);
         }
 
         let refusal = match &genesis_fault {
             Some(message) => Some(unworkable_block_problem(channel, message)),
-            None => objections.refusal(self.channel(), &Places::for_channel(channel)),
+            None => objections.refusal(self.channel(), &ChannelPlaces::for_channel(channel)),
         };
         // An unknown MSP ID counts as a doubt above, but was reported when its policy was read.
         chaincode_problems.retain(|problem| problem.code != Code::EndorserOutsideChannel);
@@ -135,13 +136,13 @@ impl WantedConfig {
         certificates: &OwnCertificates<'_>,
     ) -> Option<String> {
         let genesis_config = block::read_genesis(genesis_block).ok()?.group;
-        if genesis_config == *self.group() {
+        if genesis_config == *self.root_group() {
             return None;
         }
 
         // Today's identities say nothing about an MSP with earlier CAs, roles or administrators.
         // Without them, the trial assumes every identity that this MSP could accept.
-        let changed_ids = changed_msp_ids(&genesis_config, self.group());
+        let changed_ids = changed_msp_ids(&genesis_config, self.root_group());
         inputs
             .identities
             .retain(|identity| !changed_ids.contains(&identity.msp_id));

@@ -158,7 +158,7 @@ impl ForeignParts {
 
         // The running channel has no definition of a new member that could be kept.
         let is_new_member = current.is_some_and(|current| {
-            org_group_key(&current.group, section, &org.msp_id, &org.name).is_none()
+            org_group_key(&current.root_group, section, &org.msp_id, &org.name).is_none()
         });
         if is_new_member {
             return Ok(false);
@@ -201,7 +201,7 @@ impl ForeignParts {
         };
 
         let is_new_consenter =
-            current.is_some_and(|current| foreign_consenter.find_in(&current.group).is_none());
+            current.is_some_and(|current| foreign_consenter.find_in(&current.root_group).is_none());
         if is_new_consenter {
             return Ok(false);
         }

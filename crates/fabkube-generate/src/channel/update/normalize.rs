@@ -9,7 +9,7 @@ use crate::channel::config::consensus::{
 use crate::channel::config::orgs::public_key_id;
 use crate::channel::config::policy::decode_policy;
 use crate::channel::inspect::json;
-use crate::crypto::{Certificate, TrustedKey};
+use crate::crypto::{Certificate, TrustedItem};
 use fabric_proto::configtx::{ConfigGroup, ConfigPolicy};
 use fabric_proto::msp::MspConfig;
 use fabric_proto::orderer::ConsensusType;
@@ -128,7 +128,7 @@ fn normalized_msp(
         .zip(target_msp.certificates_mut());
     for (current_certs, target_certs) in cert_lists {
         reuse_current_certs(current_certs, target_certs, |certificate| {
-            accepts_renewals && is_renewed(current_certs, certificate)
+            accepts_renewals && is_renewal(current_certs, certificate)
         });
     }
 
@@ -186,7 +186,7 @@ fn fingerprint_set(certificates: &[Vec<u8>]) -> BTreeSet<Vec<String>> {
 
 /// All keys in an entry of an MSP, so that a TLS CA cannot hide behind a known one.
 pub(super) fn key_fingerprints(pem: &[u8]) -> Vec<String> {
-    TrustedKey::from_pem("", pem)
+    TrustedItem::from_pem("", pem)
         .into_iter()
         .map(|trusted| trusted.fingerprint)
         .collect()
@@ -194,7 +194,7 @@ pub(super) fn key_fingerprints(pem: &[u8]) -> Vec<String> {
 
 /// Whether a certificate is newer than all known ones with the same key. It may expire on the same
 /// day, together with its CA.
-fn is_renewed(current_certs: &[Vec<u8>], certificate: &[u8]) -> bool {
+fn is_renewal(current_certs: &[Vec<u8>], certificate: &[u8]) -> bool {
     // Of two certificates that end at the same time, the one that starts later is newer.
     let end_and_start = |pem: &[u8]| {
         let parsed = Certificate::parse(pem).ok()?;

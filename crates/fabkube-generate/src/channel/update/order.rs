@@ -101,14 +101,14 @@ impl UpdateOrder<'_> {
         // The capability of Fabric 3 requires new addresses in the same update.
         adds_consenter
             && !self.is_migration
-            && !self.changes_any(|key| key.is_value("Capabilities"))
+            && !self.changes_any(|key| key.is_value_named("Capabilities"))
     }
 }
 
 /// Whether a setting changes together with the consensus type.
 fn is_part_of_migration(key: &SettingKey) -> bool {
-    key.is_value("ConsensusType")
-        || key.is_value("KafkaBrokers")
+    key.is_value_named("ConsensusType")
+        || key.is_value_named("KafkaBrokers")
         || matches!(&key.part, SettingPart::Policy(name) if name == "BlockValidation")
 }
 

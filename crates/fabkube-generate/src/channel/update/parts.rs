@@ -34,7 +34,7 @@ impl WantedConfig {
     /// A text that identifies the content of each setting, by the setting's name, for detecting
     /// changes. The orgs and consenters that the files only name share one entry.
     pub fn texts_by_subject(&self) -> BTreeMap<String, String> {
-        let mut texts = texts_by_subject(self.group());
+        let mut texts = texts_by_subject(self.root_group());
         texts.insert(
             "the members of other companies".to_owned(),
             hex::encode(self.encoded_foreign_parts()),
@@ -44,12 +44,12 @@ impl WantedConfig {
 
     /// Our members of a followed channel in configtxlator's JSON, by the names of their groups.
     /// Empty for any other channel.
-    pub(crate) fn own_definitions(&self) -> BTreeMap<String, Value> {
+    pub(crate) fn own_org_definitions(&self) -> BTreeMap<String, Value> {
         let mut definitions = BTreeMap::new();
         if self.is_followed() {
-            for name in self.group().groups_at(&["Application"]).keys() {
+            for name in self.root_group().groups_at(&["Application"]).keys() {
                 let key = SettingKey::new(&["Application", name], SettingPart::Group);
-                if let Some(definition) = element_json(self.group(), &key) {
+                if let Some(definition) = element_json(self.root_group(), &key) {
                     definitions.insert(name.clone(), definition);
                 }
             }
@@ -60,7 +60,7 @@ impl WantedConfig {
     /// The parts that a Job's scripts may have to set in a channel that began with the
     /// configuration `genesis`. A member comes before its content.
     pub(super) fn editable_parts(&self, genesis: &ConfigGroup) -> Vec<EditablePart> {
-        let root = self.group();
+        let root = self.root_group();
         let mut keys = &editable_keys(root, &[]) | &editable_keys(genesis, &[]);
         keys.insert(SettingKey::new(
             &["Application"],

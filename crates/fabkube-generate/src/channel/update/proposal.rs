@@ -2,7 +2,7 @@
 //! `common/configtx/update.go`).
 
 use super::changes::{self, ChangeKind, ChangedElement, ConfigChange};
-use super::checks::named_msp_ids;
+use super::checks::mentioned_msp_ids;
 use super::control::foreign_rights;
 use super::current::RunningConfig;
 use super::followed;
@@ -82,9 +82,9 @@ impl RunningConfig {
         proposal: &SignableUpdate,
         wanted_config: Option<&WantedConfig>,
     ) -> ProposalState {
-        let mut simulator = UpdateSimulator::new(&self.group);
+        let mut simulator = UpdateSimulator::new(&self.root_group);
         let updated_config = simulator.apply(proposal);
-        let changes = changes::changes_between(&self.group, &updated_config);
+        let changes = changes::changes_between(&self.root_group, &updated_config);
         if changes.is_empty() {
             return ProposalState::Done;
         }
@@ -93,13 +93,13 @@ impl RunningConfig {
         }
 
         let mut deviations = self.deviations_from_files(wanted_config, &updated_config, &changes);
-        let mut hazards = hazards_between(&self.group, &updated_config);
+        let mut hazards = hazards_between(&self.root_group, &updated_config);
         if let Some(wanted_config) = wanted_config
             && wanted_config.is_followed()
         {
-            let needs_consent = deviations
-                .iter()
-                .any(|change| followed::needs_consent(change, &self.group, wanted_config.group()));
+            let needs_consent = deviations.iter().any(|change| {
+                followed::needs_consent(change, &self.root_group, wanted_config.root_group())
+            });
             // The files say nothing about the rest of such a channel.
             deviations.clear();
             if needs_consent {
@@ -115,7 +115,7 @@ impl RunningConfig {
             .map(WantedConfig::own_orgs)
             .unwrap_or_default();
         let existing_rights = self.foreign_rights(&own_orgs);
-        for right in foreign_rights(&updated_config, Some(&self.group), &own_orgs) {
+        for right in foreign_rights(&updated_config, Some(&self.root_group), &own_orgs) {
             let is_new = existing_rights
                 .iter()
                 .all(|old_right| old_right.text != right.text);
@@ -124,7 +124,7 @@ impl RunningConfig {
             }
         }
 
-        let objections = self.objections(
+        let objections = self.objections_to(
             &updated_config,
             wanted_config.map_or(&TrialInputs::default(), WantedConfig::trial_inputs),
         );
@@ -150,13 +150,13 @@ impl RunningConfig {
             let mut ignored_problems = Problems::new();
             wanted_config
                 .clone()
-                .accepting_new_consenter_keys(&self.group, updated_config)
+                .accepting_new_consenter_keys(&self.root_group, updated_config)
                 .into_target(self, &mut ignored_problems)
                 .ok()
         });
         let expected_config = target_config
             .as_ref()
-            .map_or(&self.group, |target| &target.group);
+            .map_or(&self.root_group, |target| &target.root_group);
 
         changes::changes_between(expected_config, updated_config)
             .into_iter()
@@ -182,15 +182,15 @@ impl RunningConfig {
     pub(super) fn certainly_accepts_admin(&self, msp_id: &str, certificate: &Certificate) -> bool {
         self.has_msp(msp_id, |msp| {
             msp.roles(certificate).contains(&PrincipalRole::Admin)
-                && msp.has_signed_or_lists(certificate)
+                && msp.is_issuer_or_lists_admin(certificate)
         })
     }
 
     fn has_msp(&self, msp_id: &str, predicate: impl Fn(&ChannelMsp<'_>) -> bool) -> bool {
-        all_orgs(&self.group)
+        all_orgs(&self.root_group)
             .filter_map(msp_of)
             .filter(|msp| msp.name == msp_id)
-            .any(|msp| predicate(&ChannelMsp::new(&msp, msp_version(&self.group))))
+            .any(|msp| predicate(&ChannelMsp::new(&msp, msp_version(&self.root_group))))
     }
 }
 
@@ -201,7 +201,7 @@ impl WantedConfig {
         if self.is_followed() {
             return None;
         }
-        let config_in_files = self.group();
+        let config_in_files = self.root_group();
         let updated_config = UpdateSimulator::new(config_in_files).apply(update);
         let objections =
             objections_to_change(config_in_files, &updated_config, self.trial_inputs());
@@ -247,8 +247,8 @@ fn hazards_between(before: &ConfigGroup, after: &ConfigGroup) -> BTreeSet<String
     }
 
     let lookalike_problems = lookalike_msp_id_warnings(
-        named_msp_ids(after).iter().map(String::as_str),
-        named_msp_ids(before).iter().map(String::as_str),
+        mentioned_msp_ids(after).iter().map(String::as_str),
+        mentioned_msp_ids(before).iter().map(String::as_str),
     );
     hazards.extend(
         lookalike_problems

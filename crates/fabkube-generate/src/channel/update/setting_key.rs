@@ -47,7 +47,7 @@ impl SettingKey {
 
     /// Whether this setting has the addresses at which peers and clients reach orderers.
     pub fn is_orderer_addresses(&self) -> bool {
-        self.is_value("Endpoints") || self.is_value("OrdererAddresses")
+        self.is_value_named("Endpoints") || self.is_value_named("OrdererAddresses")
     }
 
     /// Whether this setting is an entry in the list of consenters.
@@ -66,7 +66,7 @@ impl SettingKey {
     }
 
     /// Whether this setting is a value with this name.
-    pub fn is_value(&self, name: &str) -> bool {
+    pub fn is_value_named(&self, name: &str) -> bool {
         matches!(&self.part, SettingPart::Value(key) if key == name)
     }
 }

@@ -94,7 +94,7 @@ impl Setting {
         match (&key.part, old, new) {
             (SettingPart::Group, Some(_), None) => vec![SettingHazard::RemovesMember(org_name)],
             (SettingPart::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
-            (_, Some(old), Some(new)) if key.is_value("MSP") => {
+            (_, Some(old), Some(new)) if key.is_value_named("MSP") => {
                 let old = old.msp_or_empty();
                 let new = new.msp_or_empty();
                 let mut hazards = Vec::new();
@@ -111,7 +111,7 @@ impl Setting {
                 }
                 hazards
             }
-            _ if key.is_value("Capabilities") => vec![SettingHazard::ChangesCapabilities],
+            _ if key.is_value_named("Capabilities") => vec![SettingHazard::ChangesCapabilities],
             _ => Vec::new(),
         }
     }
@@ -180,7 +180,7 @@ impl Comparison {
 impl RunningConfig {
     /// All settings of this configuration.
     pub(crate) fn settings(&self) -> ChannelSettings {
-        flatten_settings(&self.group)
+        flatten_settings(&self.root_group)
     }
 
     /// Compares the running configuration with the files. Fails with the reasons why no update can
@@ -195,21 +195,21 @@ impl RunningConfig {
             return Err(problems.iter().cloned().collect());
         }
 
-        let objections = self.objections(&target.group, &target.trial_inputs);
+        let objections = self.objections_to(&target.root_group, &target.trial_inputs);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
             let mut help = "correct configtx.yaml, which changes:".to_owned();
-            for change in changes::changes_between(&self.group, &target.group) {
+            for change in changes::changes_between(&self.root_group, &target.root_group) {
                 help.push('\n');
                 help.push_str(change.to_string().trim_start());
             }
             return Err(vec![refusal.help(help)]);
         }
 
-        let consensus_state = consensus::consensus_type_of(&self.group)
+        let consensus_state = consensus::consensus_type_of(&self.root_group)
             .unwrap_or_default()
             .state;
-        let mut membership = Membership::from_group(&self.group);
-        let old_keys_by_new = replaced_tls_keys(&self.group, &target.group);
+        let mut membership = Membership::from_group(&self.root_group);
+        let old_keys_by_new = replaced_tls_keys(&self.root_group, &target.root_group);
         // A consenter whose TLS key is being replaced is listed under its new key.
         for (new_key, old_key) in &old_keys_by_new {
             for key in &mut membership.consenter_keys {
@@ -220,21 +220,21 @@ impl RunningConfig {
         }
 
         Ok(Comparison {
-            running: running_settings(&self.group, &target.group),
-            wanted: flatten_settings(&target.group),
+            running: running_settings(&self.root_group, &target.root_group),
+            wanted: flatten_settings(&target.root_group),
             membership,
             new_tls_keys: old_keys_by_new.into_keys().collect(),
             state: consensus_state.try_into().unwrap_or(ConsensusState::Normal),
-            commit_policy: commit_policy(&self.group),
-            approval_policies: implicit_collection_policies(&self.group),
+            commit_policy: commit_policy(&self.root_group),
+            approval_policies: implicit_collection_policies(&self.root_group),
             doubts: objections.doubts,
         })
     }
 
     /// Reports MSPs that would lose a revocation if the channel changed to `target`.
     pub fn check_revocations(&self, target: &TargetConfig, problems: &mut Problems) {
-        let target_settings = flatten_settings(&target.group);
-        for (key, old_setting) in &flatten_settings(&self.group) {
+        let target_settings = flatten_settings(&target.root_group);
+        for (key, old_setting) in &flatten_settings(&self.root_group) {
             if let Some(old_msp) = old_setting.msp()
                 && let Some(new_setting) = target_settings.get(key)
                 && new_setting.lacks_revocations_of(old_setting)

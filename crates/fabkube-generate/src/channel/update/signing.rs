@@ -1,10 +1,10 @@
 //! Signs config updates and wraps them in envelopes (fabric `internal/peer/channel/create.go`,
 //! `sanityCheckAndSignConfigTx`). `crypto` provides the keys.
 
-use super::checks::named_msp_ids;
+use super::checks::mentioned_msp_ids;
 use super::current::RunningConfig;
 use crate::channel::config::block::{
-    Stamp, current_timestamp, unsigned_update_transaction, update_payload,
+    TimeAndNonce, current_timestamp, unsigned_update_transaction, update_payload,
 };
 use crate::channel::config::orgs::{all_orgs, msp_of};
 use crate::channel::config::signatures::{certificate_of, verify};
@@ -114,7 +114,8 @@ impl SignableUpdate {
         known_msp_ids: &[String],
         problems: &mut Problems,
     ) -> Result<String, Stop> {
-        let written_msp_ids = named_msp_ids(&self.config_update().write_set.unwrap_or_default());
+        let written_msp_ids =
+            mentioned_msp_ids(&self.config_update().write_set.unwrap_or_default());
         let lookalike_problems = lookalike_msp_id_warnings(
             written_msp_ids.iter().map(String::as_str),
             known_msp_ids.iter().map(String::as_str),
@@ -133,7 +134,7 @@ impl SignableUpdate {
 
     /// Adds the signatures from another copy of this update. Returns `false`, and adds nothing, if
     /// `other` is a different update.
-    pub fn merge(&mut self, other: &Self) -> bool {
+    pub fn try_merge_signatures(&mut self, other: &Self) -> bool {
         if self.update.config_update != other.update.config_update {
             return false;
         }
@@ -302,7 +303,7 @@ pub(super) fn valid_signer(
         &signer,
         &signed_bytes,
         &signature.signature,
-        &running_config.group,
+        &running_config.root_group,
     )
     .ok()?;
     if !running_config.certainly_accepts_admin(&signer.mspid, &certificate) {
@@ -322,7 +323,7 @@ fn signature_header(identity: &SigningIdentity) -> Result<SignatureHeader, Stop>
     };
     Ok(SignatureHeader {
         creator: creator.encode_to_vec(),
-        nonce: Stamp::now()?.nonce.to_vec(),
+        nonce: TimeAndNonce::now()?.nonce.to_vec(),
     })
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct ChannelStart {
     pub differences: BTreeMap<String, Option<String>>,
     /// The [`consenter_identities`] in the channel's block. Empty if a transaction creates the
     /// channel.
-    pub consenters: BTreeMap<String, String>,
+    pub consenter_identities: BTreeMap<String, String>,
     /// The values, policies and members that the scripts can set, as the files define them.
     pub editable_parts: Vec<EditablePart>,
     /// The unsigned transaction that gives each org its first anchor peers, by MSP ID. Empty unless
@@ -48,18 +48,18 @@ impl ChannelStart {
             };
         };
 
-        let mut differences = differing_subjects(&genesis.group, &target.group);
+        let mut differences = differing_subjects(&genesis.root_group, &target.root_group);
         if wanted_config.is_followed() {
             differences.extend(later_member_differences(
-                &genesis.group,
-                wanted_config.group(),
+                &genesis.root_group,
+                wanted_config.root_group(),
             ));
         }
         Self {
             differences,
-            consenters: consenter_identities(&genesis.group),
-            editable_parts: wanted_config.editable_parts(&genesis.group),
-            anchor_transactions: Self::bft_anchor_transactions(genesis, &target.group),
+            consenter_identities: consenter_identities(&genesis.root_group),
+            editable_parts: wanted_config.editable_parts(&genesis.root_group),
+            anchor_transactions: Self::bft_anchor_transactions(genesis, &target.root_group),
         }
     }
 
@@ -69,11 +69,11 @@ impl ChannelStart {
         target: &ConfigGroup,
     ) -> BTreeMap<String, Vec<u8>> {
         let mut transactions_by_msp_id = BTreeMap::new();
-        if !is_bft(&genesis.group) {
+        if !is_bft(&genesis.root_group) {
             return transactions_by_msp_id;
         }
 
-        for (name, org) in genesis.group.groups_at(&["Application"]) {
+        for (name, org) in genesis.root_group.groups_at(&["Application"]) {
             if org.values.contains_key(ANCHOR_PEERS) {
                 continue;
             }
@@ -81,9 +81,9 @@ impl ChannelStart {
                 &["Application", name],
                 SettingPart::Value(ANCHOR_PEERS.into()),
             );
-            let config_with_anchors = with_settings_from(&genesis.group, target, &[key]);
+            let config_with_anchors = with_settings_from(&genesis.root_group, target, &[key]);
             let update =
-                delta::config_update(&genesis.channel, &genesis.group, &config_with_anchors);
+                delta::config_update(&genesis.channel, &genesis.root_group, &config_with_anchors);
             if let Some(msp_id) = msp_id_of(org)
                 && let Some(update) = update
             {
@@ -104,9 +104,9 @@ impl ChannelStart {
         system_channel: Option<&WantedConfig>,
         wanted_config: &WantedConfig,
     ) -> Self {
-        let mut initial_config = wanted_config.group().clone();
+        let mut initial_config = wanted_config.root_group().clone();
         if let Some(system_channel) = system_channel
-            && let Some(orderer) = system_channel.group().group_at(&["Orderer"])
+            && let Some(orderer) = system_channel.root_group().group_at(&["Orderer"])
         {
             initial_config
                 .groups
@@ -119,7 +119,7 @@ impl ChannelStart {
         }
 
         Self {
-            differences: differing_subjects(&initial_config, wanted_config.group()),
+            differences: differing_subjects(&initial_config, wanted_config.root_group()),
             // Nothing says which members a running channel was created with.
             editable_parts: wanted_config.editable_parts(&ConfigGroup::default()),
             ..Self::default()

@@ -7,7 +7,7 @@ use super::foreign::{ForeignParts, org_group_key};
 use super::{followed, normalize};
 use crate::channel::config::consensus::{consenters, orderer_type, replace_consenters};
 use crate::channel::config::orgs::{msp_id_of, msp_of, org_section_paths, public_key_id};
-use crate::channel::config::trial::{Places, TrialInputs};
+use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
 use crate::channel::encode::groups;
 use crate::channel::encode::input::Encoding;
 use crate::channel::encode::known::trial_inputs;
@@ -27,7 +27,7 @@ const FORMAT_NAME: &str = "fabkube channel 1";
 #[derive(Clone, Debug)]
 pub struct WantedConfig {
     content: Content,
-    places: Places,
+    places: ChannelPlaces,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -161,7 +161,7 @@ impl WantedConfig {
         };
         Ok(Self {
             content,
-            places: Places::for_channel(channel),
+            places: ChannelPlaces::for_channel(channel),
         })
     }
 
@@ -172,7 +172,7 @@ impl WantedConfig {
             .filter(|content| content.format_name == FORMAT_NAME)?;
         Some(Self {
             content,
-            places: Places::single(place),
+            places: ChannelPlaces::single(place),
         })
     }
 
@@ -215,7 +215,7 @@ impl WantedConfig {
     }
 
     /// The root group of the configuration: `/Channel`.
-    pub(crate) fn group(&self) -> &ConfigGroup {
+    pub(crate) fn root_group(&self) -> &ConfigGroup {
         &self.content.group
     }
 
@@ -225,7 +225,7 @@ impl WantedConfig {
     }
 
     /// Whether no part of the configuration is known only to the running channel.
-    pub(super) fn is_complete(&self) -> bool {
+    pub(super) fn is_fully_defined_by_files(&self) -> bool {
         !self.content.inherits_from_system_channel
             && !self.is_followed()
             && self.content.foreign_parts == ForeignParts::default()
@@ -309,8 +309,8 @@ impl WantedConfig {
             is_followed,
         } = content;
 
-        adopt_org_names(&current.group, &mut group);
-        let missing_parts = foreign_parts.restore_into(&current.group, &mut group);
+        adopt_org_names(&current.root_group, &mut group);
+        let missing_parts = foreign_parts.restore_into(&current.root_group, &mut group);
         for missing_part in missing_parts {
             let message = format!(
                 "the update cannot add {missing_part} to channel `{channel}`: your files do not \
@@ -325,26 +325,26 @@ impl WantedConfig {
         }
         problems.stop_on_errors()?;
 
-        keep_anchor_peers(&current.group, &mut group);
+        keep_anchor_peers(&current.root_group, &mut group);
         if is_followed {
-            group = followed::with_own_members(&current.group, group, &own_msp_ids);
+            group = followed::with_own_members(&current.root_group, group, &own_msp_ids);
         } else {
             if inherits_from_system_channel {
                 let wanted_sections = group.groups;
-                group = current.group.clone();
+                group = current.root_group.clone();
                 group.groups.extend(wanted_sections);
             }
-            keep_other_companies(
-                &current.group,
+            keep_foreign_orgs_and_consenters(
+                &current.root_group,
                 &mut group,
                 &own_msp_ids,
                 &accepted_consenter_keys,
             );
-            normalize::normalize(&current.group, &mut group, &own_msp_ids);
+            normalize::normalize(&current.root_group, &mut group, &own_msp_ids);
         }
 
         Ok(TargetConfig {
-            group,
+            root_group: group,
             places,
             trial_inputs,
         })
@@ -353,7 +353,7 @@ impl WantedConfig {
 
 /// Resets the orgs and consenters of other companies in `target` to those in `current`. Other
 /// companies update their organizations and consenters themselves, and their exports may be old.
-fn keep_other_companies(
+fn keep_foreign_orgs_and_consenters(
     current: &ConfigGroup,
     target: &mut ConfigGroup,
     own_msp_ids: &[String],
@@ -488,7 +488,7 @@ mod tests {
         let local = local_parts(network.channels.clone(), None, &mut problems).unwrap();
         let encoding = Encoding::new(network, &material, AddressForm::AsWritten);
         let bytes = wanted_configs(encoding, local, &mut problems).unwrap()[0].to_bytes();
-        let place = Place::option("mychannel.wanted");
+        let place = Place::cli_option("mychannel.wanted");
         let updates = WantedConfig::read(&bytes, &place)
             .unwrap()
             .into_target(current, &mut problems)

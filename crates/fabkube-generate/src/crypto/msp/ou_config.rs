@@ -130,7 +130,7 @@ impl OuConfig {
 
     /// Parses the content of `config.yaml` without reporting problems. A missing or unreadable file
     /// counts as empty.
-    pub(crate) fn read_unchecked(bytes: Option<&Vec<u8>>) -> Self {
+    pub(crate) fn parse_or_default(bytes: Option<&Vec<u8>>) -> Self {
         let mut ignored_problems = Problems::new();
         Self::read(Path::new("config.yaml"), bytes, &mut ignored_problems)
     }

@@ -13,7 +13,7 @@ use std::fmt;
 
 /// A key that an MSP trusts. It prints as ``CA `ca.example.com` (sha256:…)``.
 #[derive(Clone, Debug)]
-pub struct TrustedKey {
+pub struct TrustedItem {
     /// What the key is trusted as: `CA`, `TLS CA`, `administrator` and so on.
     pub kind: &'static str,
     /// The common name of the certificate, or a label for a file that is not a readable
@@ -24,14 +24,14 @@ pub struct TrustedKey {
     pub fingerprint: String,
 }
 
-impl fmt::Display for TrustedKey {
+impl fmt::Display for TrustedItem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.name.escape_debug();
         write!(f, "{} `{name}` ({})", self.kind, self.fingerprint)
     }
 }
 
-impl TrustedKey {
+impl TrustedItem {
     /// An entry for every certificate in a file, because Go's TLS trusts all of them, even though
     /// an MSP reads only the first. An unreadable file gets one entry with its digest.
     pub fn from_pem(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
@@ -83,7 +83,7 @@ impl MspFolder {
     }
 
     /// The keys that this MSP trusts: those of its CAs, its TLS CAs and its `admincerts`.
-    pub fn trusted_keys(&self) -> Vec<TrustedKey> {
+    pub fn trusted_keys(&self) -> Vec<TrustedItem> {
         let files_by_kind = [
             ("CA", &self.cacerts),
             ("intermediate CA", &self.intermediatecerts),
@@ -95,7 +95,7 @@ impl MspFolder {
         let mut trusted_keys = Vec::new();
         for (kind, files) in files_by_kind {
             for file in files {
-                let mut file_keys = TrustedKey::from_pem(kind, &file.bytes);
+                let mut file_keys = TrustedItem::from_pem(kind, &file.bytes);
                 // Anybody can put a CA's key into a certificate with another key identifier. Fabric
                 // accepts that as a root, and then ignores the CA's revocation lists.
                 let is_identity_ca = matches!(kind, "CA" | "intermediate CA");
@@ -121,7 +121,7 @@ impl MspFolder {
     }
 
     /// The keys that this MSP trusts, and that `baseline` does not trust for the same purpose.
-    pub fn trusted_keys_not_in(&self, baseline: &Self) -> Vec<TrustedKey> {
+    pub fn trusted_keys_not_in(&self, baseline: &Self) -> Vec<TrustedItem> {
         let mut keys = self.trusted_keys();
         let baseline_keys = baseline.trusted_keys();
         keys.retain(|new| {
@@ -134,8 +134,8 @@ impl MspFolder {
 
     /// One fingerprint for the OUs of `config.yaml` with their roles and the keys of their CAs,
     /// whatever the files are called. `None` if there are no OUs.
-    pub(crate) fn ou_fingerprint(&self) -> Option<TrustedKey> {
-        let config = OuConfig::read_unchecked(self.config.as_ref());
+    pub(crate) fn trusted_ou_config(&self) -> Option<TrustedItem> {
+        let config = OuConfig::parse_or_default(self.config.as_ref());
         let describe = |purpose: &str, ou_name: &str, ca_path: &str| {
             let ca_fingerprint = self
                 .file_at(ca_path)
@@ -157,7 +157,7 @@ impl MspFolder {
 
         let text: String = lines.into_iter().collect();
         let kind = "NodeOUs in";
-        Some(TrustedKey::from_file_digest(
+        Some(TrustedItem::from_file_digest(
             kind,
             "msp/config.yaml",
             text.as_bytes(),
@@ -166,7 +166,7 @@ impl MspFolder {
 
     /// Whether two MSP folders have the same [`Self::units`].
     pub(crate) fn has_same_ous(&self, other: &Self) -> bool {
-        let fingerprint_of = |msp: &Self| msp.ou_fingerprint().map(|ous| ous.fingerprint);
+        let fingerprint_of = |msp: &Self| msp.trusted_ou_config().map(|ous| ous.fingerprint);
         fingerprint_of(self) == fingerprint_of(other)
     }
 
@@ -236,7 +236,7 @@ impl<'a> ChannelMsp<'a> {
     /// Whether one of its CAs has certainly signed a certificate, or `admincerts` lists it. If
     /// fabkube cannot verify the algorithm, [`Self::roles`] believes the name of the issuer, which
     /// anybody can claim.
-    pub(crate) fn has_signed_or_lists(&self, certificate: &Certificate) -> bool {
+    pub(crate) fn is_issuer_or_lists_admin(&self, certificate: &Certificate) -> bool {
         certificate.is_signed_by_one_of(self.authorities.iter())
             || self.folder.lists_admin(certificate)
     }

@@ -2,7 +2,7 @@
 //! into a member's folder, so a key counts only if the CA in the lock file has certified it for
 //! this member's hosts and role.
 
-use super::has_certified;
+use super::has_verifiably_signed;
 use super::pairs::{Holder, NewPair};
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::check::{OrgCheck, missing_required_sans};
@@ -12,7 +12,7 @@ use crate::crypto::store::reader::{IssuedCerts, StoredOrg};
 use crate::crypto::store::request::{KeyRequest, PrivateKeys};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
-use crate::crypto::x509::reissue::OldSanPolicy;
+use crate::crypto::x509::reissue::SanRetention;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Severity};
 use fabkube_model::lock::OrgLock;
@@ -25,7 +25,7 @@ pub(super) struct Adoption<'a> {
     pub stored_org: &'a StoredOrg,
     pub org_lock: &'a OrgLock,
     pub issued_certs: &'a IssuedCerts,
-    pub old_san_policy: OldSanPolicy,
+    pub old_san_policy: SanRetention,
 }
 
 impl Adoption<'_> {
@@ -77,7 +77,7 @@ impl Adoption<'_> {
         let name = member.common_name();
         let holder_lock = org_lock.holders.get(name);
         let recorded_key = match usage {
-            Usage::Identity if member.is_admin() => Some(&org_lock.admin_key),
+            Usage::Identity if member.is_org_admin() => Some(&org_lock.admin_key),
             Usage::Identity => org_lock
                 .consenter_signing_keys
                 .get(name)
@@ -110,7 +110,7 @@ impl Adoption<'_> {
             let has_current_key = current_key.as_ref() == Some(&certificate.key_fingerprint);
             !has_current_key && self.stored_org.msp.has_issued(certificate, Usage::Identity)
         });
-        self.issued_certs.all_sharing_keys_with(certificates)
+        self.issued_certs.expand_to_same_keys(certificates)
     }
 
     /// The help that says which certificates to get from the CA for these usages, and what to do
@@ -207,7 +207,7 @@ impl Adoption<'_> {
             .ca_certificates(*usage)
             .iter()
             .filter(|ca| ca.key_fingerprint == *pinned_ca_key)
-            .any(|ca| has_certified(ca, certificate));
+            .any(|ca| has_verifiably_signed(ca, certificate));
         if !is_from_pinned_ca {
             return Some("the CA in `fabkube.lock` has not issued its certificate".to_owned());
         }

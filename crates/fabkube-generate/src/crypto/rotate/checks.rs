@@ -29,7 +29,7 @@ pub(super) fn unknown_ca_problems(
     for name in names {
         if find_ca(name, orgs, stored_orgs).is_none() {
             let message = format!("unknown CA `{name}`");
-            let place = Place::option(&format!("--ca {name}"));
+            let place = Place::cli_option(&format!("--ca {name}"));
             let help = advice!(
                 "use a common name that {} prints, such as `ca.org1.example.com` or \
                  `tlsca.org1.example.com`",
@@ -64,7 +64,7 @@ impl Renewal<'_> {
         ));
 
         for name in self.selection.member_names {
-            let option_place = Place::option(&format!("--node {name}"));
+            let option_place = Place::cli_option(&format!("--node {name}"));
             if let Some(stored_ca) = find_ca(name, orgs, stored_orgs) {
                 let message = format!("`{name}` is a CA, not a node or a user");
                 let help = format!("to renew this CA, use `--ca '{name}'`");
@@ -111,7 +111,7 @@ impl Renewal<'_> {
 
         let org_admin_cert = stored_org
             .members_of(org)
-            .find(|(member, _)| member.is_admin())
+            .find(|(member, _)| member.is_org_admin())
             .and_then(|(_, stored_member)| stored_member.identity.certificate());
         for file in &stored_org.msp.admincerts {
             let Ok(listed_cert) = file.certificate() else {

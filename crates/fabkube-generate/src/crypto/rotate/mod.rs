@@ -23,17 +23,17 @@ use super::x509::certificate::Certificate;
 use super::x509::certificate::signature::SignatureStatus;
 use super::x509::issue::{self, Issuer};
 use super::x509::profile::{CertProfile, Member, Usage};
-use super::x509::reissue::OldSanPolicy;
+use super::x509::reissue::SanRetention;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Progress, Stop};
 use fabkube_model::network::{NodeOus, Org, OrgKind, Role};
 use fabkube_model::store::Store;
 use fabkube_model::words::and_more;
 use fabkube_model::{advice, command};
-pub use new_authority::{NewAuthorities, NewAuthority};
-pub use new_keys::{NewKeys, ReplacedKeys};
+pub use new_authority::{CaReplacementSelection, ReplacedCa};
+pub use new_keys::{KeyReplacementSelection, ReplacedKeys};
 use rayon::prelude::*;
 use replace::Replacement;
-pub(crate) use replace::{archive_and_replace, newer_renewal, newer_with_same_subject};
+pub(crate) use replace::{archive_and_replace, newer_with_same_key, newer_with_same_subject};
 pub use revoke::Revoked;
 pub(crate) use revoke::revoke;
 use std::path::{Path, PathBuf};
@@ -55,7 +55,7 @@ pub struct RenewalSelection<'a> {
     pub member_names: &'a [String],
     /// The names of the CAs whose own certificates are renewed, such as `ca.org1.example.com`.
     pub ca_names: &'a [String],
-    pub old_san_policy: OldSanPolicy,
+    pub old_san_policy: SanRetention,
 }
 
 /// A certificate that was renewed, or the `config.yaml` of an MSP that got NodeOUs.
@@ -223,7 +223,7 @@ impl<'a> Renewal<'a> {
         renewed_cas: &RenewedCas,
         problems: &mut Problems,
     ) -> Vec<(RenewalTask<'a>, Arc<Issuer>)> {
-        self.check_revoked(org, stored_org, problems);
+        self.report_revoked_members(org, stored_org, problems);
         if self.enables_node_ous(org, stored_org) {
             self.check_can_enable_node_ous(org, stored_org, problems);
         }
@@ -260,7 +260,7 @@ impl<'a> Renewal<'a> {
             };
 
             for task in selected_tasks {
-                if has_certified(&issuer.certificate, task.old_cert) {
+                if has_verifiably_signed(&issuer.certificate, task.old_cert) {
                     tasks.push((task, issuer.clone()));
                 } else {
                     let path = self.request.store.path(task.path);
@@ -311,7 +311,7 @@ impl<'a> Renewal<'a> {
     }
 
     /// Reports revoked members that the user has named, or that the network needs.
-    fn check_revoked(&self, org: &Org, stored_org: &StoredOrg, problems: &mut Problems) {
+    fn report_revoked_members(&self, org: &Org, stored_org: &StoredOrg, problems: &mut Problems) {
         for (member, stored_member) in stored_org.members_of(org) {
             if !is_revoked(stored_org, stored_member) {
                 continue;
@@ -341,7 +341,7 @@ impl<'a> Renewal<'a> {
         self.selection.adds_missing_roles
             && org.node_ous != NodeOus::Off
             && !stored_org.msp.cacerts.is_empty()
-            && !OuConfig::read_unchecked(stored_org.msp.config.as_ref()).has_node_ous()
+            && !OuConfig::parse_or_default(stored_org.msp.config.as_ref()).has_node_ous()
     }
 
     fn is_selected(
@@ -422,7 +422,7 @@ impl<'a> Renewal<'a> {
 
 /// Whether a CA has certainly signed a certificate. The issuer's name is not enough: anybody can
 /// forge it, with an algorithm that fabkube cannot verify.
-fn has_certified(ca: &Certificate, certificate: &Certificate) -> bool {
+fn has_verifiably_signed(ca: &Certificate, certificate: &Certificate) -> bool {
     certificate.is_issued_by(ca) && certificate.verify_signed_by(ca) == SignatureStatus::Valid
 }
 

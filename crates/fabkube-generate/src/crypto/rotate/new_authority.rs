@@ -8,7 +8,7 @@
 use super::authority::{ca_has_name, files_with_ca_certificates};
 use super::checks::unknown_ca_problems;
 use super::pairs::Holder;
-use super::replace::{archive_files, files_under};
+use super::replace::{archive_files, with_paths_under};
 use super::revoke::require_issuer;
 use crate::crypto::PemFile;
 use crate::crypto::msp::folder::read_secret_files;
@@ -22,7 +22,7 @@ use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::signer;
 use crate::crypto::x509::profile::{CertProfile, Usage};
-use crate::crypto::x509::reissue::{self, OldSanPolicy};
+use crate::crypto::x509::reissue::{self, SanRetention};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::lock::{self, CaRotation, Lock, RotationStage};
@@ -33,15 +33,15 @@ use std::path::{Path, PathBuf};
 
 /// The CAs to replace.
 #[derive(Clone, Copy, Debug)]
-pub struct NewAuthorities<'a> {
+pub struct CaReplacementSelection<'a> {
     /// The common names of the CAs to replace.
     pub ca_names: &'a [String],
-    pub old_san_policy: OldSanPolicy,
+    pub old_san_policy: SanRetention,
 }
 
 /// A CA that was replaced.
 #[derive(Debug)]
-pub struct NewAuthority {
+pub struct ReplacedCa {
     /// The common name of the CA, which the old and the new one share.
     pub name: String,
     /// The number of members (nodes, users and servers) that got a certificate from the new CA.
@@ -58,7 +58,7 @@ struct CaReplacement<'a> {
     selected_usages: Vec<Usage>,
 }
 
-impl NewAuthorities<'_> {
+impl CaReplacementSelection<'_> {
     /// Replaces the named CAs and the keys of their members, and finishes interrupted replacements.
     /// Checks everything before it writes the first file. `save_lock` writes the lock file.
     pub fn replace(
@@ -66,7 +66,7 @@ impl NewAuthorities<'_> {
         request: &KeyRequest<'_>,
         problems: &mut Problems,
         save_lock: impl Fn(&Lock) -> Result<(), Stop>,
-    ) -> Result<Vec<NewAuthority>, Stop> {
+    ) -> Result<Vec<ReplacedCa>, Stop> {
         let KeyRequest { network, store, .. } = *request;
         let stored_orgs = reader::read_orgs(network, store, problems)?;
         lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
@@ -99,13 +99,13 @@ impl NewAuthorities<'_> {
             let was_interrupted =
                 rotation.is_some_and(|rotation| !rotation.unfinished_ca_keys.is_empty());
             if was_interrupted {
-                replacement.check_hsm(problems);
+                replacement.check_hsm_certificates(problems);
                 interrupted_replacements.push(replacement);
             } else if !replacement.selected_usages.is_empty() {
                 replacement.check_cas(rotation, problems);
                 replacement.check_members(problems);
                 if replacement.selected_usages.contains(&Usage::Identity) {
-                    replacement.check_hsm(problems);
+                    replacement.check_hsm_certificates(problems);
                 }
                 new_replacements.push(replacement);
             }
@@ -212,7 +212,7 @@ impl<'a> CaReplacement<'a> {
     /// Reports keys in an HSM that the current CA has not certified. Such a key stays, so the new
     /// CA would certify it unseen. Former CAs and those without their key do not count, because a
     /// pull request can invent them.
-    fn check_hsm(&self, problems: &mut Problems) {
+    fn check_hsm_certificates(&self, problems: &mut Problems) {
         for holder in self.holders().filter(|holder| holder.member.has_hsm()) {
             let pair = &holder.stored_member.identity;
             let Some(old_cert) = pair.certificate() else {
@@ -324,8 +324,8 @@ impl<'a> CaReplacement<'a> {
             public_files.push((ca_folder_name.join("certificate.pem"), &old_cert.pem));
         }
         if usage == Usage::Identity {
-            let admincerts = files_under("msp/admincerts", &stored_org.msp.admincerts);
-            let crls = files_under("msp/crls", &stored_org.msp.crls);
+            let admincerts = with_paths_under("msp/admincerts", &stored_org.msp.admincerts);
+            let crls = with_paths_under("msp/crls", &stored_org.msp.crls);
             public_files.extend(
                 admincerts
                     .chain(crls)
@@ -345,9 +345,9 @@ impl<'a> CaReplacement<'a> {
     /// `lock`. Returns the CAs that were replaced.
     fn write_new_state(
         &self,
-        old_san_policy: OldSanPolicy,
+        old_san_policy: SanRetention,
         lock: &mut Lock,
-    ) -> Result<Vec<NewAuthority>, Stop> {
+    ) -> Result<Vec<ReplacedCa>, Stop> {
         let Self {
             store,
             org,
@@ -424,7 +424,7 @@ impl<'a> CaReplacement<'a> {
 
         Ok(replaced_usages
             .into_iter()
-            .map(|usage| NewAuthority {
+            .map(|usage| ReplacedCa {
                 name: usage.ca_name(org),
                 member_count: written_pairs
                     .iter()
@@ -467,7 +467,8 @@ impl<'a> CaReplacement<'a> {
             let is_copy = !path.starts_with(&ca_dir);
             if is_copy && bundle::contains_certificate(bytes, has_same_ca_subject) {
                 let old_pem = store.read(&path)?.unwrap_or_default();
-                let new_pem = bundle::with_replaced(&old_pem, has_same_ca_subject, &new_cert.pem);
+                let new_pem =
+                    bundle::replace_certificates(&old_pem, has_same_ca_subject, &new_cert.pem);
                 store.replace(&path, &new_pem)?;
             }
         }

@@ -15,7 +15,7 @@ use crate::crypto::store::sealed::backup_key::BackupPublicFile;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::Issuer;
 use crate::crypto::x509::profile::{Member, Usage};
-use crate::crypto::x509::reissue::OldSanPolicy;
+use crate::crypto::x509::reissue::SanRetention;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::lock::{self, Lock, OrgLock};
 use fabkube_model::network::Org;
@@ -24,12 +24,12 @@ use fabkube_model::{advice, command};
 
 /// The nodes, users and orgs that get new keys.
 #[derive(Clone, Copy, Debug)]
-pub struct NewKeys<'a> {
+pub struct KeyReplacementSelection<'a> {
     /// The names of the nodes and users that get new keys.
     pub member_names: &'a [String],
     /// The names of the orgs in which all nodes and `Admin` get new keys.
     pub org_names: &'a [String],
-    pub old_san_policy: OldSanPolicy,
+    pub old_san_policy: SanRetention,
 }
 
 /// The result of giving one node or user new keys.
@@ -37,7 +37,7 @@ pub struct NewKeys<'a> {
 pub struct ReplacedKeys {
     /// Whether the keys were in the store already, with certificates from a company's own CA.
     pub is_adopted: bool,
-    pub revoked: Revoked,
+    pub revocation: Revoked,
 }
 
 /// The new keys of one member, which are not written yet.
@@ -48,7 +48,7 @@ struct KeyReplacement<'a> {
     revocation: Revocation<'a>,
 }
 
-impl NewKeys<'_> {
+impl KeyReplacementSelection<'_> {
     /// Gives the chosen members new keys, and revokes their old ones. Checks and issues everything
     /// first, then calls `save_lock` with the new lock file, and then writes the files.
     pub fn replace(
@@ -142,7 +142,7 @@ impl NewKeys<'_> {
                 .flat_map(Member::all)
                 .any(|member| member.has_name(name));
             if !member_exists {
-                let place = Place::option(&format!("--node {name}"));
+                let place = Place::cli_option(&format!("--node {name}"));
                 problems.push(unknown_member_problem(name).at(&place));
             }
         }
@@ -203,7 +203,7 @@ fn check_after_replacement(
     let is_admin_key_adopted = replacements.iter().any(|replacement| {
         let holder = replacement.holder;
         holder.org.id == org.id
-            && holder.member.is_admin()
+            && holder.member.is_org_admin()
             && replacement.adopted_identity().is_some()
     });
     if is_admin_key_adopted
@@ -234,7 +234,7 @@ fn key_in_hsm_problem(member: Member<'_>) -> Option<Problem> {
     let Member::Node(node) = member else {
         return None;
     };
-    if !node.hsm {
+    if !node.uses_hsm {
         return None;
     }
 
@@ -258,7 +258,7 @@ struct KeyReplacer<'a> {
     issued_certs: IssuedCerts,
     /// The CAs that can issue here. New keys for any other usage have to be adopted.
     issuers: Vec<(Usage, Issuer)>,
-    old_san_policy: OldSanPolicy,
+    old_san_policy: SanRetention,
 }
 
 impl<'a> KeyReplacer<'a> {
@@ -268,7 +268,7 @@ impl<'a> KeyReplacer<'a> {
         request: &'a KeyRequest<'a>,
         org: &Org,
         stored_org: &'a StoredOrg,
-        old_san_policy: OldSanPolicy,
+        old_san_policy: SanRetention,
         problems: &mut Problems,
     ) -> Result<Option<Self>, Stop> {
         let mut issuers = Vec::new();
@@ -475,7 +475,7 @@ impl<'a> KeyReplacer<'a> {
             adoption.old_certificates()
         } else {
             self.issued_certs
-                .all_sharing_keys_with(self.issued_certs.for_holder(name))
+                .expand_to_same_keys(self.issued_certs.for_holder(name))
         };
         let is_recorded_in_lock = self.org_lock.holders.contains_key(name);
         if old_certs.is_empty() && !is_recorded_in_lock {
@@ -562,7 +562,7 @@ impl KeyReplacement<'_> {
         self.holder.write_pairs(store, &self.pairs)?;
         Ok(ReplacedKeys {
             is_adopted: are_all_keys_adopted,
-            revoked,
+            revocation: revoked,
         })
     }
 }

@@ -1,15 +1,15 @@
 //! New keys of one member, with their certificates.
 
-use super::replace::{archive_files, files_under};
+use super::replace::{archive_files, with_paths_under};
 use crate::crypto::msp::folder::read_secret_files;
-use crate::crypto::store::own_ca::record_holder;
+use crate::crypto::store::own_ca::record_current_certificates;
 use crate::crypto::store::reader::{StoredMember, retired};
 use crate::crypto::store::{layout, spare_keys};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::key::{PrivateKey, signer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use crate::crypto::x509::reissue::{OldSanPolicy, with_key_of};
+use crate::crypto::x509::reissue::{SanRetention, with_key_of};
 use fabkube_model::diag::{Code, Problem, Stop};
 use fabkube_model::fs;
 use fabkube_model::lock::{self, Lock};
@@ -47,7 +47,7 @@ impl Holder<'_> {
             let consenters = channel.config.consenters();
             let includes_node = consenters
                 .iter()
-                .any(|consenter| consenter.node() == Some(node.id));
+                .any(|consenter| consenter.certificate_node() == Some(node.id));
             includes_node && consenters.len() < MIN_CONSENTERS_FOR_KEY_CHANGE
         })?;
 
@@ -75,7 +75,7 @@ impl Holder<'_> {
             && certificate
                 .role()
                 .is_none_or(|role| allowed_roles.contains(&role))
-            && super::has_certified(ca, certificate)
+            && super::has_verifiably_signed(ca, certificate)
     }
 
     /// Generates a key, and issues its certificate. `old_ca` is the org's CA before this run.
@@ -84,7 +84,7 @@ impl Holder<'_> {
         usage: Usage,
         issuer: &Issuer,
         old_ca: Option<&Certificate>,
-        old_san_policy: OldSanPolicy,
+        old_san_policy: SanRetention,
     ) -> Result<NewPair, Stop> {
         let Self {
             org,
@@ -172,7 +172,7 @@ impl Holder<'_> {
                         org_lock.replaced_keys.push(old_key);
                     }
                 }
-                (Member::User(user), Usage::Identity) if user.admin => {
+                (Member::User(user), Usage::Identity) if user.is_default_admin => {
                     org_lock.admin_key.clone_from(new_key);
                 }
                 _ => {}
@@ -191,7 +191,7 @@ impl Holder<'_> {
             && let Some(signing_cert) = current_cert(Usage::Identity)
         {
             let old_tls_key = holder_lock.tls_key.clone();
-            record_holder(holder_lock, signing_cert, current_cert(Usage::Tls));
+            record_current_certificates(holder_lock, signing_cert, current_cert(Usage::Tls));
 
             let mut old_keys = Vec::new();
             if old_tls_key != holder_lock.tls_key {
@@ -220,7 +220,7 @@ impl Holder<'_> {
                 files.push((relative_path(&pair.path), &old_cert.pem));
             }
         }
-        files.extend(files_under(
+        files.extend(with_paths_under(
             "msp/admincerts",
             &self.stored_member.msp.admincerts,
         ));

@@ -41,7 +41,10 @@ pub(super) fn has_same_key_and_issuer(first: &Certificate, second: &Certificate)
 
 /// The newer of two files with certificates, or the second if both are equally new; `None` if
 /// neither can be a renewal of the other.
-pub(crate) fn newer_renewal<'a>(first_pem: &'a [u8], second_pem: &'a [u8]) -> Option<&'a [u8]> {
+pub(crate) fn newer_with_same_key<'a>(
+    first_pem: &'a [u8],
+    second_pem: &'a [u8],
+) -> Option<&'a [u8]> {
     let first_chain = Certificate::parse_all(first_pem);
     let second_chain = Certificate::parse_all(second_pem);
     let is_renewal = first_chain.len() == second_chain.len()
@@ -72,7 +75,7 @@ pub(crate) fn newer_with_same_subject<'a>(
 ) -> Option<&'a [u8]> {
     let first_cert = Certificate::parse(first_pem).ok()?;
     let second_cert = Certificate::parse(second_pem).ok()?;
-    if let Some(newer_pem) = newer_renewal(first_pem, second_pem) {
+    if let Some(newer_pem) = newer_with_same_key(first_pem, second_pem) {
         return Some(newer_pem);
     }
 
@@ -130,7 +133,7 @@ pub(super) fn archive_old_certificates(
 }
 
 /// The content of each file, with its path in `folder`, for a copy in a folder `renewed-…`.
-pub(super) fn files_under<'f>(
+pub(super) fn with_paths_under<'f>(
     folder: &'f str,
     files: &'f [PemFile],
 ) -> impl Iterator<Item = (PathBuf, &'f Vec<u8>)> {
@@ -230,7 +233,7 @@ fn write_replacement(
     // The certificate itself comes last: as long as it is the old one, the next run starts again.
     for target in replacement.copy_paths.iter().chain([path]) {
         let old_pem = store.read(target)?.unwrap_or_default();
-        let new_pem = bundle::with_replaced(&old_pem, is_old_cert, &new_cert.pem);
+        let new_pem = bundle::replace_certificates(&old_pem, is_old_cert, &new_cert.pem);
         store.replace(target, &new_pem)?;
     }
     Ok(())
@@ -264,7 +267,7 @@ pub(super) fn enable_node_ous(
 /// and returns that folder. An MSP with NodeOUs cannot contain certificates without a role.
 fn retire_admincerts(store: &Store, dir: &Path) -> Result<PathBuf, Stop> {
     let old_msp = MspFolder::read_admin_files(store, &dir.join("msp"))?;
-    let mut files: Vec<_> = files_under("msp/admincerts", &old_msp.admincerts).collect();
+    let mut files: Vec<_> = with_paths_under("msp/admincerts", &old_msp.admincerts).collect();
     if let Some(config) = &old_msp.config {
         files.push((PathBuf::from("msp/config.yaml"), config));
     }

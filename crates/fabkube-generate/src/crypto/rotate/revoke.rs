@@ -2,7 +2,7 @@
 //! Fabric CA add up without conflicts.
 
 use super::checks::unknown_member_problem;
-use super::{has_certified, open_issuer};
+use super::{has_verifiably_signed, open_issuer};
 use crate::crypto::msp::folder::PemFile;
 use crate::crypto::msp::revocations::Revocations;
 use crate::crypto::store::layout;
@@ -244,7 +244,7 @@ pub(super) fn possible_forgery_problem(
     let is_verified = stored_org
         .msp
         .issuers(Usage::Identity)
-        .any(|ca| has_certified(ca, current_cert));
+        .any(|ca| has_verifiably_signed(ca, current_cert));
     if is_verified {
         return None;
     }
@@ -308,7 +308,7 @@ pub(crate) fn revoke(
     let unique_names: BTreeSet<_> = names.iter().collect();
     for name in unique_names {
         // A name is either the path of a certificate or the name of its holder.
-        let path = store.dir().for_same_project(name);
+        let path = store.dir().user_path_in_project(name);
         let cert_from_file = fs::named::read(&path)
             .ok()
             .flatten()
@@ -334,7 +334,7 @@ pub(crate) fn revoke(
                 problems.push(problem);
             }
             has_match = true;
-            let certificates = issued_certs.all_sharing_keys_with(certificates);
+            let certificates = issued_certs.expand_to_same_keys(certificates);
             let revocation = check_revocable(org, stored_org, &certificates)
                 .and_then(|()| Revocation::new(store, org, stored_org, holder_name, certificates));
             match revocation {

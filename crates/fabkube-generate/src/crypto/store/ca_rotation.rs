@@ -185,7 +185,7 @@ fn add_retired_ca(
 
         if let Some(config) = &mut msp.config {
             let retired_ca_path = format!("cacerts/former-{ca_file_name}");
-            let ou_config = OuConfig::read_unchecked(Some(config));
+            let ou_config = OuConfig::parse_or_default(Some(config));
             *config = ou_config.to_yaml_with_second_ca(&retired_ca_path);
         }
     }

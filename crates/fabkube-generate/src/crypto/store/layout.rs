@@ -42,7 +42,7 @@ const PRIVATE_KEY_PATTERNS: [&str; 4] = ["*_sk", "*.key", "*-key.pem", ".fabkube
 /// The name of the file with the private key for backups, an age identity.
 pub(crate) const BACKUP_KEY: &str = "backup.key";
 /// The name of the file with the public key for backups, and the administrators' proofs.
-pub(crate) const BACKUP_PUBLIC: &str = "backup.pub";
+pub(crate) const BACKUP_PUBLIC_KEY: &str = "backup.pub";
 
 /// The folder of encrypted keys.
 pub(crate) const SEALED_DIR: &str = "sealed";

@@ -21,9 +21,9 @@ use std::path::{Path, PathBuf};
 /// Opens a store with its private keys, each beside its certificate. The caller must not have
 /// locked it yet.
 pub fn open_key_store(dir: &UserPath) -> Result<Store, Stop> {
-    let store = Store::with_keys(dir)?;
+    let store = Store::open_for_private_keys(dir)?;
     if !plan_moves(&store).is_empty() && store.dir().check_can_create_files().is_ok() {
-        move_keys(&Store::with_keys(dir)?)?;
+        move_keys(&Store::open_for_private_keys(dir)?)?;
     }
     Ok(store)
 }
@@ -32,8 +32,8 @@ pub fn open_key_store(dir: &UserPath) -> Result<Store, Stop> {
 struct KeyMove {
     key: SecretBytes,
     /// The file to remove afterwards; `None` if a certificate needs the key there too.
-    from: Option<PathBuf>,
-    to: PathBuf,
+    file_to_remove: Option<PathBuf>,
+    destination: PathBuf,
 }
 
 fn move_keys(store: &Store) -> Result<(), Stop> {
@@ -41,16 +41,16 @@ fn move_keys(store: &Store) -> Result<(), Stop> {
     // Another run may have changed the store meanwhile.
     let moves = plan_moves(store);
     for key_move in &moves {
-        spare_keys::write_key(store, &key_move.to, key_move.key.expose())?;
+        spare_keys::write_key(store, &key_move.destination, key_move.key.expose())?;
     }
     store.sync_to_disk()?;
 
     for key_move in &moves {
         let key = key_move.key.expose();
-        if let Some(old_file) = &key_move.from {
+        if let Some(old_file) = &key_move.file_to_remove {
             spare_keys::remove_if_same_key(store, old_file, key)?;
         }
-        let unused_copy = layout::unused_key_path(&key_move.to, key);
+        let unused_copy = layout::unused_key_path(&key_move.destination, key);
         spare_keys::remove_if_same_key(store, &unused_copy, key)?;
     }
     Ok(())
@@ -194,12 +194,12 @@ fn plan_holder_moves(
             // A key that matches a certificate where it is now is copied, not moved.
             moves.push(KeyMove {
                 key: SecretBytes::copy_of(misplaced_key.key.pem().as_bytes()),
-                from: if misplaced_key.is_beside_its_certificate {
+                file_to_remove: if misplaced_key.is_beside_its_certificate {
                     None
                 } else {
                     Some(misplaced_key.path.clone())
                 },
-                to: destination,
+                destination,
             });
         }
     }
@@ -225,8 +225,8 @@ fn plan_backup_key_move(store: &Store, replaced_dirs: &[PathBuf]) -> Result<Opti
         {
             return Ok(Some(KeyMove {
                 key,
-                from: Some(path),
-                to: layout::BACKUP_KEY.into(),
+                file_to_remove: Some(path),
+                destination: layout::BACKUP_KEY.into(),
             }));
         }
     }

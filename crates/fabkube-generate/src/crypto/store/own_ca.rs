@@ -5,7 +5,7 @@ use super::layout;
 use super::reader::{StoredMember, StoredOrg};
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use crate::crypto::x509::reissue::OldSanPolicy;
+use crate::crypto::x509::reissue::SanRetention;
 use fabkube_model::advice::Advice;
 use fabkube_model::command::shell_quoted;
 use fabkube_model::lock::{CertificateLock, HolderLock, OrgLock};
@@ -36,7 +36,7 @@ pub(crate) fn should_record_holders(
 }
 
 /// Records the present certificates of a node or a user.
-pub(crate) fn record_holder(
+pub(crate) fn record_current_certificates(
     holder_lock: &mut HolderLock,
     signing_cert: &Certificate,
     tls_cert: Option<&Certificate>,
@@ -80,7 +80,7 @@ pub(crate) struct CertificateOrder<'a> {
     pub stored_org: &'a StoredOrg,
     pub usage: Usage,
     pub keys: KeysToCertify,
-    pub old_san_policy: OldSanPolicy,
+    pub old_san_policy: SanRetention,
 }
 
 impl CertificateOrder<'_> {
@@ -124,7 +124,7 @@ impl CertificateOrder<'_> {
 
         let mut hosts = profile.sans;
         if usage == Usage::Tls
-            && self.old_san_policy == OldSanPolicy::Kept
+            && self.old_san_policy == SanRetention::Kept
             && let Some(old_cert) = pair.certificate()
         {
             let mut extra_hosts = old_cert.sans();

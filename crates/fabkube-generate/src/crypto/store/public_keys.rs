@@ -20,7 +20,7 @@ pub(crate) fn public_keys(dir: &Dir, org_dirs: &BTreeSet<PathBuf>) -> BTreeSet<S
         .filter_map(|bytes| key_fingerprint(&bytes))
         .collect();
 
-    if let Ok(Some(bytes)) = dir.read(layout::BACKUP_PUBLIC.as_ref()) {
+    if let Ok(Some(bytes)) = dir.read(layout::BACKUP_PUBLIC_KEY.as_ref()) {
         let text = String::from_utf8_lossy(&bytes);
         let backup_key = text
             .split_whitespace()

@@ -10,7 +10,7 @@ use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, FileMode, KeyDir, NewFile};
 use fabkube_model::network::OrgKind;
 use fabkube_model::store::Store;
-use fabkube_model::words::list_names_or;
+use fabkube_model::words::list_names_or_fallback;
 use fabkube_model::{advice, command, guard};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -25,13 +25,13 @@ const UNFINISHED_MARKER: &str = "unfinished";
 type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// A folder `replaced-<date>`, with the keys, blocks and lock file of a replaced network.
-pub(crate) struct ReplacedNetwork {
+pub(crate) struct NetworkArchive {
     /// The folder's path in the store.
     pub dir_name: PathBuf,
     dir: Dir,
 }
 
-impl ReplacedNetwork {
+impl NetworkArchive {
     fn new(key_store: &Store, name: PathBuf) -> Result<Self, Stop> {
         let dir = key_store.dir().subdir(&name)?;
         Ok(Self {
@@ -58,7 +58,7 @@ impl ReplacedNetwork {
             .collect();
         let help_if_none =
             "run this command in the copy of the project where the new network was started";
-        let help = list_names_or("use one of", &dir_names, help_if_none);
+        let help = list_names_or_fallback("use one of", &dir_names, help_if_none);
         Err(Problem::new(Code::UnknownName, message).help(help).into())
     }
 
@@ -118,7 +118,7 @@ impl ReplacedNetwork {
     }
 
     /// Records that the next network is completely saved, by removing this folder's marker file.
-    pub(crate) fn mark_finished(&self) -> Result<(), Stop> {
+    pub(crate) fn mark_replacement_finished(&self) -> Result<(), Stop> {
         Ok(self.dir.remove(Path::new(UNFINISHED_MARKER))?)
     }
 
@@ -148,7 +148,7 @@ impl ReplacedNetwork {
             };
             let holder_path: PathBuf = path.iter().take(depth).collect();
             key_store.hide(&holder_path)?;
-            if path == Path::new(layout::BACKUP_PUBLIC) {
+            if path == Path::new(layout::BACKUP_PUBLIC_KEY) {
                 key_store.hide(Path::new(layout::BACKUP_KEY))?;
             }
         }
@@ -205,7 +205,7 @@ pub(crate) fn warn_of_current_keys_in_archives(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     for dir_name in layout::replaced_network_dirs(key_store)? {
-        let archive = ReplacedNetwork::new(key_store, dir_name)?;
+        let archive = NetworkArchive::new(key_store, dir_name)?;
         if archive.has_current_key(key_store)? {
             let message = "this folder has the only copies of keys of the current network";
             let help = advice!(
@@ -261,14 +261,14 @@ fn org_file_paths(dir: &Dir) -> Result<Vec<PathBuf>, Stop> {
 fn public_files(dir: &Dir) -> Result<Files, Stop> {
     let mut paths = org_file_paths(dir)?;
     paths.retain(|path| !fs::is_key_file(path));
-    paths.push(layout::BACKUP_PUBLIC.into());
+    paths.push(layout::BACKUP_PUBLIC_KEY.into());
 
     // A key can have any name, so each file is read like one.
     let key_dir = KeyDir::new(dir);
     let mut files = Files::new();
     for path in paths {
         let is_public_by_name =
-            path.ends_with("config.yaml") || path.ends_with(layout::BACKUP_PUBLIC);
+            path.ends_with("config.yaml") || path.ends_with(layout::BACKUP_PUBLIC_KEY);
         if let Some(contents) = key_dir.read(&path)?
             && (is_public_by_name || holds_pem(contents.expose()))
             && !guard::contains_private_key(contents.expose())

@@ -62,7 +62,7 @@ pub struct KeyInBlock {
     pub fingerprint: String,
     pub kind: ConsenterKeyKind,
     /// The consenter's address: `orderer0.example.com:7050`.
-    pub holder: String,
+    pub consenter_address: String,
     /// The place of the block, for problems.
     pub place: Place,
 }

@@ -35,7 +35,7 @@ impl fmt::Debug for SigningIdentity {
 }
 
 impl SigningIdentity {
-    /// Reads the identities of an MSP folder, which must come from [`Store::with_keys`]. The last
+    /// Reads the identities of an MSP folder, which must come from [`Store::open_for_private_keys`]. The last
     /// one has the first certificate in `signcerts/`, as in Fabric, and its key from `keystore/`.
     /// Older certificates for that key in `admincerts/` come before it: until a channel is updated,
     /// it knows an administrator by one of these. Reports a problem and fails if the folder cannot
@@ -53,7 +53,7 @@ impl SigningIdentity {
     ) -> Result<Vec<Self>, Stop> {
         let signcert = read_signcert(store, msp_dir, problems)?;
         let key = find_private_key(store, msp_dir, &signcert, problems)?;
-        let Some(signer) = MessageSigner::open(&key) else {
+        let Some(signer) = MessageSigner::from_key(&key) else {
             let message = unsupported_key_message(&signcert);
             let help = "use an identity with an ECDSA key (P-256 or P-384), or since Fabric 3.0 \
                         an Ed25519 key";
@@ -86,7 +86,7 @@ impl SigningIdentity {
         }
 
         let signer =
-            MessageSigner::open(&key).ok_or_else(|| unsupported_key_message(&certificate))?;
+            MessageSigner::from_key(&key).ok_or_else(|| unsupported_key_message(&certificate))?;
         Ok(Self {
             msp_id: msp_id.to_owned(),
             certificate,
@@ -199,7 +199,7 @@ pub fn former_administrators(
 ) -> Result<Vec<SigningIdentity>, Stop> {
     let mut identities = Vec::new();
     for org in &network.orgs {
-        if !org.node_ous.lists_admins() {
+        if !org.node_ous.uses_admincerts() {
             continue;
         }
         let Some(admin) = org.admin() else { continue };
@@ -220,7 +220,7 @@ pub fn former_administrators(
 
 /// The administrators of orgs that the files no longer have, if their keys are still in the store.
 /// In a channel of two orgs, each must sign its own removal.
-pub fn removed_administrators(request: &KeyRequest<'_>) -> Vec<SigningIdentity> {
+pub fn administrators_of_removed_orgs(request: &KeyRequest<'_>) -> Vec<SigningIdentity> {
     let KeyRequest { network, store, .. } = *request;
     let mut identities = Vec::new();
     for (org_dir, OrgLock { msp_id, .. }) in &request.lock.orgs {

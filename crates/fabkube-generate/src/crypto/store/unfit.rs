@@ -41,7 +41,7 @@ pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
     // The key for backups stays if a remaining administrator confirms it.
     if let Err(Stop::Refused(_)) = backup_key(network, store) {
         store.hide(Path::new(layout::BACKUP_KEY))?;
-        store.hide(Path::new(layout::BACKUP_PUBLIC))?;
+        store.hide(Path::new(layout::BACKUP_PUBLIC_KEY))?;
     }
     Ok(())
 }
@@ -77,7 +77,8 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
         .all(|&usage| stored_org.ca_pair(usage).key().is_some());
     // fabkube cannot replace the CA of a company, so it leaves the errors of one to the user.
     let can_replace_cas = ca_certificates(&stored_org).all(|(_, ca)| is_generated_ca(org, ca));
-    if can_replace_cas && ca_certificates(&stored_org).any(|(usage, ca)| ca_differs(org, usage, ca))
+    if can_replace_cas
+        && ca_certificates(&stored_org).any(|(usage, ca)| ca_differs_from_config(org, usage, ca))
     {
         return Ok(store.hide(&org.dir())?);
     }
@@ -87,7 +88,7 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     for (member, stored_member) in stored_org.members_of(org) {
         let member_dir = store.path(&layout::member_dir(org, member));
         let has_problem = has_problem_under(&problems, &member_dir);
-        if has_problem || (can_issue && member_differs(org, member, stored_member)) {
+        if has_problem || (can_issue && member_differs_from_config(org, member, stored_member)) {
             hide_member(store, org, member)?;
         }
     }
@@ -95,7 +96,8 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     // Each check sees only what is not hidden yet, so that no more is replaced than necessary.
     let (stored_org, remaining_problems) = read_and_check_org(request, org)?;
     let can_repair = can_issue || can_replace_cas;
-    if can_repair && (remaining_problems.has_errors() || msp_differs(org, &stored_org)) {
+    if can_repair && (remaining_problems.has_errors() || msp_differs_from_config(org, &stored_org))
+    {
         hide_all_members(store, org, &stored_org)?;
         let (_, ca_problems) = read_and_check_org(request, org)?;
         if can_replace_cas && ca_problems.has_errors() {
@@ -109,7 +111,7 @@ fn has_problem_under(problems: &Problems, dir: &Path) -> bool {
     problems
         .iter()
         .flat_map(|problem| &problem.places)
-        .any(|place| Path::new(place.name()).starts_with(dir))
+        .any(|place| Path::new(place.source_name()).starts_with(dir))
 }
 
 /// What is left of an org, and what a first render would report about it.
@@ -155,17 +157,17 @@ fn ca_certificates(stored_org: &StoredOrg) -> impl Iterator<Item = (Usage, &Cert
         .filter_map(|usage| Some((usage, stored_org.ca_pair(usage).certificate()?)))
 }
 
-fn key_differs(certificate: &Certificate, algorithm: KeyAlgorithm) -> bool {
+fn key_algorithm_differs(certificate: &Certificate, algorithm: KeyAlgorithm) -> bool {
     (certificate.key_kind == KeyKind::Ed25519) != (algorithm == KeyAlgorithm::Ed25519)
 }
 
-fn ca_differs(org: &Org, usage: Usage, ca: &Certificate) -> bool {
+fn ca_differs_from_config(org: &Org, usage: Usage, ca: &Certificate) -> bool {
     let subject = CertProfile::for_authority(org, usage).subject;
     let lacks = |value: &str| !ca.subject_text.contains(&format!("={value}"));
-    key_differs(ca, org.ca.key_algorithm) || subject.iter().any(|(_, value)| lacks(value))
+    key_algorithm_differs(ca, org.ca.key_algorithm) || subject.iter().any(|(_, value)| lacks(value))
 }
 
-fn member_differs(org: &Org, member: Member<'_>, stored_member: &StoredMember) -> bool {
+fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &StoredMember) -> bool {
     let Some(certificate) = stored_member.tls.certificate() else {
         return false;
     };
@@ -178,14 +180,14 @@ fn member_differs(org: &Org, member: Member<'_>, stored_member: &StoredMember) -
     let lacks_name = |name: &String| {
         !certificate.dns_names.contains(name) && !certificate.is_valid_for_host(name)
     };
-    key_differs(certificate, member.key_algorithm())
+    key_algorithm_differs(certificate, member.key_algorithm())
         || (is_from_fabkube && required_sans.iter().any(lacks_name))
 }
 
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.
-fn msp_differs(org: &Org, stored_org: &StoredOrg) -> bool {
+fn msp_differs_from_config(org: &Org, stored_org: &StoredOrg) -> bool {
     let msp = &stored_org.msp;
-    let config = OuConfig::read_unchecked(msp.config.as_ref());
+    let config = OuConfig::parse_or_default(msp.config.as_ref());
     let roles = config.role_ous();
     let has_roles = !roles.is_empty();
     let needs_roles = org.node_ous.has_roles(org.kind);
@@ -194,7 +196,7 @@ fn msp_differs(org: &Org, stored_org: &StoredOrg) -> bool {
     let roles_differ = has_roles != needs_roles || has_admin_role != needs_admin_role;
 
     let lacks_admin_cert = stored_org.members_of(org).any(|(member, stored_member)| {
-        member.is_admin() && stored_member.identity.lacks_certificate()
+        member.is_org_admin() && stored_member.identity.lacks_certificate()
     });
     let needs_new_admincerts = !has_admin_role && (lacks_admin_cert || msp.admincerts.is_empty());
 

@@ -1,6 +1,6 @@
 //! Checks a whole `crypto-config` folder.
 
-use super::check::orphans::note_orphans;
+use super::check::orphans::note_orphaned_folders;
 use super::check::{OrgCheck, lock_file, merge_missing_key_problems};
 use super::inventory::{CertificateEntry, EntryRole, org_entries};
 use super::layout;
@@ -56,7 +56,7 @@ pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Resul
         problems.push(incomplete_dirs_problem(store, &incomplete_dirs));
     }
 
-    note_orphans(network, store, problems)?;
+    note_orphaned_folders(network, store, problems)?;
     Ok(certificate_count)
 }
 
@@ -82,7 +82,7 @@ fn incomplete_dirs_problem(store: &Store, dirs: &[PathBuf]) -> Problem {
         command::fabkube("crypto generate")
     );
     Problem::new(Code::KeysNotGenerated, message)
-        .at_all(places)
+        .at_places(places)
         .help(help)
 }
 
@@ -94,7 +94,7 @@ fn find_incomplete_dirs(
     missing: &MissingMaterial,
 ) -> Vec<PathBuf> {
     let ca_dirs = missing
-        .ca_usages
+        .usages_without_ca
         .iter()
         .map(|usage| layout::authority_dir(org, *usage));
     let org_msp_dir = (!missing.org_msp_files.is_empty()).then(|| layout::org_msp_dir(org));

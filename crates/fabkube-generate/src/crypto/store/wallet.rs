@@ -175,7 +175,7 @@ impl Credentials {
         Some(Self {
             certificate: stored_member.identity.certificate()?.clone(),
             msp_id: msp_id.to_owned(),
-            signer: MessageSigner::open(stored_member.identity.key()?)?.into(),
+            signer: MessageSigner::from_key(stored_member.identity.key()?)?.into(),
             tls: stored_member.tls.certificate().cloned().zip(tls_key),
         })
     }

@@ -76,7 +76,7 @@ impl Case {
     }
 
     fn store(&self) -> Store {
-        Store::with_keys(&plain_path(self.dir.path())).unwrap()
+        Store::open_for_private_keys(&plain_path(self.dir.path())).unwrap()
     }
 
     pub(crate) fn run(&self) -> (Result<Material, Stop>, Problems) {

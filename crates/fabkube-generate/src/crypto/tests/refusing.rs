@@ -86,7 +86,7 @@ fn pinned_key_can_belong_to_a_removed_orderer() {
     case.consenter_keys = vec![KeyInBlock {
         fingerprint,
         kind: ConsenterKeyKind::Tls,
-        holder: "o:7050 in b.block".into(),
+        consenter_address: "o:7050 in b.block".into(),
         place: Place::default(),
     }];
     case.network.orgs[0].nodes.remove(0);

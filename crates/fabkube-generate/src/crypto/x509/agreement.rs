@@ -175,9 +175,9 @@ fn our_reading(input: &[u8]) -> Option<String> {
         first.not_before.unix_timestamp().to_string(),
         first.not_after.unix_timestamp().to_string(),
         first.is_ca.to_string(),
-        first.signs_certificates.to_string(),
-        usage.is_none_or(|usage| usage.server).to_string(),
-        usage.is_none_or(|usage| usage.client).to_string(),
+        first.may_sign_certificates.to_string(),
+        usage.is_none_or(|usage| usage.has_server_auth).to_string(),
+        usage.is_none_or(|usage| usage.has_client_auth).to_string(),
         encoded(pool.iter().map(Certificate::checksum)),
     ];
     Some(fields.join(" "))

@@ -10,7 +10,7 @@ pub(crate) fn contains_certificate(file: &[u8], predicate: impl Fn(&Certificate)
 
 /// A copy of a PEM file with `replacement` in place of each certificate for which `should_replace`
 /// returns true. Everything else stays, including text between blocks.
-pub(crate) fn with_replaced(
+pub(crate) fn replace_certificates(
     file: &[u8],
     should_replace: impl Fn(&Certificate) -> bool,
     replacement: &[u8],
@@ -55,7 +55,12 @@ mod tests {
                 && !contains_certificate(ca.as_bytes(), is_meant)
         );
         let replaced = |file: String| {
-            String::from_utf8(with_replaced(file.as_bytes(), is_meant, new.as_bytes())).unwrap()
+            String::from_utf8(replace_certificates(
+                file.as_bytes(),
+                is_meant,
+                new.as_bytes(),
+            ))
+            .unwrap()
         };
         assert_eq!(replaced(leaf.clone()), new);
         assert_eq!(

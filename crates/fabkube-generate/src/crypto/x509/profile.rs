@@ -102,7 +102,7 @@ impl<'a> Member<'a> {
 
     /// Whether the member is a node with its signing key in an HSM.
     pub(crate) fn has_hsm(self) -> bool {
-        matches!(self, Member::Node(node) if node.hsm)
+        matches!(self, Member::Node(node) if node.uses_hsm)
     }
 
     pub(crate) fn common_name(self) -> &'a str {
@@ -125,20 +125,20 @@ impl<'a> Member<'a> {
     /// Whether the network cannot work without the member: it is a node, or the administrator as
     /// whom fabkube acts.
     pub(crate) fn is_node_or_admin(self) -> bool {
-        matches!(self, Member::Node(_)) || self.is_admin()
+        matches!(self, Member::Node(_)) || self.is_org_admin()
     }
 
     /// Whether the manifests have a Secret with the member's keys.
     pub(crate) fn has_kubernetes_secret(self) -> bool {
         match self {
-            Member::User(user) => user.admin || user.secret_namespace().is_some(),
+            Member::User(user) => user.is_default_admin || user.secret_namespace().is_some(),
             Member::Node(_) | Member::FabricCa(_) | Member::Chaincode(_) => true,
         }
     }
 
     /// Whether the member is the org's user `Admin`. Named users with the same rights do not count.
-    pub(crate) fn is_admin(self) -> bool {
-        matches!(self, Member::User(user) if user.admin)
+    pub(crate) fn is_org_admin(self) -> bool {
+        matches!(self, Member::User(user) if user.is_default_admin)
     }
 
     /// Whether a name on the command line is the member's common name, or that of its Kubernetes
@@ -190,7 +190,7 @@ impl<'a> Member<'a> {
     pub(crate) fn role(self, node_ous: NodeOus) -> &'static str {
         match self {
             Member::Node(node) => node.role.as_str(),
-            Member::User(user) if user.has_admin_rights() && !node_ous.lists_admins() => "admin",
+            Member::User(user) if user.has_admin_rights() && !node_ous.uses_admincerts() => "admin",
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => "client",
         }
     }

@@ -236,7 +236,9 @@ fn add_key_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts
                 digest(&node_certs.tls.served_chain()),
             ),
         ];
-        facts.secrets.insert(workload_key, digests_by_secret.into());
+        facts
+            .certificate_digests
+            .insert(workload_key, digests_by_secret.into());
     }
 
     for (org, desired_org) in network.orgs.iter().zip(&desired.orgs) {
@@ -250,7 +252,7 @@ fn add_key_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts
         let revoked_certificates = retired_ca_revocations
             .iter()
             .chain([&org_certs.revocations])
-            .flat_map(Revocations::names)
+            .flat_map(Revocations::cert_names)
             .collect();
         facts
             .revocations

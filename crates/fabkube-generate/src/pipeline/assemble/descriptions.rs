@@ -143,7 +143,7 @@ impl BundleContent {
         let definitions: Mapping = chaincodes_in_channels(&versions, any_channel)
             .into_iter()
             .map(|entry| {
-                let channel_name = entry.channel.name.as_str();
+                let channel_name = entry.channel_settings.name.as_str();
                 (
                     channel_name.into(),
                     describe_definition(network, entry).into(),
@@ -211,7 +211,10 @@ fn describe_fabric_cas(network: &Network) -> BTreeMap<String, String> {
 
 fn describe_definition(
     network: &Network,
-    ChaincodeInChannel { chaincode, channel }: ChaincodeInChannel<'_>,
+    ChaincodeInChannel {
+        chaincode,
+        channel_settings: channel,
+    }: ChaincodeInChannel<'_>,
 ) -> Mapping {
     let policy = match &channel.endorsement {
         None => "the default of the channel".to_owned(),

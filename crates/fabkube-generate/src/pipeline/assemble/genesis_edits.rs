@@ -11,7 +11,7 @@ use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, help_start_again_or};
 use fabkube_model::lock::{ChannelEdits, Lock};
 use fabkube_model::network::{Channel, CreatedBy, Network};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -163,7 +163,10 @@ pub(crate) fn corrected_fault_notes(
 
 /// The note about the edits that the new lock file has and the old one lacks; `None` if `kubectl
 /// apply` can deploy all of them.
-pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Problem> {
+pub(crate) fn undeployable_edits_note(
+    generated: &Generated,
+    content: &BundleContent,
+) -> Option<Problem> {
     let Generated {
         network, stores, ..
     } = generated;
@@ -211,8 +214,8 @@ pub(crate) fn note(generated: &Generated, content: &BundleContent) -> Option<Pro
     let message = format!(
         "your files no longer match the genesis block of {}, and `kubectl apply` cannot deploy \
          the difference: {}",
-        first_few(MAX_LISTED_CHANNELS, channel_names),
-        first_few(MAX_LISTED_PARTS, edited_parts.iter().rev())
+        list_at_most(MAX_LISTED_CHANNELS, channel_names),
+        list_at_most(MAX_LISTED_PARTS, edited_parts.iter().rev())
     );
     let help = edit_help(network, &edited_channels, remedy.advice());
     Some(Problem::new(Code::BlockDiffers, message).help(help))

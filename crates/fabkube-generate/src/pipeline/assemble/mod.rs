@@ -73,9 +73,9 @@ pub fn build(
     }
 
     problems.extend(network.source_warnings());
-    ignored::warn_of_ignored(options.project, network, templates, problems)?;
+    ignored::warn_of_gitignored_files(options.project, network, templates, problems)?;
     crypto::warn_of_keys_counted_twice(network, &stores.keys, problems)?;
-    crypto::note_orphans(network, &stores.keys, problems)?;
+    crypto::note_orphaned_folders(network, &stores.keys, problems)?;
     problems.stop_on_errors()?;
     Ok(build)
 }
@@ -106,7 +106,7 @@ pub fn build_despite_faults(
                 &generated.artifacts.blocks,
             );
             let descriptions_scope = renderer
-                .scopes
+                .scope_builder
                 .fork()
                 .descriptions_scope(&content.descriptions(&generated)?);
             let description_objects = renderer.render_scope(&descriptions_scope, problems);
@@ -139,7 +139,7 @@ pub fn build_despite_faults(
     let bundle_checksum = digest(bundle_text.as_bytes());
     for agent in &agents {
         let agent_scope = renderer
-            .scopes
+            .scope_builder
             .agent_scope(agent, &bundle_text, &bundle_checksum);
         objects.extend(renderer.render_scope(&agent_scope, problems));
     }
@@ -190,11 +190,14 @@ impl Build {
     /// The notes about edits since the last render that `kubectl apply` cannot deploy.
     pub fn notes_on_new_edits(&self) -> Vec<Problem> {
         let mut notes = genesis_edits::corrected_fault_notes(&self.generated, &self.faults);
-        notes.extend(genesis_edits::note(&self.generated, &self.content));
+        notes.extend(genesis_edits::undeployable_edits_note(
+            &self.generated,
+            &self.content,
+        ));
 
         // The other notes already ask for `apply`, for example after an orderer was removed.
         if notes.is_empty() {
-            notes.extend(removals::note(
+            notes.extend(removals::removal_note(
                 &self.generated.network,
                 &self.generated.stores,
             ));

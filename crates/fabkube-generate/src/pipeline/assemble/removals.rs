@@ -6,7 +6,7 @@ use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::lock::{Lock, folder_key};
 use fabkube_model::network::Network;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
@@ -47,7 +47,7 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
 }
 
 /// The note about the parts of the network that only the old lock file has, if there are any.
-pub(super) fn note(network: &Network, stores: &Stores) -> Option<Problem> {
+pub(super) fn removal_note(network: &Network, stores: &Stores) -> Option<Problem> {
     let old_lock = &stores.old_lock;
     let is_first_render = old_lock.deployed.is_empty();
     let old_parts = rendered_parts(old_lock);
@@ -59,7 +59,7 @@ pub(super) fn note(network: &Network, stores: &Stores) -> Option<Problem> {
 
     let message = format!(
         "`kubectl apply` does not stop what the manifests no longer have: {}",
-        first_few(MAX_LISTED_PARTS, removed_parts.iter())
+        list_at_most(MAX_LISTED_PARTS, removed_parts.iter())
     );
     let help = removal_help(&removed_parts, network, old_lock);
     Some(Problem::new(Code::RemovalNeedsApply, message).help(help))
@@ -69,7 +69,7 @@ pub(super) fn note(network: &Network, stores: &Stores) -> Option<Problem> {
 fn removal_help(removed_parts: &BTreeSet<String>, network: &Network, old_lock: &Lock) -> Advice {
     let version = &network.fabric_version;
     let removes_peer_channel = rendered_channels(old_lock).any(|name| {
-        *name != old_lock.system_channel && removed_parts.contains(&channel_part(name))
+        *name != old_lock.system_channel && removed_parts.contains(&describe_channel(name))
     });
     if removes_peer_channel && !version.features().can_unjoin {
         return advice!(
@@ -102,11 +102,11 @@ fn rendered_parts(lock: &Lock) -> BTreeSet<String> {
         .values()
         .flat_map(|org| org.nodes.keys())
         .map(|common_name| format!("the node `{common_name}`"));
-    let channels = rendered_channels(lock).map(|name| channel_part(name));
+    let channels = rendered_channels(lock).map(|name| describe_channel(name));
     let servers = lock
         .chaincodes
         .values()
-        .map(|server| chaincode_part(&server.org_dir, &server.chaincode));
+        .map(|server| describe_chaincode(&server.org_dir, &server.chaincode));
     nodes
         .chain(channels)
         .chain(servers)
@@ -121,17 +121,21 @@ fn rendered_channels(lock: &Lock) -> impl Iterator<Item = &String> {
         .chain(&lock.channels_without_blocks)
 }
 
-fn channel_part(name: &str) -> String {
+fn describe_channel(name: &str) -> String {
     format!("the channel `{name}`")
 }
 
 fn serverless_chaincode_parts(lock: &Lock) -> impl Iterator<Item = String> {
     lock.chaincodes_without_servers
         .iter()
-        .flat_map(|(org_dir, names)| names.iter().map(move |name| chaincode_part(org_dir, name)))
+        .flat_map(|(org_dir, names)| {
+            names
+                .iter()
+                .map(move |name| describe_chaincode(org_dir, name))
+        })
 }
 
-fn chaincode_part(org_dir: &str, name: &str) -> String {
+fn describe_chaincode(org_dir: &str, name: &str) -> String {
     let domain = org_dir.rsplit('/').next().unwrap_or_default();
     format!("the chaincode `{name}` of `{domain}`")
 }

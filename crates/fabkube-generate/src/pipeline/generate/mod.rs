@@ -44,10 +44,14 @@ pub fn generate(
     chaincode::check_indexes(&network, problems)?;
     new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
 
-    let (material, artifacts) =
-        namespace::check_blocks(options.project, &network, &stores.blocks, &stores.old_lock)
-            .and_then(|()| provision_keys_and_blocks(options, &network, &mut stores, problems))
-            .map_err(|stop| new_network::correct_shared_block_help(options, stop, problems))?;
+    let (material, artifacts) = namespace::check_orderers_have_not_moved(
+        options.project,
+        &network,
+        &stores.blocks,
+        &stores.old_lock,
+    )
+    .and_then(|()| provision_keys_and_blocks(options, &network, &mut stores, problems))
+    .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
 
     let tls_chains = material.public().tls_chains(&network);
     let package_ids = chaincode::compute_package_ids(&network, &tls_chains, problems)?;
@@ -119,7 +123,10 @@ pub(crate) fn provision_keys_and_blocks(
     )?;
     if !blockless_channels.is_empty() && may_run_elsewhere(request, &material, stores)? {
         for channel in blockless_channels {
-            problems.push(channel::second_block_note(channel, &stores.blocks));
+            problems.push(channel::new_block_for_existing_keys_note(
+                channel,
+                &stores.blocks,
+            ));
         }
     }
 
@@ -201,7 +208,7 @@ fn provision_material(
     if let Some(problem) = lock_file::lost_ports_problem(options, network, stores)? {
         problems.push(problem);
     } else if uses_deployed_addresses {
-        lock_file::allot_ports(options, network, stores, problems);
+        lock_file::allocate_ports(options, network, stores, problems);
     }
 
     // An export describes the new CAs, even while the network still runs with the old ones.
@@ -231,7 +238,7 @@ fn provision_material(
 
     stores.key_lifetime = KeyLifetime::for_material(&material, options, network, &stores.old_lock);
     material.record_in_lock(network, &mut stores.new_lock);
-    lock_file::record_choices(network, &mut stores.new_lock);
+    lock_file::record_addressing_and_system_channel(network, &mut stores.new_lock);
     stores.additions.keys = material.generated_paths().to_vec();
     Ok(material)
 }

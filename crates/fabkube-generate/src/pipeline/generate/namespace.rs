@@ -19,7 +19,7 @@ struct MovedOrderer<'a> {
 /// Fails if a stored genesis block has the network's orderers in another namespace, because nodes
 /// would dial those of another network. Peers may move, because an update corrects the anchor
 /// peers.
-pub(crate) fn check_blocks(
+pub(crate) fn check_orderers_have_not_moved(
     project: &Project,
     network: &Network,
     block_store: &Store,
@@ -72,13 +72,13 @@ pub(crate) fn check_blocks(
              before, or set `namespaces` in {}\n\
              to run a second network, add an environment (`fabkube explain environments`)\n\
              to delete the old network and all its ledgers, run {}, and then start again",
-            project.env_path("values.yaml").display(),
+            project.environment_path("values.yaml").display(),
             command::on_cluster(format!("destroy --delete-volumes -n {old_namespace}"))
                 .without_option("-n")
         ))
     };
     Err(Problem::new(Code::BlockForOtherNamespace, message)
-        .at_all(places)
+        .at_places(places)
         .help(help)
         .into())
 }

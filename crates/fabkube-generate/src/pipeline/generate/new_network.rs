@@ -119,7 +119,8 @@ fn keys_belong_to_other_network(
     }
 
     let have_orderers_moved =
-        namespace::check_blocks(project, network, &stores.blocks, previous_lock).is_err();
+        namespace::check_orderers_have_not_moved(project, network, &stores.blocks, previous_lock)
+            .is_err();
     if have_orderers_moved {
         return Ok(true);
     }
@@ -152,7 +153,7 @@ fn shared_channel_name(block: &[u8], network: &Network, previous_lock: &Lock) ->
 
 /// Corrects the help of a problem that a new network has with the block of a shared channel. That
 /// help would lead in a circle, because the founder needs keys that a failed render does not save.
-pub(crate) fn correct_shared_block_help(
+pub(crate) fn replace_shared_block_help(
     options: BuildOptions<'_>,
     mut stop: Stop,
     problems: &mut Problems,
@@ -172,7 +173,7 @@ pub(crate) fn correct_shared_block_help(
         let concerns_block = problem
             .places
             .iter()
-            .any(|place| Path::new(place.name()).starts_with(&blocks_dir));
+            .any(|place| Path::new(place.source_name()).starts_with(&blocks_dir));
         if problem.code == Code::MissingSharedBlock
             || (concerns_block && problem.code != Code::NewTrust)
         {

@@ -107,7 +107,7 @@ impl RenderedObjects {
 
 /// The keys, namespaces, addresses and backup location of an environment, which no other may have.
 struct Footprint {
-    name: String,
+    environment_name: String,
     project: Project,
     /// The environment's public keys, or their fingerprints.
     key_fingerprints: BTreeSet<String>,
@@ -163,7 +163,7 @@ impl Footprint {
         key_fingerprints.retain(|fingerprint| !fingerprint.is_empty());
 
         Self {
-            name: project.environment.clone().unwrap_or_default(),
+            environment_name: project.environment.clone().unwrap_or_default(),
             project: project.clone(),
             key_fingerprints,
             namespaces,
@@ -177,13 +177,14 @@ impl Footprint {
     /// equal from both sides, so that `check` reports it once.
     fn conflict_problem(&self, other: &Self, code: Code, what: &str, file: &str) -> Problem {
         let mut footprints = [self, other];
-        footprints.sort_by_key(|footprint| &footprint.name);
+        footprints.sort_by_key(|footprint| &footprint.environment_name);
         let message = format!(
             "the environments `{}` and `{}` have the same {what}",
-            footprints[0].name, footprints[1].name
+            footprints[0].environment_name, footprints[1].environment_name
         );
-        Problem::new(code, message)
-            .at_all(footprints.map(|footprint| Place::file(&footprint.project.env_path(file))))
+        Problem::new(code, message).at_places(
+            footprints.map(|footprint| Place::file(&footprint.project.environment_path(file))),
+        )
     }
 
     fn key_conflict(&self, other: &Self) -> Option<Problem> {
@@ -262,7 +263,10 @@ impl Footprint {
         let (address, place) = used_addresses
             .into_iter()
             .find(|(address, _)| other.owns_address(address))?;
-        let message = format!("`{address}` belongs to the environment `{}`", other.name);
+        let message = format!(
+            "`{address}` belongs to the environment `{}`",
+            other.environment_name
+        );
         Some(Problem::new(Code::OtherEnvironmentAddress, message).at(place).help(
             "name your own nodes as in crypto-config.yaml, which works in every environment; \
              networks that share a channel need separate projects (`fabkube explain parties`)",
@@ -332,7 +336,8 @@ fn backup_location(project: &Project, network: &Network) -> Option<String> {
     let location = match &network.agents.backups.store {
         backup::BackupLocation::Claim { .. } => return None,
         backup::BackupLocation::Folder { path } => {
-            let dir = Dir::from_user_path(&project.user_path(project.env_path(path))).ok()?;
+            let dir =
+                Dir::from_user_path(&project.user_path(project.environment_path(path))).ok()?;
             fs::to_slash_path(dir.real_path())
         }
         backup::BackupLocation::S3 { url, .. } | backup::BackupLocation::Azure { url, .. } => {

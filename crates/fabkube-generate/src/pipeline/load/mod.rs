@@ -166,7 +166,7 @@ fn select_channel(
                 channel_names.join("`, `")
             ),
         };
-        let place = Place::option(&format!("--channel {}", choice.channel));
+        let place = Place::cli_option(&format!("--channel {}", choice.channel));
         problems.report_at(Code::ChannelNotSelected, &place, message, help);
         return Err(Stop::Reported);
     }

@@ -39,7 +39,7 @@ impl KeyLifetime {
         let starts_tracked_network_in_ci = project.is_in_ci
             && is_first_run
             && material.has_new_ca(network)
-            && tracks_crypto_config(project, network);
+            && git_tracks_crypto_config(project, network);
         if !starts_tracked_network_in_ci {
             return Self::Kept;
         }
@@ -95,8 +95,12 @@ fn how_to_keep_keys() -> Advice {
 
 /// Whether git tracks a file that defines an org. Otherwise, the CI job has written the project
 /// itself.
-fn tracks_crypto_config(project: &Project, network: &Network) -> bool {
-    let files: BTreeSet<&str> = network.orgs.iter().map(|org| org.place.name()).collect();
+fn git_tracks_crypto_config(project: &Project, network: &Network) -> bool {
+    let files: BTreeSet<&str> = network
+        .orgs
+        .iter()
+        .map(|org| org.place.source_name())
+        .collect();
     files.into_iter().any(|file| {
         let file = project.user_path(file);
         let name = Path::new(file.file_name().unwrap_or_default());

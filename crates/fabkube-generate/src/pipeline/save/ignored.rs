@@ -25,7 +25,7 @@ pub fn commit_advice(
     problems: &mut Problems,
 ) -> Result<Option<Advice>, Stop> {
     let project_dir = Dir::from_user_path(&project.user_path(&project.dir))?;
-    let key_store = Store::with_keys(&project.crypto_store())?;
+    let key_store = Store::open_for_private_keys(&project.crypto_store())?;
     let mut key_problems = Problems::new();
     let committable_files = key_store.dir().committable_files_after_init(&project_dir);
     crypto::warn_of_keys_among(committable_files, &key_store, &mut key_problems);
@@ -56,7 +56,7 @@ pub fn commit_advice(
 
 /// Adds one warning with all files that a clone needs, but that git ignores. Git can only be asked
 /// about files that exist, so a call after saving replaces the warning of an earlier call.
-pub fn warn_of_ignored(
+pub fn warn_of_gitignored_files(
     project: &Project,
     network: &Network,
     templates: &Templates,
@@ -88,7 +88,7 @@ pub fn warn_of_ignored(
                 (`*_sk`, `*.key`) must stay ignored";
     problems.push(
         Problem::new(Code::MissingInClone, message)
-            .at_all(places)
+            .at_places(places)
             .help(help),
     );
     Ok(())
@@ -126,7 +126,7 @@ fn ignored_files(
 
     let mut ignored_paths = dir.ignored_files_among(&user_files(project, network, templates))?;
     ignored_paths.append(&mut ignored_generated_paths);
-    let environment_dir = project.env_path("");
+    let environment_dir = project.environment_path("");
     if !ignored_paths.is_empty() && is_outside_git(&environment_dir) {
         ignored_paths.clear();
     }
@@ -140,7 +140,7 @@ fn user_files(project: &Project, network: &Network, templates: &Templates) -> BT
     for chaincode in &network.chaincodes {
         for collection in &chaincode.collections {
             // The place of any field names the file that defines the collection.
-            let collection_file = collection.required_peers.place.name();
+            let collection_file = collection.required_peers.place.source_name();
             files.insert(collection_file.into());
         }
     }

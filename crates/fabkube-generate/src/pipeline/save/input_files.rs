@@ -24,7 +24,10 @@ pub(crate) fn paths(
         places.extend(channel.config.orgs().map(|(_, org)| &org.place));
     }
 
-    let mut files: BTreeSet<PathBuf> = places.iter().map(|place| place.name().into()).collect();
+    let mut files: BTreeSet<PathBuf> = places
+        .iter()
+        .map(|place| place.source_name().into())
+        .collect();
     files.extend(project.default_values_files());
     files.insert(project.network_file());
     for template in templates.iter() {

@@ -66,7 +66,7 @@ pub(crate) fn warn_of_ca_rotation(lock: &Lock, problems: &mut Problems) {
 
 /// Records choices that later runs cannot see in the files: how nodes are dialled, and the name of
 /// the system channel.
-pub(crate) fn record_choices(network: &Network, lock: &mut Lock) {
+pub(crate) fn record_addressing_and_system_channel(network: &Network, lock: &mut Lock) {
     lock.addressing = match network.addressing {
         Addressing::Domain => "domain".to_owned(),
         Addressing::Service => String::new(),
@@ -132,7 +132,7 @@ pub(crate) fn lost_ports_problem(
 
 /// Adds new node ports to the new lock file, because others use them and they must not change. With
 /// [`BuildMode::Frozen`], reports them instead.
-pub(crate) fn allot_ports(
+pub(crate) fn allocate_ports(
     options: BuildOptions<'_>,
     network: &Network,
     stores: &mut Stores,

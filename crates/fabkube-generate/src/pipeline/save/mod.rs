@@ -11,7 +11,7 @@ pub(super) mod ignored;
 pub(super) mod input_files;
 pub(crate) mod lock_file;
 
-use crate::crypto::{self, PrivateKeys, ReplacedNetwork};
+use crate::crypto::{self, NetworkArchive, PrivateKeys};
 use crate::pipeline::{BuildMode, BuildOptions, KeyLifetime};
 use fabkube_model::diag::{Code, NoProgress, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, Dir, DirLock, UserPath};
@@ -69,7 +69,7 @@ impl Additions {
 pub struct Saved {
     pub additions: Additions,
     /// Whether the lock file was created or changed.
-    pub has_new_lock: bool,
+    pub has_changed_lock: bool,
     /// The folder in `crypto-config` that keeps what `--new-network` has replaced; `None` if
     /// nothing was replaced.
     pub replaced_network_dir: Option<PathBuf>,
@@ -102,7 +102,7 @@ impl Stores {
             keys: keys.begin_staging(),
             blocks: blocks.begin_staging(),
             new_lock: Lock {
-                is_merged: false,
+                has_conflicts_on_disk: false,
                 ..old_lock.clone()
             },
             old_lock,
@@ -196,7 +196,7 @@ impl Stores {
             self.new_lock.save(&self.lock_file)?;
         }
         if let Some(replaced_network) = &replaced_network {
-            replaced_network.mark_finished()?;
+            replaced_network.mark_replacement_finished()?;
         }
 
         if !self.additions.keys.is_empty() {
@@ -205,7 +205,7 @@ impl Stores {
                 !matches!(problem.code, Code::KeysNotIgnored | Code::UnsealedKeys)
             });
             crypto::warn_of_committable_keys(&self.keys, problems);
-            crypto::warn_of_unsealed(&self.keys, problems)?;
+            crypto::warn_of_unsealed_keys(&self.keys, problems)?;
         }
         // After a replacement, the caller must first say how to restore the old network, even if
         // these warnings count as errors.
@@ -214,7 +214,7 @@ impl Stores {
         }
         Ok(Saved {
             additions: self.additions,
-            has_new_lock,
+            has_changed_lock: has_new_lock,
             replaced_network_dir: replaced_network
                 .map(|replaced_network| replaced_network.dir_name),
         })
@@ -240,7 +240,7 @@ impl Stores {
 
     /// Sets aside the keys, blocks and lock file that `--new-network` replaces. `None` without that
     /// option, or if there is no earlier network.
-    fn set_aside_replaced_network(&self) -> Result<Option<ReplacedNetwork>, Stop> {
+    fn set_aside_replaced_network(&self) -> Result<Option<NetworkArchive>, Stop> {
         if self.mode != BuildMode::Generate(LockPolicy::Replace) {
             return Ok(None);
         }
@@ -250,7 +250,7 @@ impl Stores {
         if is_first_network {
             return Ok(None);
         }
-        ReplacedNetwork::create(&self.keys, &self.blocks, self.lock_bytes_at_open.as_deref())
+        NetworkArchive::create(&self.keys, &self.blocks, self.lock_bytes_at_open.as_deref())
             .map(Some)
     }
 

@@ -88,7 +88,7 @@ impl ScopeBuilder<'_> {
         }
 
         let admins: Vec<_> = agent
-            .admins
+            .admin_orgs
             .iter()
             .map(|org| self.mounted_admin(*org))
             .collect();

@@ -127,7 +127,7 @@ impl<'a> ScopeBuilder<'a> {
             network,
             material,
             masking,
-            peers_share_config: templates.let_peers_share_config(),
+            peers_share_config: templates.allows_shared_peer_config(),
             supplied: Mutex::default(),
             network_variable: network_variable(network),
             org_variables: network.orgs.par_iter().map(org_variable).collect(),
@@ -307,7 +307,7 @@ impl<'a> ScopeBuilder<'a> {
                 Masking::TypeNames => ("<json>".to_owned(), "<yaml>".to_owned()),
                 Masking::Digests => {
                     let profile = ConnectionProfile::new(self.network, org, self.material.public())
-                        .with_orderers(self.network, &artifacts.imported_orderers());
+                        .with_imported_orderers(self.network, &artifacts.imported_orderers());
                     (profile.to_json(), profile.to_yaml())
                 }
             };
@@ -406,7 +406,7 @@ impl<'a> ScopeBuilder<'a> {
         }
 
         if node.role == Role::Peer {
-            let overrides = self.address_overrides(node, artifacts, &mut identity);
+            let overrides = self.add_address_overrides(node, artifacts, &mut identity);
             variables.push(("address_overrides", variable(overrides)));
             variables.push(("config_map", variable(self.peer_config_map(node, org))));
         }
@@ -464,7 +464,7 @@ impl<'a> ScopeBuilder<'a> {
 
     /// The `addressOverrides` of a peer. Adds their CAs to its TLS Secret, which is mounted as a
     /// whole, so that a new file does not change the pod.
-    fn address_overrides(
+    fn add_address_overrides(
         &self,
         peer: &Node,
         artifacts: &Artifacts,

@@ -9,7 +9,7 @@ use crate::cluster::{Backoff, Script};
 use crate::reconcile::{Observed, backup};
 use fabkube_generate::desired::{DesiredNode, Key};
 use fabkube_model::network::{Paths, Role};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 use tokio::time::Instant;
@@ -87,7 +87,7 @@ impl VolumeRun<'_> {
             if !backoff.wait_for_retry().await {
                 self.progress.advise(&advice!(
                     "warning: {} did not catch up; {} shows why",
-                    first_few(3, pending_peers.iter().map(|peer| &peer.key.name)),
+                    list_at_most(3, pending_peers.iter().map(|peer| &peer.key.name)),
                     command::status()
                 ));
                 return Ok(());

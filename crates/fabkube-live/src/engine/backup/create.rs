@@ -8,7 +8,7 @@ use super::pool::Pool;
 use super::{Error, VolumeRun, delete_command};
 use crate::reconcile::PlanInput;
 use crate::reconcile::backup::{self, BackupIndex, NextStop, Stops};
-use crate::reconcile::retry::RETRY_PERIOD;
+use crate::reconcile::retry::RETRY_TIME_LIMIT;
 use fabkube_generate::desired::{DesiredWorkload, Key, ORDERERS};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::{advice, command};
@@ -264,7 +264,8 @@ impl<'a> VolumeRun<'a> {
         let (choice, _) = self
             .observe_until(|observed| {
                 // The backup has already waited for a dead orderer.
-                let is_hopeless = stops.has_dead_orderer() && started_at.elapsed() > RETRY_PERIOD;
+                let is_hopeless =
+                    stops.has_dead_orderer() && started_at.elapsed() > RETRY_TIME_LIMIT;
                 match stops.choose_orderer(observed, &target_heights) {
                     Err(reason_to_wait) if !is_hopeless => Err(reason_to_wait),
                     final_choice => Ok(final_choice),

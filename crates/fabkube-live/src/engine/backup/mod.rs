@@ -43,13 +43,13 @@ pub use store::BackupStore;
 
 use super::Live;
 use crate::cluster::{self, Backoff, Cluster, Script, StatefulSet, VOLUME_HELPER};
-use crate::reconcile::retry::RETRY_PERIOD;
+use crate::reconcile::retry::RETRY_TIME_LIMIT;
 use crate::reconcile::{Observed, other_network_problem};
 use fabkube_generate::desired::{CouchDbLocation, DesiredWorkload, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Paths;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -382,7 +382,7 @@ impl<'a> VolumeRun<'a> {
             .await
             .is_err();
         if has_timed_out {
-            let nodes = first_few(
+            let nodes = list_at_most(
                 3,
                 self.stopped_workloads
                     .borrow()
@@ -398,7 +398,7 @@ impl<'a> VolumeRun<'a> {
 
     /// Starts the stopped StatefulSets. Fails instead if a restore is unfinished.
     async fn start_unless_restoring(&self) -> Result<(), Error> {
-        self.live.check_no_restore().await?;
+        self.live.check_no_unfinished_restore().await?;
         self.start_stopped_workloads().await
     }
 
@@ -498,7 +498,7 @@ impl<'a> VolumeRun<'a> {
                     self.timeout
                 )));
             }
-            if backoff.elapsed() > RETRY_PERIOD && !is_wait_reported {
+            if backoff.elapsed() > RETRY_TIME_LIMIT && !is_wait_reported {
                 is_wait_reported = true;
                 self.progress.note(&format!("waiting: {reason}"));
             }

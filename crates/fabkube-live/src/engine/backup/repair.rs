@@ -106,7 +106,7 @@ impl VolumeRun<'_> {
         let live = self.live;
         let nodes = cure.nodes_to_stop();
         let work = async {
-            live.check_no_restore().await?;
+            live.check_no_unfinished_restore().await?;
             journal.begin(live).await;
             let workloads: Vec<_> = nodes
                 .iter()

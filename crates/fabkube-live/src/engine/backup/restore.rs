@@ -12,7 +12,7 @@ use crate::reconcile::history::RunOutcome;
 use fabkube_generate::desired::Key;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use futures_util::StreamExt;
 use std::collections::BTreeMap;
@@ -175,7 +175,7 @@ impl<'a> VolumeRun<'a> {
 
         let message = format!(
             "the restore has to change these Secrets, but another controller owns them: {}",
-            first_few(5, secrets.keys().map(|secret| &secret.name))
+            list_at_most(5, secrets.keys().map(|secret| &secret.name))
         );
         let mut owners_by_namespace = BTreeMap::<_, Vec<_>>::new();
         for (secret, controller) in &secrets {
@@ -252,7 +252,11 @@ impl<'a> VolumeRun<'a> {
                 && let Some(mark) = desired.volume_mark(node)
             {
                 cluster
-                    .mark_claim(&desired.name, &stateful_set.key.claim("data"), &mark)
+                    .mark_claim(
+                        &desired.name,
+                        &stateful_set.key.claim_for_template("data"),
+                        &mark,
+                    )
                     .await?;
             }
         }
@@ -421,7 +425,7 @@ impl<'a> VolumeRun<'a> {
             }
             // The Job must not accept the files from before a revocation again.
             if restoration.accepts_old_keys {
-                digests = digests.marked_unfinished();
+                digests = digests.with_unfinished_mark();
             }
             cluster.write_digests(desired, &key, &digests).await?;
         }

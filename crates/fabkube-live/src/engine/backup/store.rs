@@ -148,7 +148,10 @@ impl BackupStore {
         cluster: &Result<Cluster, crate::cluster::Error>,
     ) -> Result<Self, Error> {
         // The claim and the credentials are in the network's first namespace.
-        let namespace = desired.orgs.first().map_or("", |org| &org.secret.namespace);
+        let namespace = desired
+            .orgs
+            .first()
+            .map_or("", |org| &org.msp_secret.namespace);
         match location {
             backup::BackupLocation::Folder { path } => {
                 Self::open_folder(&UserPath::without_project(path))

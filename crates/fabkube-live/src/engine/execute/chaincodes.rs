@@ -90,7 +90,7 @@ impl Executor<'_> {
             };
             let ignore_note = |_note: &str| {};
             let outcome = caller.invoke(&invocation, timeout, ignore_note).await?;
-            return Ok(check_valid(first_endorser, outcome.commit?)?);
+            return Ok(check_commit_is_valid(first_endorser, outcome.commit?)?);
         }
 
         let proposal = &invocation
@@ -141,7 +141,7 @@ impl Executor<'_> {
             .wait_for_commit(transaction, height_before_submit)
             .await
             .map_err(at_node(node))?;
-        Ok(check_valid(node, commit)?)
+        Ok(check_commit_is_valid(node, commit)?)
     }
 
     /// Whether the endorsements of this many of an org's peers make its approval valid.
@@ -216,7 +216,10 @@ fn lifecycle_invocation(
 }
 
 /// Fails unless a committed transaction is valid.
-fn check_valid(node: &DesiredNode, Commit { code, .. }: Commit) -> Result<(), NodeFailure> {
+fn check_commit_is_valid(
+    node: &DesiredNode,
+    Commit { code, .. }: Commit,
+) -> Result<(), NodeFailure> {
     match code {
         ValidationCode::VALID => Ok(()),
         _ => Err(NodeFailure::new(

@@ -99,7 +99,11 @@ impl Executor<'_> {
                 // Correct the records first: once the mark is replaced, those with wrong genesis
                 // blocks no longer count as this network's.
                 cluster
-                    .correct_notes(&self.live.desired, &claim.namespace, wrong_blocks)
+                    .correct_recorded_genesis_blocks(
+                        &self.live.desired,
+                        &claim.namespace,
+                        wrong_blocks,
+                    )
                     .await?;
                 cluster
                     .mark_claim(&self.live.desired.name, claim, mark)

@@ -58,7 +58,7 @@ impl<'a> Proposals<'a> {
             .compute_update(source, channel, *sequence, edit)
             .await?;
         let mut ignored_problems = Problems::new();
-        let place = Place::option(channel);
+        let place = Place::cli_option(channel);
         Ok(SignableUpdate::from_bytes(&update_bytes, place, &mut ignored_problems).ok())
     }
 
@@ -131,7 +131,7 @@ impl<'a> Proposals<'a> {
         });
 
         let work = async {
-            live.check_no_restore().await?;
+            live.check_no_unfinished_restore().await?;
             journal.begin(live).await;
             let no_preferred_senders = &[];
             self.executor

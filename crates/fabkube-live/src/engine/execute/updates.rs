@@ -159,7 +159,7 @@ impl Executor<'_> {
         update: &Update<'_>,
     ) -> impl Iterator<Item = &PublishedSignature> {
         let inventory = &self.observed.inventory;
-        let checksum = &self.live.limits.checksum;
+        let checksum = &self.live.limits.bundle_checksum;
         inventory.signatures_for(update.channel, update.sequence, checksum)
     }
 
@@ -179,7 +179,7 @@ impl Executor<'_> {
             own_signatures.push(PublishedSignature {
                 channel: update.channel.to_owned(),
                 sequence: update.sequence,
-                checksum: scope.limits.checksum.clone(),
+                checksum: scope.limits.bundle_checksum.clone(),
                 edit: update.edit.clone(),
                 msp_id: signer.identity().mspid,
                 header: hex::encode(config_signature.signature_header),
@@ -229,7 +229,7 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         let sent_update = SignableUpdate::from_bytes(
             &envelope.config_update,
-            Place::option(channel),
+            Place::cli_option(channel),
             &mut Problems::new(),
         )
         .map_err(|_| Error::Outdated(format!("invalid update of `{channel}`")))?;

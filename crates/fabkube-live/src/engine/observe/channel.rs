@@ -26,9 +26,9 @@ struct QueriedPeers<'a> {
     /// Whether other companies, or agents of other namespaces, approve too.
     has_partners: bool,
     /// Whether the peers can still list the chaincodes that Fabric 1.4 has instantiated.
-    lists_instantiated: bool,
+    can_list_instantiated: bool,
     /// The facts that name the packages. `None` unless the observation is for a plan.
-    facts: Option<&'a PlanFacts>,
+    plan_facts: Option<&'a PlanFacts>,
 }
 
 /// Observes a channel's configuration and chaincodes at the nodes with the highest ledgers.
@@ -139,9 +139,9 @@ async fn observe_chaincodes(
         channel,
         highest_peer,
         peers_by_org: BTreeMap::new(),
-        facts: live.plan_input.as_ref().map(|input| &input.facts),
+        plan_facts: live.plan_input.as_ref().map(|input| &input.facts),
         has_partners: has_external_members || live.scope().has_partners(),
-        lists_instantiated: live.desired.version.features().lists_instantiated,
+        can_list_instantiated: live.desired.version.features().lists_instantiated,
     };
     for (probe, peer) in peers {
         let has_caught_up = probe
@@ -260,7 +260,7 @@ async fn observe_chaincode(
     }
 
     let committed_sequence = next_sequence - 1;
-    let may_come_from_fabric_1_4 = committed_sequence <= 1 && queried.lists_instantiated;
+    let may_come_from_fabric_1_4 = committed_sequence <= 1 && queried.can_list_instantiated;
     if desired.definition.init_required && may_come_from_fabric_1_4 {
         let instantiated = peer.instantiated_chaincodes(channel).await?;
         observed.is_instantiated = instantiated.iter().any(|info| info.name == desired.name);
@@ -271,14 +271,14 @@ async fn observe_chaincode(
     let has_desired_content = committed.is_some_and(|committed| committed.has_content_of(desired));
     // Only a plan knows the packages.
     let has_packages = queried
-        .facts
+        .plan_facts
         .is_some_and(|facts| !facts.packages_of(channel, &desired.name).is_empty());
     if is_desired_committed && !has_packages {
         return Ok(observed);
     }
 
     // A new definition replaces the current approvals too, so a plan must know whose they are.
-    let is_for_plan = queried.facts.is_some();
+    let is_for_plan = queried.plan_facts.is_some();
     let needs_current_approvals = has_desired_content || (is_for_plan && committed.is_some());
     let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
         let mut approvals = OrgApprovals::default();

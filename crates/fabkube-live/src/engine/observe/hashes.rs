@@ -128,7 +128,9 @@ async fn fetch_channel_hashes(
             Ok(hashes) => {
                 fetched.hashes_by_block.insert(number, hashes);
             }
-            Err(error) if is_unanswered(&error) || error.symptom().is_some() => return Err(error),
+            Err(error) if is_unanswered(&error) || error.damage_symptom().is_some() => {
+                return Err(error);
+            }
             Err(error @ Error::Refused(_)) => fetched.last_refusal = Some(error),
             // A follower delivers no blocks, and a peer from a snapshot lacks old ones.
             Err(_) => {}

@@ -157,7 +157,7 @@ impl Live {
         let mut records = Vec::new();
         for (namespace, answer) in run_concurrently(requests).await {
             let (claims, notes) = answer?;
-            let notes = notes.without_abandoned(desired, &claims);
+            let notes = notes.without_abandoned_networks(desired, &claims);
             inventory.claims.extend(claims);
             if notes.networks.contains(&desired.name) {
                 inventory.namespaces_with_notes.insert(namespace.to_owned());
@@ -267,7 +267,7 @@ fn newest_records(
                 entry.insert(record);
             }
             Entry::Occupied(_) if is_agent => {}
-            Entry::Occupied(mut entry) => entry.get_mut().complete_from(&record),
+            Entry::Occupied(mut entry) => entry.get_mut().fill_gaps_from(&record),
         }
     }
     newest_by_channel
@@ -278,7 +278,7 @@ fn msp_ids_in<'a>(desired: &'a Desired, namespace: &str) -> impl Iterator<Item =
     desired
         .orgs
         .iter()
-        .filter(move |org| org.secret.namespace == namespace)
+        .filter(move |org| org.msp_secret.namespace == namespace)
         .map(|org| &*org.msp_id)
 }
 
@@ -290,7 +290,7 @@ fn check_managed_namespaces_visible(
     let hidden_reason = scope
         .managed_namespaces()
         .into_iter()
-        .find_map(|namespace| observed.hidden_namespaces.get(namespace));
+        .find_map(|namespace| observed.forbidden_namespaces.get(namespace));
     match hidden_reason {
         Some(reason) => Err(cluster::Error::Forbidden(reason.clone())),
         None => Ok(()),

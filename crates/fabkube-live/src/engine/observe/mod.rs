@@ -165,7 +165,7 @@ pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Er
     for namespace in partner_namespaces {
         let reason = "it has its own agent".to_owned();
         observed
-            .hidden_namespaces
+            .forbidden_namespaces
             .insert(namespace.to_owned(), reason);
     }
 
@@ -177,7 +177,7 @@ pub(super) async fn observe_cluster(live: &Live) -> Result<Observed, cluster::Er
         match answer {
             Err(cluster::Error::Forbidden(reason)) => {
                 observed
-                    .hidden_namespaces
+                    .forbidden_namespaces
                     .insert(namespace.to_owned(), reason);
             }
             answer => observed.workloads.extend(answer?),
@@ -200,8 +200,8 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
         .desired
         .orgs
         .iter()
-        .filter(|org| !scope.is_partner_namespace(&org.secret.namespace))
-        .map(|org| async move { (org, live.cluster.read_secret(&org.secret).await) });
+        .filter(|org| !scope.is_partner_namespace(&org.msp_secret.namespace))
+        .map(|org| async move { (org, live.cluster.read_secret(&org.msp_secret).await) });
     for (org, answer) in run_concurrently(requests).await {
         let files = match answer {
             // Without the Secret, the nodes' TLS certificates still reveal another network.
@@ -214,9 +214,11 @@ async fn observe_org_secrets(live: &Live, observed: &mut Observed) -> Result<(),
             .collect();
         observed
             .ca_fingerprints
-            .insert(org.secret.clone(), fingerprints);
-        let revoked = Revocations::from_secret(&files).names().collect();
-        observed.revoked.insert(org.secret.clone(), revoked);
+            .insert(org.msp_secret.clone(), fingerprints);
+        let revoked = Revocations::from_secret(&files).cert_names().collect();
+        observed
+            .revocations_by_secret
+            .insert(org.msp_secret.clone(), revoked);
     }
     Ok(())
 }

@@ -15,7 +15,7 @@ use fabric_client::orderer::OrdererClient;
 use fabric_client::participation::{Participation, ParticipationState, Relation};
 use fabric_client::peer::PeerClient;
 use fabric_client::symptom::{
-    FailedDial, has_started_without, is_refused_by_orderers, unloaded_channels,
+    FailedDial, has_started_without_channel, is_refused_by_orderers, unloaded_channels,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
@@ -112,7 +112,7 @@ impl<'a> NodeProbe<'a> {
             client,
             observed,
         };
-        probe.bypass_admin_port(pod).await;
+        probe.bypass_admin_port_if_unusable(pod).await;
         if let (Ok(ledgers), Ok(client)) = (&mut probe.observed.ledgers, &probe.client) {
             add_consensus_state(ledgers, client, metrics.as_ref()).await;
         }
@@ -120,7 +120,7 @@ impl<'a> NodeProbe<'a> {
     }
 
     /// Asks an orderer for its blocks instead, if its admin port cannot list its channels.
-    async fn bypass_admin_port(&mut self, pod: &ObservedPod) {
+    async fn bypass_admin_port_if_unusable(&mut self, pod: &ObservedPod) {
         let Ok(Client::Orderer {
             orderer,
             participation: Some(_),
@@ -355,7 +355,8 @@ impl<'a> NodeProbe<'a> {
             if let Some(Ok(ledger)) = ledgers.get_mut(&channel.name) {
                 ledger.is_refused_by_orderers =
                     is_refused_by_orderers(&recent_lines, &channel.name);
-                ledger.has_joined_since_start = has_started_without(&first_lines, &channel.name);
+                ledger.has_joined_since_start =
+                    has_started_without_channel(&first_lines, &channel.name);
             }
         }
     }

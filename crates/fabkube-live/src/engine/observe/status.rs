@@ -171,7 +171,7 @@ impl Live {
             let activity = &mut observed.activity;
             // A forbidden namespace is reported separately.
             if let (Err(error), _) | (_, Err(error)) = (&notes, &claims)
-                && !observed.hidden_namespaces.contains_key(&namespace)
+                && !observed.forbidden_namespaces.contains_key(&namespace)
             {
                 let reason_and_help = (error.to_string(), error.help());
                 activity
@@ -196,7 +196,8 @@ impl Live {
             activity.pods.extend(default_if_unreadable(pods)?);
 
             let claims = default_if_unreadable(claims)?;
-            let notes = default_if_unreadable(notes)?.without_abandoned(&self.desired, &claims);
+            let notes =
+                default_if_unreadable(notes)?.without_abandoned_networks(&self.desired, &claims);
             let inventory = &mut observed.inventory;
             inventory.claims.extend(claims);
             inventory.stopped_by_backup.extend(notes.stopped_by_backup);

@@ -15,7 +15,7 @@ struct Inserts<'a> {
     insert_block: Statement<'a>,
     insert_transaction: Statement<'a>,
     insert_write: Statement<'a>,
-    insert_counts: Statement<'a>,
+    insert_transaction_counts: Statement<'a>,
 }
 
 impl LedgerIndex {
@@ -65,7 +65,7 @@ impl<'a> Inserts<'a> {
             insert_block: prepare("INSERT INTO blocks VALUES (?, ?, ?, ?)")?,
             insert_transaction: prepare("INSERT INTO transactions VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)")?,
             insert_write: prepare("INSERT INTO writes VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)")?,
-            insert_counts: prepare(
+            insert_transaction_counts: prepare(
                 "INSERT INTO counts SELECT ?1, time, msp_id, chaincode, sum(code = 0), sum(code != 0)
                  FROM transactions WHERE position >= ?1 * ?2 GROUP BY time, msp_id, chaincode",
             )?,
@@ -87,7 +87,8 @@ impl<'a> Inserts<'a> {
             }
         }
 
-        self.insert_counts.execute([number, POSITIONS_PER_BLOCK])?;
+        self.insert_transaction_counts
+            .execute([number, POSITIONS_PER_BLOCK])?;
         Ok(())
     }
 

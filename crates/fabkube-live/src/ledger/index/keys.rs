@@ -154,7 +154,7 @@ impl LedgerIndex {
     /// The current entries whose keys begin with the selection, in key order: at most `limit`, and
     /// only those after the key `after`. Without a prefix and a collection, the keys of all
     /// collections follow the public ones.
-    pub fn state(
+    pub fn state_entries(
         &self,
         selection: &KeySelection,
         after: Option<&LedgerKey>,
@@ -294,7 +294,7 @@ impl LedgerIndex {
     }
 
     /// The current key-level endorsement policy of a key, as text; `None` if the key has none.
-    pub fn policy(&self, key: &LedgerKey) -> Result<Option<String>, Error> {
+    pub fn key_policy_text(&self, key: &LedgerKey) -> Result<Option<String>, Error> {
         let key_policy = self.policy_before(&key.to_state_key(), self.next_height())?;
         Ok(key_policy
             .map(|key_policy| policy_text(&key_policy.policy))

@@ -10,8 +10,8 @@ pub use keys::{KeyChange, StateEntry};
 
 use super::activity::{BlockCount, ChannelActivity, Count, TransactionGroup};
 use super::source::Error;
-use super::summary::{LedgerIdentity, Summary, format_rfc3339, verdict_on_sender};
-use fabkube_model::words::first_few;
+use super::summary::{LedgerIdentity, Summary, format_rfc3339, sender_signature_verdict};
+use fabkube_model::words::list_at_most;
 use fabric_proto::block::ValidationCode;
 use fabric_proto::common::Block;
 use fabric_proto::effects::Height;
@@ -85,7 +85,7 @@ fn read_summary(row: &Row<'_>) -> rusqlite::Result<Summary> {
         sender: LedgerIdentity {
             msp_id: row.get("msp_id")?,
             name: row.get("sender")?,
-            signature: verdict_on_sender(code, height),
+            signature: sender_signature_verdict(code, height),
         },
         validity: code.to_string(),
         is_config: row.get("is_config")?,
@@ -181,7 +181,7 @@ impl LedgerIndex {
 
     /// A warning that state and history may differ from those of the peers, which names the valid
     /// transactions that fabkube cannot decode. `None` if there are none.
-    pub fn unreadable_warning(&self) -> Result<Option<String>, Error> {
+    pub fn unreadable_transactions_warning(&self) -> Result<Option<String>, Error> {
         let query = "SELECT position FROM transactions WHERE is_unreadable AND position < ?
                      ORDER BY position";
         let mut statement = self.database.prepare(query)?;
@@ -198,7 +198,7 @@ impl LedgerIndex {
         Ok(Some(format!(
             "keys and values may differ from those of the peers, because fabkube cannot read \
              these valid transactions: {}",
-            first_few(max_listed, positions.iter())
+            list_at_most(max_listed, positions.iter())
         )))
     }
 

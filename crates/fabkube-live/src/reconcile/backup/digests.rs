@@ -30,7 +30,7 @@ impl BackupIndex {
         // Digests that the backup lacks are newer than the channels, and only stop the Job.
         let mut restored: BTreeMap<_, _> = stored
             .keys()
-            .map(|key| (key.clone(), Digests::default().marked_unfinished()))
+            .map(|key| (key.clone(), Digests::default().with_unfinished_mark()))
             .collect();
 
         for channel in &desired.channels {
@@ -70,7 +70,7 @@ mod tests {
         let mut index = BackupIndex::default();
         assert_eq!(
             index.restored_digests(&desired, &newer),
-            stored("fabric", Digests::default().marked_unfinished())
+            stored("fabric", Digests::default().with_unfinished_mark())
         );
 
         let old_digests = Digests::parse("old /Channel");

@@ -119,7 +119,7 @@ impl BackupIndex {
         let key_digests: BTreeSet<_> = record
             .orderers
             .iter()
-            .filter_map(|name| record.keys.get(name))
+            .filter_map(|name| record.key_digests.get(name))
             // The digest of the TLS key comes first.
             .filter_map(|digests| digests.split(' ').next())
             .map(str::to_owned)

@@ -313,7 +313,7 @@ impl BackupIndex {
             .managed_orgs()
             .map(|org| {
                 let active_cas = org
-                    .authorities
+                    .ca_fingerprints
                     .iter()
                     .filter(|ca| !org.has_stopped_using_ca(ca))
                     .cloned()
@@ -396,7 +396,7 @@ impl BackupIndex {
             .filter_map(|org| Some((org, self.authorities.get(&org.name)?)))
             .collect();
         let has_unrelated_org = saved_orgs.iter().any(|(org, saved_cas)| {
-            let mut project_cas = org.authorities.iter().chain(org.retired_cas.keys());
+            let mut project_cas = org.ca_fingerprints.iter().chain(org.retired_cas.keys());
             !project_cas.any(|ca| saved_cas.contains(ca))
         });
         if saved_orgs.is_empty() || has_unrelated_org {
@@ -407,7 +407,7 @@ impl BackupIndex {
         }
 
         let org_with_replaced_ca = saved_orgs.iter().find(|(org, saved_cas)| {
-            !saved_cas.is_subset(&org.authorities)
+            !saved_cas.is_subset(&org.ca_fingerprints)
                 || saved_cas.iter().any(|ca| org.has_stopped_using_ca(ca))
         });
         if let Some((org, _)) = org_with_replaced_ca {

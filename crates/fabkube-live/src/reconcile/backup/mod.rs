@@ -28,7 +28,7 @@ use crate::reconcile::{PlanInput, RunScope};
 use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredNode, DesiredWorkload};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -298,7 +298,7 @@ pub(crate) fn check_unrestored_nodes(
 
     let message = format!(
         "{} would keep newer blocks, because your files lack them",
-        first_few(5, unrestored_nodes.iter().map(|key| &key.name))
+        list_at_most(5, unrestored_nodes.iter().map(|key| &key.name))
     );
     let help = advice!(
         "use the files of the running network, or first remove these nodes with {}",
@@ -355,7 +355,7 @@ fn is_known_to_lack_blocks(
     let Some(ledgers) = observed.ledgers(orderer) else {
         let may_be_deployed = observed.workloads.contains_key(&orderer.key)
             || observed
-                .hidden_namespaces
+                .forbidden_namespaces
                 .contains_key(&orderer.key.namespace);
         return !may_be_deployed;
     };
@@ -387,7 +387,7 @@ pub(crate) fn check_external_couchdbs(
     let message = format!(
         "the restore would overwrite the external CouchDB of {}, which the saved network may \
          still use in another cluster or namespace",
-        first_few(5, peers.iter().map(|peer| &peer.key.name))
+        list_at_most(5, peers.iter().map(|peer| &peer.key.name))
     );
     let help = "for a drill, give each peer another `couchdb.external.address`, and deploy that if \
                 the peers already exist; once no other network uses the databases, add \

@@ -9,7 +9,7 @@ use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredChannel, DesiredNode};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 
 /// A change to the volumes of stopped nodes. It can be interrupted at any point: the nodes then
@@ -54,10 +54,10 @@ impl NodeFault {
                 Some(DamageDepth::Databases)
             }
             // A rebuild goes by the verdicts that the peer has stored in its blocks.
-            Self::OtherState { .. } | Self::Disputed { .. } | Self::ConsensusLog => {
+            Self::ForkedState { .. } | Self::Disputed { .. } | Self::ConsensusLog => {
                 Some(DamageDepth::Ledgers)
             }
-            Self::OtherBlocks { .. } | Self::RejectsBlocks => None,
+            Self::ForkedBlocks { .. } | Self::RejectsBlocks => None,
         }
     }
 }
@@ -212,7 +212,7 @@ fn plan_quorum_recovery<'a>(
         let max_listed = 5;
         let message = format!(
             "{} did not answer, and may have blocks of `{name}` that {} lacks",
-            first_few(max_listed, silent_nodes.iter()),
+            list_at_most(max_listed, silent_nodes.iter()),
             survivor.key
         );
         let help = advice!(
@@ -279,7 +279,7 @@ impl<'a> Cure<'a> {
                     .map(|node| node.key.name.as_str())
                     .collect();
                 let no_limit = recipient_names.len();
-                let subject = first_few(no_limit, recipient_names.iter());
+                let subject = list_at_most(no_limit, recipient_names.iter());
                 let mut step = Step::new(Action::OutsideLoop, Effect::Change, title, &subject);
                 step.interrupts = true;
                 step.with_reason(

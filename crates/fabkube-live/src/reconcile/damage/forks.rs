@@ -35,7 +35,7 @@ pub(super) fn find(
 /// damage: if a transaction only changes a key's endorsement policy, the hash covers the value as
 /// the database returns it, and CouchDB reformats JSON (fabric
 /// `core/ledger/kvledger/txmgmt/validation/tx_ops.go`).
-pub(crate) fn first_differing_commit_hash(
+pub(crate) fn first_block_with_differing_hash(
     desired: &Desired,
     observed: &Observed,
     channel: &DesiredChannel,
@@ -86,7 +86,7 @@ fn compare_ledgers<'a>(
             });
             return search;
         }
-        search.blame(&forked_nodes, &NodeFault::OtherBlocks { channel, block });
+        search.blame(&forked_nodes, &NodeFault::ForkedBlocks { channel, block });
     }
 
     // Only peers validate transactions, and have a state.
@@ -130,7 +130,7 @@ impl<'a> ForkSearch<'a> {
         let majority_has_most_valid = group_with_most_valid.first().map(|node| &node.key)
             == majority.first().map(|node| &node.key);
         if majority_has_most_valid {
-            self.blame(&minority, &NodeFault::OtherState { channel, block });
+            self.blame(&minority, &NodeFault::ForkedState { channel, block });
         } else {
             let disputing_nodes = [majority, minority].concat();
             self.blame(&disputing_nodes, &NodeFault::Disputed { channel, block });
@@ -155,7 +155,7 @@ impl<'a> ForkSearch<'a> {
             self.first_differing_commit_hash = Some(block);
         } else {
             let channel = self.channel.to_owned();
-            self.blame(&minority, &NodeFault::OtherState { channel, block });
+            self.blame(&minority, &NodeFault::ForkedState { channel, block });
         }
     }
 

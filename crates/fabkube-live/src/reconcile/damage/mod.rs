@@ -7,7 +7,7 @@ mod forks;
 mod tests;
 
 pub(crate) use cure::{Cure, QuorumRecovery, next_cures};
-pub(crate) use forks::first_differing_commit_hash;
+pub(crate) use forks::first_block_with_differing_hash;
 
 use super::Observed;
 use super::observed::{Fact, ObservedLedger, PodState};
@@ -17,7 +17,7 @@ use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use fabric_client::symptom::Symptom;
 use std::collections::BTreeMap;
@@ -63,10 +63,10 @@ pub enum NodeFault {
     /// A peer has lost its ledger, but its CouchDB may still have the state.
     StaleState { channel: String },
     /// A peer has the right blocks, but its state differs from that of other peers since `block`.
-    OtherState { channel: String, block: u64 },
+    ForkedState { channel: String, block: u64 },
     /// The node has forked: its block with the number `block` differs from that of other nodes.
-    OtherBlocks { channel: String, block: u64 },
-    /// Peers differ as in [`Self::OtherState`], but nothing shows which of them are right.
+    ForkedBlocks { channel: String, block: u64 },
+    /// Peers differ as in [`Self::ForkedState`], but nothing shows which of them are right.
     Disputed { channel: String, block: u64 },
     /// The node crashes because the orderers' next block does not follow its last one.
     RejectsBlocks,
@@ -131,7 +131,7 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
         .filter_map(|runnable| runnable.as_ref().err());
     let database_error = ledger_errors
         .chain(chaincode_errors)
-        .find(|error| error.symptom().is_some());
+        .find(|error| error.damage_symptom().is_some());
     if let Some(error) = database_error {
         return Some(node_damage(NodeFault::Database, &[error.to_string()]));
     }
@@ -154,7 +154,7 @@ fn diagnose_stale_state(
                 .inventory
                 .records
                 .get(*channel)
-                .is_some_and(|record| record.peers.contains(&node.key.name));
+                .is_some_and(|record| record.couchdb_peers.contains(&node.key.name));
             had_ledger && !ledgers.contains_key(*channel)
         })
         .cloned()?;
@@ -286,7 +286,7 @@ impl Damage {
     fn is_state_fork(&self) -> bool {
         matches!(
             self.fault(),
-            Some(NodeFault::OtherState { .. } | NodeFault::Disputed { .. })
+            Some(NodeFault::ForkedState { .. } | NodeFault::Disputed { .. })
         )
     }
 
@@ -322,11 +322,11 @@ impl Damage {
                     "has lost its ledger of `{channel}`, and would fork with the old state in its \
                      CouchDB"
                 ),
-                NodeFault::OtherState { channel, block } => format!(
+                NodeFault::ForkedState { channel, block } => format!(
                     "has forked: its state of `{channel}` differs from that of other peers since \
                      block {block}"
                 ),
-                NodeFault::OtherBlocks { channel, block } => format!(
+                NodeFault::ForkedBlocks { channel, block } => format!(
                     "has forked: its block {block} of `{channel}` is not that of the other nodes"
                 ),
                 NodeFault::Disputed { channel, block } => format!(
@@ -355,7 +355,7 @@ impl Damage {
             }
             Self::LostQuorum { empty, .. } => {
                 let max_listed = 5;
-                let orderers = first_few(max_listed, empty.iter().map(|node| &node.name));
+                let orderers = list_at_most(max_listed, empty.iter().map(|node| &node.name));
                 format!("has lost its quorum with the ledgers of {orderers}")
             }
         }
@@ -370,7 +370,7 @@ impl Damage {
         );
         match self {
             Self::Node {
-                fault: NodeFault::OtherBlocks { .. } | NodeFault::RejectsBlocks,
+                fault: NodeFault::ForkedBlocks { .. } | NodeFault::RejectsBlocks,
                 ..
             } => advice!(
                 "stop all clients, and decide what to lose, because this node may have the only \

@@ -152,7 +152,7 @@ fn another_commit_hash_is_a_fork_unless_it_begins_with_equal_verdicts() {
     case.block("b0", 2).commit_hash = vec![7];
     assert_eq!(case.damaged(), [""; 0]);
     assert_eq!(
-        first_differing_commit_hash(
+        first_block_with_differing_hash(
             &case.input.desired,
             &case.observed,
             &case.input.desired.channels[0]

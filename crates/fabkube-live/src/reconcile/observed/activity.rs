@@ -35,7 +35,7 @@ pub struct ClusterActivity {
 #[derive(Clone, Debug)]
 pub enum ScheduledBackups {
     /// The user may not read the CronJob or its Jobs.
-    Hidden,
+    Forbidden,
     Missing,
     Deployed(ObservedCronJob),
 }
@@ -74,5 +74,5 @@ pub enum JobState {
     /// Kubernetes gives.
     Failed(String),
     /// The user may not list Jobs.
-    Hidden,
+    Forbidden,
 }

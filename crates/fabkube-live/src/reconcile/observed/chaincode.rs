@@ -63,7 +63,7 @@ impl ObservedChaincode {
     }
 
     /// Whether an org has approved the definition in the files as the next one.
-    pub fn is_approved_by(&self, msp_id: &str) -> bool {
+    pub fn is_next_approved_by(&self, msp_id: &str) -> bool {
         self.pending
             .iter()
             .any(|definition| definition.approvals.get(msp_id) == Some(&true))

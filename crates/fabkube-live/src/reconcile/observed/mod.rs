@@ -27,12 +27,12 @@ pub struct Observed {
     /// All workloads that fabkube has rendered into the network's namespaces, for any network.
     pub workloads: BTreeMap<Key, ObservedWorkload>,
     /// Why the workloads of a namespace could not be read, by namespace.
-    pub hidden_namespaces: BTreeMap<String, String>,
+    pub forbidden_namespaces: BTreeMap<String, String>,
     /// Fingerprints of the CAs' keys in each org's Secret, by that Secret. A Secret that does not
     /// exist or cannot be read has no entry.
     pub ca_fingerprints: BTreeMap<Key, BTreeSet<String>>,
     /// The revoked certificates that each org's Secret lists, by that Secret.
-    pub revoked: BTreeMap<Key, BTreeSet<String>>,
+    pub revocations_by_secret: BTreeMap<Key, BTreeSet<String>>,
     /// The answers of each node whose main container runs, by node.
     pub nodes: BTreeMap<Key, ObservedNode>,
     /// The channels that at least one node has, by name.
@@ -131,10 +131,10 @@ pub enum ObjectState {
     /// A workload that has to be applied, but a dry run of its pod failed with this message.
     PodRefused(String),
     /// The object belongs to another network, which has this name.
-    Foreign(String),
+    InOtherNetwork(String),
     /// The manifest redirects to another company's node, but the existing object with this name
     /// serves another purpose.
-    Occupied,
+    NameTaken,
     /// Kubernetes is deleting the object.
     Deleting,
     /// The object has the network's labels, but the files have no manifest for it.
@@ -167,9 +167,9 @@ pub struct Claim {
     /// The requested storage, as a Kubernetes quantity such as `10Gi`.
     pub size: String,
     /// The name of the claim's StorageClass, if it has one.
-    pub class: Option<String>,
+    pub storage_class: Option<String>,
     /// The name of the claim's workload, from the label `app`.
-    pub app: String,
+    pub workload_name: String,
     /// The name of the claim's network, if fabkube has marked the claim or has deleted its
     /// workload. Otherwise empty.
     pub network: String,
@@ -215,7 +215,7 @@ impl Observed {
     }
 
     /// Whether an orderer says that it leads a channel.
-    pub fn leads(&self, node: &desired::DesiredNode, channel: &str) -> bool {
+    pub fn is_leader_of(&self, node: &desired::DesiredNode, channel: &str) -> bool {
         self.ledger(node, channel)
             .is_some_and(|ledger| ledger.is_leader == Some(true))
     }
@@ -245,10 +245,10 @@ impl Observed {
             let claim = self
                 .inventory
                 .claims
-                .get(&volume.workload.claim(volume.name));
+                .get(&volume.workload.claim_for_template(volume.name));
             claim.is_some_and(|claim| {
                 let size_differs = parse_quantity(&claim.size) != parse_quantity(&storage.size);
-                let class_differs = storage.class.is_some() && claim.class != storage.class;
+                let class_differs = storage.class.is_some() && claim.storage_class != storage.class;
                 size_differs || class_differs
             })
         })
@@ -264,11 +264,11 @@ impl Observed {
 
     /// Whether the Secret of an org has only CAs that the project has never had.
     pub fn has_only_foreign_cas(&self, org: &desired::DesiredOrg) -> bool {
-        let Some(secret_cas) = self.ca_fingerprints.get(&org.secret) else {
+        let Some(secret_cas) = self.ca_fingerprints.get(&org.msp_secret) else {
             return false;
         };
         let has_project_ca = org
-            .authorities
+            .ca_fingerprints
             .iter()
             .chain(org.retired_cas.keys())
             .any(|ca| secret_cas.contains(ca));
@@ -301,14 +301,14 @@ pub struct ObservedWorkload {
     pub image: String,
     /// Digests of the annotations and the variables in its pod template, and of the tag of its
     /// image. These show whether a manifest was applied, even if other tools have added to it.
-    pub settings: BTreeSet<String>,
+    pub setting_digests: BTreeSet<String>,
     /// The kinds and names of the Secrets and ConfigMaps that its pods must mount.
     pub mounts: BTreeSet<(&'static str, String)>,
     /// The name of a Secret and a key in its data, for each file that its pods mount by name.
     pub secret_items: BTreeSet<(String, String)>,
     /// The ID of the chaincode package that the workload serves. `None` if it is not a chaincode
     /// server.
-    pub package: Option<String>,
+    pub package_id: Option<String>,
     pub replicas: u32,
     /// The workload's UID and generation, which identify the current version of its spec.
     pub revision: Revision,
@@ -317,7 +317,7 @@ pub struct ObservedWorkload {
     pub is_changing: bool,
     pub pods: Vec<ObservedPod>,
     /// Why Kubernetes cannot create pods, if the workload has none.
-    pub failure: Option<String>,
+    pub pod_creation_failure: Option<String>,
 }
 
 impl ObservedWorkload {

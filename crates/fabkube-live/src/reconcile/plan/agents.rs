@@ -7,7 +7,7 @@ use crate::reconcile::{Observed, RunScope};
 use fabkube_generate::desired::Key;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ pub(super) fn bundle_mismatch_problem(scope: RunScope<'_>, observed: &Observed) 
     });
     let differing_bundle = checksums
         .iter()
-        .find(|(_, checksum)| **checksum != scope.limits.checksum)
+        .find(|(_, checksum)| **checksum != scope.limits.bundle_checksum)
         .map(|(key, _)| key);
     let wrong_bundle = differing_bundle.or(missing_bundle.as_ref())?;
 
@@ -198,7 +198,7 @@ impl Planner<'_> {
 
         let message = format!(
             "your files no longer have {}",
-            first_few(5, removed_nodes.iter().map(|key| &key.name))
+            list_at_most(5, removed_nodes.iter().map(|key| &key.name))
         );
         let help = advice!("to remove these nodes, run {}", command::apply());
         Some(Problem::new(Code::NoConsent, message).help(help))

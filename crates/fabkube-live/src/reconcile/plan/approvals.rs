@@ -52,21 +52,25 @@ impl<'a> Planner<'a> {
             let digests = self.digests_in_namespace_of(peer, view);
             let own_approvals = approvals_by_org.entry(msp_id.clone()).or_insert_with(|| {
                 let predates_package_tracking = record_predates_package_tracking
-                    || digests.is_some_and(|digests| digests.predates_packages(name));
+                    || digests.is_some_and(|digests| digests.predates_package_tracking(name));
                 OwnApprovals {
-                    is_adopted: predates_package_tracking,
+                    has_ever_matched_files: predates_package_tracking,
                     has_unlisted_packages: predates_package_tracking,
                     ..OwnApprovals::default()
                 }
             });
-            own_approvals.is_adopted |=
+            own_approvals.has_ever_matched_files |=
                 digests.is_some_and(|digests| digests.has_approval(name, msp_id));
-            own_approvals.add(self.desired_package(view, chaincode, msp_id));
+            own_approvals.add_package(self.desired_package(view, chaincode, msp_id));
         }
     }
 
     /// Forgets the earlier packages of each org whose only approval is that of the files.
-    pub(super) fn record_approvals(&self, rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
+    pub(super) fn forget_superseded_packages(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        draft: &mut Draft<'a>,
+    ) {
         let Some(recorded_by_org) = draft.record.approvals.get_mut(&rollout.chaincode.name) else {
             return;
         };
@@ -77,7 +81,7 @@ impl<'a> Planner<'a> {
                 && observed_approvals.current.as_ref().is_some_and(is_desired)
                 && observed_approvals.next.as_ref().is_none_or(is_desired)
             {
-                *own_approvals = OwnApprovals::only(desired_package);
+                *own_approvals = OwnApprovals::with_only_package(desired_package);
             }
         }
     }
@@ -119,7 +123,8 @@ impl<'a> Planner<'a> {
         mut steps: Vec<Step>,
         foreign_approvals: BTreeMap<&str, Hazard>,
     ) -> Vec<Step> {
-        let must_wait = !foreign_approvals.is_empty() && !self.can_take_over(rollout);
+        let must_wait =
+            !foreign_approvals.is_empty() && !self.are_nodes_ready_to_take_over(rollout);
         for (org, hazard) in foreign_approvals {
             if let Some(step) = steps.iter_mut().find(|step| replaces_approval(step, org)) {
                 step.hazards.push(hazard);
@@ -140,7 +145,7 @@ impl<'a> Planner<'a> {
         let observed = rollout.observed;
         let Some(approvals) = observed.approvals_by_org.get(org) else {
             let has_approved = observed.is_committed_with_approval_of(org);
-            return if has_approved && !own_approvals.is_adopted {
+            return if has_approved && !own_approvals.has_ever_matched_files {
                 Approver::Unseen
             } else {
                 Approver::Fabkube
@@ -153,7 +158,7 @@ impl<'a> Planner<'a> {
             let package = package_id(approval);
             let is_from_job = digests
                 .is_some_and(|digests| digests.has_package(&rollout.chaincode.name, org, package));
-            package != NO_PACKAGE && !own_approvals.has(package) && !is_from_job
+            package != NO_PACKAGE && !own_approvals.has_package(package) && !is_from_job
         };
 
         // Once fabkube approves for an org, a lost approval is its own, and one for the next
@@ -161,7 +166,7 @@ impl<'a> Planner<'a> {
         let has_doubtful_approval =
             approvals.is_lost || approvals.next.as_ref().is_some_and(is_foreign);
         let is_current_foreign = approvals.current.as_ref().is_some_and(is_foreign);
-        if is_current_foreign || (has_doubtful_approval && !own_approvals.is_adopted) {
+        if is_current_foreign || (has_doubtful_approval && !own_approvals.has_ever_matched_files) {
             Approver::Foreign
         } else {
             Approver::Fabkube
@@ -193,7 +198,7 @@ impl<'a> Planner<'a> {
 
     /// Whether all managed nodes have caught up, and all orgs can run their new packages. New
     /// orderers count too, because only a consenter is sure to know the channel's height.
-    fn can_take_over(&self, rollout: &Rollout<'_, 'a>) -> bool {
+    fn are_nodes_ready_to_take_over(&self, rollout: &Rollout<'_, 'a>) -> bool {
         let view = rollout.view;
         let are_peers_synced = self
             .managed_among(&view.peers)

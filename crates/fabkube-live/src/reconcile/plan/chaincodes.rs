@@ -29,8 +29,8 @@ impl<'a> Planner<'a> {
         }
         let undefined_chaincode = observed::ObservedChaincode::default();
         let manages_peers = self.manages_any(&view.peers);
-        let are_answers_current = self.has_synced_peer(view) && !self.is_moving_in(view);
-        let has_no_transactions = view.is_unused();
+        let are_answers_current = self.has_synced_peer(view) && !self.is_moving_into_cluster(view);
+        let has_no_transactions = view.has_no_transactions();
 
         for chaincode in &view.desired.chaincodes {
             self.record_packages(view, chaincode, draft);
@@ -76,7 +76,7 @@ impl<'a> Planner<'a> {
                 peers_by_org: &peers_by_org,
                 awaits_config_update: draft.awaits_config_update,
             };
-            self.record_approvals(&rollout, draft);
+            self.forget_superseded_packages(&rollout, draft);
             self.roll_out(&rollout, draft);
         }
     }
@@ -117,7 +117,7 @@ impl<'a> Planner<'a> {
         };
 
         if view.is_shared() {
-            remember_approvals(rollout, draft);
+            keep_uncommitted_digests(rollout, draft);
             if is_in_effect && steps.is_empty() {
                 steps = self.withdrawal_steps(rollout);
             }
@@ -206,7 +206,7 @@ impl<'a> Planner<'a> {
                 .is_some_and(|approval| approval.source != desired_approval.source);
             // If the org has lost this approval, its hash still counts, and it cannot approve
             // again.
-            if !observed.is_approved_by(org) || has_other_package {
+            if !observed.is_next_approved_by(org) || has_other_package {
                 steps.push(
                     self.approval_step(rollout, org, desired_approval)
                         .with_reason(&reason),
@@ -432,7 +432,7 @@ impl<'a> Planner<'a> {
 
     /// Whether an org has approved the next definition, or this run approves it for the org.
     fn counts_as_approved(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
-        self.acts_for(rollout, org) || rollout.observed.is_approved_by(org)
+        self.acts_for(rollout, org) || rollout.observed.is_next_approved_by(org)
     }
 
     /// The ready peers of the orgs that count as approved.
@@ -513,7 +513,7 @@ impl<'a> Planner<'a> {
 /// Keeps all definitions that the files have had since the last commit in the record. An approval
 /// of any of them can still exist, even if the files have had others since, or if no peer shows it
 /// now.
-fn remember_approvals<'a>(rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
+fn keep_uncommitted_digests<'a>(rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
     let key = record_key(rollout.chaincode);
     let old_record = rollout.view.stored_record;
     let (Some(old_digests), Some(new_digests), Some(committed)) = (

@@ -60,7 +60,7 @@ impl<'a> Planner<'a> {
             self.plan_creation(view, creation_wait, draft);
             self.plan_orderer_joins(view, &lost_orderers, draft);
             self.plan_peer_joins(view, snapshot_wait, draft);
-            self.set_goal_heights(view, draft);
+            self.record_follower_goal_heights(view, draft);
             self.record_stale_gateways(view, draft);
             self.plan_config_updates(view, &lost_orderers, draft);
             self.finish_migration(view, migration_wait, draft);
@@ -137,7 +137,7 @@ impl<'a> Planner<'a> {
                 .desired
                 .orgs
                 .iter()
-                .flat_map(|org| org.authorities.clone())
+                .flat_map(|org| org.ca_fingerprints.clone())
                 .collect(),
             namespaces,
             nodes: node_names,
@@ -149,7 +149,7 @@ impl<'a> Planner<'a> {
             backup_key: self.facts.backup_key.clone().or(old_record.backup_key),
             values: BTreeMap::new(),
             digest_format: DIGEST_FORMAT,
-            peers: couchdb_peers,
+            couchdb_peers,
             removed_chaincodes: self.removed_chaincodes(view),
             ..old_record
         }
@@ -169,7 +169,7 @@ impl<'a> Planner<'a> {
                     record.approvals.get(*name).is_none_or(|by_org| {
                         by_org
                             .values()
-                            .any(|own_approvals| own_approvals.is_adopted)
+                            .any(|own_approvals| own_approvals.has_ever_matched_files)
                     })
                 };
                 once_deployed.extend(record.versions.keys().filter(was_deployed).cloned());
@@ -197,7 +197,7 @@ impl<'a> Planner<'a> {
         let has_forgotten = is_empty && !self.desired.state_outlives_volume(peer);
         let has_ledger = self.observed.ledger(peer, view.name()).is_some();
         peer.couchdb.is_some()
-            && (has_ledger || (record.peers.contains(&peer.key.name) && !has_forgotten))
+            && (has_ledger || (record.couchdb_peers.contains(&peer.key.name) && !has_forgotten))
     }
 
     /// The reason to show while a node lags. Each approval of a chaincode is private data of its
@@ -300,12 +300,14 @@ impl<'a> Planner<'a> {
         let quorum = &view.quorum;
         let reason = match &channel.config {
             Some(Err(error)) => format!("cannot read its configuration: {error}"),
-            _ if self.is_moving_in(view) => "no peer has caught up with its orderers".to_owned(),
+            _ if self.is_moving_into_cluster(view) => {
+                "no peer has caught up with its orderers".to_owned()
+            }
             _ if view.comparison.is_none() => "cannot read its configuration".to_owned(),
             _ if quorum.available_votes < quorum.needed_votes => {
                 "too few orderers take part".to_owned()
             }
-            _ if !quorum.has_leader => "the orderers have no leader".to_owned(),
+            _ if !quorum.may_have_leader => "the orderers have no leader".to_owned(),
             _ => return,
         };
 
@@ -313,8 +315,9 @@ impl<'a> Planner<'a> {
         let has_unmanaged_consenters =
             self.managed_among(&quorum.own_consenters).count() < quorum.size;
         // Fetching blocks takes time, but needs nothing from other companies.
-        let is_only_fetching =
-            self.is_moving_in(view) && matches!(channel.config, Some(Ok(_))) && quorum.can_order();
+        let is_only_fetching = self.is_moving_into_cluster(view)
+            && matches!(channel.config, Some(Ok(_)))
+            && quorum.can_order();
         if has_unmanaged_consenters && !is_only_fetching {
             step.awaited_orgs = self.unmanaged_msp_ids(view).into_iter().collect();
         }

@@ -14,7 +14,7 @@ use fabkube_generate::channel::{
 };
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::BTreeSet;
 
@@ -109,7 +109,7 @@ impl<'a> Planner<'a> {
             draft.plan.add(step);
         }
         if !has_ready_update {
-            self.cosign(view, &differences, draft);
+            self.cosign_partner_update(view, &differences, draft);
         }
     }
 
@@ -119,7 +119,7 @@ impl<'a> Planner<'a> {
         let rights = foreign_rights(self.desired, self.observed, view.name());
         let granting_settings: Vec<_> = rights
             .iter()
-            .filter_map(|right| right.setting.as_ref())
+            .filter_map(|right| right.fixable_setting.as_ref())
             .map(|(key, _)| key)
             .collect();
         let is_revoking = differences.iter().any(|difference| {
@@ -292,11 +292,11 @@ impl<'a> Planner<'a> {
         } = setting;
         let is_missing_from_channel = running_digest.is_none();
         // Other companies always add a member without its anchor peers.
-        if is_missing_from_channel && key.is_value("AnchorPeers") && view.is_shared() {
+        if is_missing_from_channel && key.is_value_named("AnchorPeers") && view.is_shared() {
             return DifferenceOrigin::Files;
         }
 
-        let mut origin = view.corrected_origin(
+        let mut origin = view.origin_corrected_by_digests(
             recorded_origin,
             &key.to_string(),
             running_digest,
@@ -340,7 +340,7 @@ impl<'a> Planner<'a> {
             return nodes.any(|node| node.msp_id == msp_id && self.may_use_old_key(node, view));
         }
         let needs_current_nodes =
-            difference.key.is_value("Capabilities") || difference.key.is_value("MSP");
+            difference.key.is_value_named("Capabilities") || difference.key.is_value_named("MSP");
         needs_current_nodes
             && nodes.any(|node| self.is_outdated(node) || self.may_use_old_key(node, view))
     }
@@ -356,7 +356,7 @@ impl<'a> Planner<'a> {
         let msp_id = difference.revoking_msp_id()?;
         let running_msp = difference.running?.msp()?;
         let wanted_msp = difference.wanted?.msp()?;
-        let serials = self.input.project.revoked_users.get(msp_id)?;
+        let serials = self.input.project.revoked_user_serials.get(msp_id)?;
         let revokes_more_users = serials
             .iter()
             .any(|serial| wanted_msp.revokes(serial) && !running_msp.revokes(serial));
@@ -421,7 +421,7 @@ impl<'a> Planner<'a> {
 
         let orgs_without_anchors: Vec<_> = differences
             .iter()
-            .filter(|difference| difference.key.is_value("AnchorPeers"))
+            .filter(|difference| difference.key.is_value_named("AnchorPeers"))
             .filter(|difference| difference.wanted.is_some())
             .filter_map(|difference| difference.key.group.last())
             .filter(|org| view.desired.orgs_without_anchors.contains(org))
@@ -430,7 +430,7 @@ impl<'a> Planner<'a> {
             let max_listed = 5;
             step.reason = format!(
                 "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-                first_few(max_listed, orgs_without_anchors.iter())
+                list_at_most(max_listed, orgs_without_anchors.iter())
             );
         }
         step
@@ -485,7 +485,7 @@ fn drift_problem(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Pro
     let message = format!("somebody else has changed `{name}`, and fabkube keeps that");
     let changes_msp = differences
         .iter()
-        .any(|difference| difference.key.is_value("MSP"));
+        .any(|difference| difference.key.is_value_named("MSP"));
     let files = if changes_msp {
         "configtx.yaml, and for an MSP in its folder (`fabkube explain FK0926`)"
     } else {

@@ -18,7 +18,7 @@ use crate::reconcile::quorum::Vote;
 use fabkube_generate::channel::{Operation, SettingKey, SettingPart};
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 
 /// When the update of a consenter runs, compared with the others of its channel.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -105,8 +105,12 @@ impl<'a> Planner<'a> {
 
     /// Notes the height that each follower must reach before it becomes a consenter. It is fixed
     /// when the follower is first seen, because in a busy channel it never has the newest block.
-    pub(super) fn set_goal_heights(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
-        let old_goals = std::mem::take(&mut draft.record.goals);
+    pub(super) fn record_follower_goal_heights(
+        &self,
+        view: &ChannelView<'a>,
+        draft: &mut Draft<'a>,
+    ) {
+        let old_goals = std::mem::take(&mut draft.record.goal_heights);
         for orderer in &view.orderers {
             let name = &orderer.key.name;
             let goal = match self.ledger_presence(orderer, view.name()) {
@@ -121,7 +125,7 @@ impl<'a> Planner<'a> {
             if let Some(goal) = goal
                 && view.desired.consenters.contains(&orderer.key)
             {
-                draft.record.goals.insert(name.clone(), *goal);
+                draft.record.goal_heights.insert(name.clone(), *goal);
             }
         }
     }
@@ -129,7 +133,7 @@ impl<'a> Planner<'a> {
     /// Why a consenter without a ledger may not join yet; `None` if it may. If too many start again
     /// without their blocks, they form a quorum of their own, and create other blocks with the same
     /// numbers.
-    pub(super) fn wait_to_rejoin(
+    pub(super) fn rejoin_wait(
         &self,
         node: &DesiredNode,
         view: &ChannelView<'a>,
@@ -164,11 +168,11 @@ impl<'a> Planner<'a> {
         if !has_voted || has_quorum {
             return None;
         }
-        self.wait_without_quorum(view, &empty_consenters, draft)
+        self.rejoin_wait_without_quorum(view, &empty_consenters, draft)
     }
 
     /// Why the `empty_consenters` may not join a channel that has lost its quorum with them.
-    fn wait_without_quorum(
+    fn rejoin_wait_without_quorum(
         &self,
         view: &ChannelView<'a>,
         empty_consenters: &[&DesiredNode],
@@ -205,7 +209,7 @@ impl<'a> Planner<'a> {
         let message = format!(
             "`{}` has lost its quorum with the ledgers of {}",
             view.name(),
-            first_few(
+            list_at_most(
                 max_listed,
                 empty_consenters.iter().map(|node| &node.key.name)
             )
@@ -256,7 +260,7 @@ impl<'a> Planner<'a> {
                 let adds_second_consenter =
                     quorum.size == 1 && Some(difference.key) == first_added_key;
                 step.interrupts = adds_second_consenter;
-                step = step.with_wait(self.wait_to_add(node, view, draft));
+                step = step.with_wait(self.consenter_addition_wait(node, view, draft));
                 "add"
             } else if change.operation == Operation::Remove {
                 step.effect = Effect::Remove;
@@ -275,13 +279,13 @@ impl<'a> Planner<'a> {
                         || draft.has_stale_gateways);
                 step = step
                     .deferred_if(must_stay)
-                    .with_wait(self.wait_to_remove(difference, node, view));
+                    .with_wait(self.consenter_removal_wait(difference, node, view));
                 "remove"
             } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
                 step.interrupts = change.is_leader;
                 // This wait comes before that for signatures, so that others sign only when it is
                 // due.
-                step.wait = self.wait_to_replace_key(node, view).or(step.wait);
+                step.wait = self.key_replacement_wait(node, view).or(step.wait);
                 "replace the key of"
             } else {
                 // A consenter is briefly unreachable when its address changes.
@@ -333,7 +337,7 @@ impl<'a> Planner<'a> {
 
         let record_with_tls_key = view
             .stored_record
-            .filter(|record| record.keys.contains_key(&workload_key.name));
+            .filter(|record| record.key_digests.contains_key(&workload_key.name));
         let (Some(record), SettingPart::Consenter(tls_key)) = (record_with_tls_key, &entry.part)
         else {
             return Vote::Unknown;
@@ -374,18 +378,18 @@ impl<'a> Planner<'a> {
     /// Why a consenter may not be added yet; `None` if it may. A new consenter raises the quorum at
     /// once, but votes only when it has all blocks. So the present ones must be able to reach the
     /// new quorum without it.
-    fn wait_to_add(
+    fn consenter_addition_wait(
         &self,
         node: Option<&DesiredNode>,
         view: &ChannelView<'a>,
         draft: &Draft<'a>,
     ) -> Option<Wait> {
         if let Some(node) = node {
-            if self.rotation.awaits_turn(node) {
+            if self.key_rotation.awaits_turn(node) {
                 return Some(Wait::EarlierSteps);
             }
 
-            let goal_height = draft.record.goals.get(&node.key.name);
+            let goal_height = draft.record.goal_heights.get(&node.key.name);
             let ledger = self.observed.ledger(node, view.name());
             let has_caught_up = ledger
                 .zip(goal_height)
@@ -399,7 +403,7 @@ impl<'a> Planner<'a> {
         }
 
         let quorum = &view.quorum;
-        let new_quorum = view.membership()?.quorum_of(quorum.size + 1)?;
+        let new_quorum = view.membership()?.quorum_for_size(quorum.size + 1)?;
         // A single consenter can never supply the quorum of two, so that pause is accepted.
         let needed_votes = new_quorum.min(quorum.size);
         (quorum.available_votes < needed_votes).then(|| view.quorum_wait())
@@ -407,7 +411,7 @@ impl<'a> Planner<'a> {
 
     /// Why a consenter may not be removed yet; `None` if it may. The remaining consenters must be a
     /// quorum of the smaller channel.
-    fn wait_to_remove(
+    fn consenter_removal_wait(
         &self,
         difference: &Difference<'a>,
         node: Option<&DesiredNode>,
@@ -435,7 +439,7 @@ impl<'a> Planner<'a> {
             quorum.available_votes
         };
         let remaining_votes = reliable_other_votes.max(reported_other_votes);
-        let needed_votes = view.membership()?.quorum_of(quorum.size - 1)?;
+        let needed_votes = view.membership()?.quorum_for_size(quorum.size - 1)?;
         (remaining_votes < needed_votes).then(|| view.quorum_wait())
     }
 }

@@ -62,15 +62,15 @@ pub(super) fn check_definition(
     let Some(origin) = origin_if_changed else {
         return Some(Replacement::default());
     };
-    let mut origin = view.corrected_origin(
+    let mut origin = view.origin_corrected_by_digests(
         origin,
         &record_key(chaincode),
         Some(&old_digest),
         Some(&new_digest),
     );
     let is_unrecorded = origin == DifferenceOrigin::Unknown
-        || (origin == DifferenceOrigin::Both && !view.has_managed(chaincode));
-    if is_unrecorded && !view.is_followed {
+        || (origin == DifferenceOrigin::Both && !view.was_in_earlier_files(chaincode));
+    if is_unrecorded && !view.is_defined_by_others {
         // No genesis block has a definition, so one without a record is somebody else's.
         origin = DifferenceOrigin::Channel;
     }

@@ -7,7 +7,7 @@ use fabkube_generate::channel::{
 };
 use fabkube_generate::desired::{DesiredNode, DesiredOrg, Key};
 use fabkube_model::network::Rule;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use std::collections::BTreeSet;
 
 /// A setting that differs between a channel's running configuration and the files.
@@ -130,7 +130,7 @@ impl<'a> Difference<'a> {
         if old_roots.is_subset(new_roots) || org.users.is_empty() {
             return None;
         }
-        let users = first_few(20, org.users.iter());
+        let users = list_at_most(20, org.users.iter());
         Some(format!(
             "applications need the new certificates and keys of {users}"
         ))

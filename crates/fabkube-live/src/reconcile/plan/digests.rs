@@ -38,7 +38,7 @@ impl<'a> Planner<'a> {
                 // The files no longer have this channel, but an agent never removes one.
                 None => !scope.is_agent(),
             };
-            let unfinished_digests = digests.marked_unfinished();
+            let unfinished_digests = digests.with_unfinished_mark();
             let is_already_marked = unfinished_digests == *digests;
             if will_be_outdated
                 && !is_already_marked
@@ -90,7 +90,7 @@ impl<'a> Planner<'a> {
             && desired
                 .orgs
                 .iter()
-                .all(|org| org.secret.namespace != namespace || scope.manages(&org.name))
+                .all(|org| org.msp_secret.namespace != namespace || scope.manages(&org.name))
     }
 
     /// The digests of a channel in all namespaces.

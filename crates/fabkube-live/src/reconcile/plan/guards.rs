@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 /// same name; otherwise `None`. The ledgers outweigh the genesis blocks in the marks.
 pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> Option<Problem> {
     let desired = &input.desired;
-    let VolumeOwner::OtherBlocks(volume) = observed.volume_owner(desired) else {
+    let VolumeOwner::OtherGenesisBlocks(volume) = observed.volume_owner(desired) else {
         return other_network_problem(desired, observed)
             .or_else(|| other_genesis_problem(input, observed));
     };
@@ -39,12 +39,12 @@ pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<P
             let problem = Problem::new(Code::OtherNetwork, volume.message());
             return Some(problem.help(volume.help()));
         }
-        VolumeOwner::OtherBlocks(volume) => {
+        VolumeOwner::OtherGenesisBlocks(volume) => {
             let problem = Problem::new(Code::OtherNetwork, volume.message());
             return Some(problem.help(volume.other_blocks_help(desired)));
         }
         VolumeOwner::ThisNetwork => None,
-        VolumeOwner::Unknown => foreign_key_evidence(desired, observed),
+        VolumeOwner::Unknown => foreign_ca_evidence(desired, observed),
     };
     let reason = key_evidence.or_else(|| foreign_object_evidence(desired, observed))?;
     Some(Problem::new(Code::OtherNetwork, reason).help(other_network_help()))
@@ -52,7 +52,7 @@ pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<P
 
 /// The evidence of another network in Secrets, TLS certificates and records, as a message. It is
 /// used only if no volume has a mark.
-fn foreign_key_evidence(desired: &Desired, observed: &Observed) -> Option<String> {
+fn foreign_ca_evidence(desired: &Desired, observed: &Observed) -> Option<String> {
     if let Some(org) = desired
         .orgs
         .iter()
@@ -61,7 +61,7 @@ fn foreign_key_evidence(desired: &Desired, observed: &Observed) -> Option<String
         return Some(format!(
             "the namespace `{}` contains another project's network: the CAs in its Secret `{}` \
              are not in your `crypto-config`",
-            org.secret.namespace, org.secret
+            org.msp_secret.namespace, org.msp_secret
         ));
     }
 
@@ -94,7 +94,7 @@ fn foreign_key_evidence(desired: &Desired, observed: &Observed) -> Option<String
         .nodes
         .iter()
         .filter(|node| foreign_nodes.contains(&node.key.name))
-        .map(|node| node.key.claim("data"))
+        .map(|node| node.key.claim_for_template("data"))
         .find(|claim| inventory.claims.contains_key(claim))?;
     Some(format!(
         "the volume `{}/{claim}` belongs to another project's network, with other CAs",
@@ -104,7 +104,7 @@ fn foreign_key_evidence(desired: &Desired, observed: &Observed) -> Option<String
 
 fn foreign_object_evidence(desired: &Desired, observed: &Observed) -> Option<String> {
     for (object, state) in &observed.inventory.objects {
-        if let ObjectState::Foreign(network) = state {
+        if let ObjectState::InOtherNetwork(network) = state {
             return Some(format!(
                 "the {} `{}/{}` belongs to the network `{network}`, but `network.name` in your \
                  files is `{}`",

@@ -235,7 +235,7 @@ impl<'a> Planner<'a> {
                 .deferred_if(awaits_first_consenter)
                 .deferred_if(awaits_removal);
             if is_consenter {
-                step = step.with_wait(self.wait_to_rejoin(node, view, draft));
+                step = step.with_wait(self.rejoin_wait(node, view, draft));
             }
             if !view.is_new && view.has_recorded_orderer(node) {
                 step = step.with_reason("it has lost its ledger");
@@ -292,9 +292,9 @@ impl<'a> Planner<'a> {
             };
             let mut step = match snapshot_source {
                 Some(source) => self
-                    .join_by_snapshot(peer, view, source)
+                    .snapshot_join_step(peer, view, source)
                     .with_wait(snapshot_wait.clone()),
-                None => self.join_by_genesis_block(peer, view),
+                None => self.genesis_join_step(peer, view),
             };
 
             // A peer that is about to get a snapshot must not start with all blocks instead.
@@ -316,14 +316,14 @@ impl<'a> Planner<'a> {
         }
     }
 
-    fn join_by_snapshot(&self, peer: &DesiredNode, view: &ChannelView<'a>, source: &Key) -> Step {
+    fn snapshot_join_step(&self, peer: &DesiredNode, view: &ChannelView<'a>, source: &Key) -> Step {
         let reason = format!("from a snapshot of {source}, which commits no blocks meanwhile");
         let mut step = self.join_step(peer, view, JoinSource::Snapshot(source.clone()));
         step.interrupts = true;
         step.with_reason(reason)
     }
 
-    fn join_by_genesis_block(&self, peer: &DesiredNode, view: &ChannelView<'a>) -> Step {
+    fn genesis_join_step(&self, peer: &DesiredNode, view: &ChannelView<'a>) -> Step {
         if self.input.channels.genesis.contains_key(view.name()) {
             return self.join_step(peer, view, JoinSource::Genesis);
         }

@@ -38,7 +38,7 @@ impl ChannelView<'_> {
                 .iter()
                 .any(|key| comparison.new_tls_keys.contains(key)),
             (None, Some(record)) if !self.is_new && record.orderers.contains(&node.key.name) => {
-                record.keys.contains_key(&node.key.name) && !record.has_tls_key_of(node)
+                record.key_digests.contains_key(&node.key.name) && !record.has_tls_key_of(node)
             }
             (None, _) => false,
         }
@@ -118,7 +118,7 @@ impl ChannelView<'_> {
 
 impl<'a> Planner<'a> {
     /// Chooses the consenter whose key changes now, and the nodes that must not restart meanwhile.
-    pub(super) fn key_rotation(&self, views: &[ChannelView<'a>]) -> KeyRotation<'a> {
+    pub(super) fn plan_key_rotation(&self, views: &[ChannelView<'a>]) -> KeyRotation<'a> {
         let (mut held_back_nodes, rotated_orderers): (Vec<_>, Vec<_>) = self
             .managed_nodes()
             .filter(|node| node.role == Role::Orderer)
@@ -141,7 +141,7 @@ impl<'a> Planner<'a> {
         // The consenter that had the previous turn looks healthy until it restarts.
         let awaits_restart = rotated_orderers.iter().any(|orderer| {
             channels_ordered_by(orderer, views).any(|view| view.has_consenter(orderer))
-                && !self.is_current(orderer)
+                && !self.has_up_to_date_pod(orderer)
         });
         let has_begun = next_consenter
             .is_some_and(|node| self.has_begun_rotation(node, views) || !self.is_ready(node));
@@ -173,7 +173,7 @@ impl<'a> Planner<'a> {
 
     /// Whether a consenter's pod, or one of its channels, already has its new key.
     fn has_begun_rotation(&self, node: &DesiredNode, views: &[ChannelView<'a>]) -> bool {
-        self.is_current(node)
+        self.has_up_to_date_pod(node)
             || channels_ordered_by(node, views).any(|view| {
                 let is_consenter = view.comparison.is_some() && view.has_consenter(node);
                 (is_consenter && !view.has_old_key(node)) || self.is_evicted(node, view)
@@ -238,15 +238,15 @@ impl<'a> Planner<'a> {
     }
 
     /// Why a channel cannot get the new key of a consenter yet; `None` if it can.
-    pub(super) fn wait_to_replace_key(
+    pub(super) fn key_replacement_wait(
         &self,
         node: &DesiredNode,
         view: &ChannelView<'a>,
     ) -> Option<Wait> {
         let awaits_restart = self.restarts_before_update(view)
-            && !self.is_current(node)
+            && !self.has_up_to_date_pod(node)
             && !self.is_evicted(node, view);
-        let is_its_turn = self.rotation.rotating_consenter == Some(&node.key);
+        let is_its_turn = self.key_rotation.rotating_consenter == Some(&node.key);
         if !is_its_turn
             || self.unapplied_workloads.contains(&node.key)
             || self.awaits_secret(&node.key)
@@ -262,8 +262,8 @@ impl<'a> Planner<'a> {
             quorum.available_votes
         };
         let are_all_others_up = other_votes + 1 >= quorum.size;
-        let is_safe =
-            self.rotation.has_begun || (are_all_others_up && other_votes >= quorum.needed_votes);
+        let is_safe = self.key_rotation.has_begun
+            || (are_all_others_up && other_votes >= quorum.needed_votes);
         (!is_safe).then(|| view.quorum_wait())
     }
 
@@ -290,9 +290,9 @@ impl<'a> Planner<'a> {
     pub(super) fn may_use_old_key(&self, node: &DesiredNode, view: &ChannelView<'a>) -> bool {
         let recorded_digest = view
             .stored_record
-            .and_then(|record| record.keys.get(&node.key.name));
+            .and_then(|record| record.key_digests.get(&node.key.name));
         let runs_with_old_key = self.pod(node).is_some()
-            && !self.is_current(node)
+            && !self.has_up_to_date_pod(node)
             && recorded_digest.map_or(self.facts.has_revoked_key(node), |digest| {
                 *digest != key_digest(node, self.facts)
             });
@@ -302,22 +302,25 @@ impl<'a> Planner<'a> {
     /// Notes the keys in use, and the revocations and former CAs in the files.
     pub(super) fn record_keys(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
         // The key of a consenter that the files no longer have shows whether it still votes.
-        let old_digests = draft.record.keys.clone();
+        let old_digests = draft.record.key_digests.clone();
         draft
             .record
-            .keys
+            .key_digests
             .retain(|name, _| view.may_have_consenter_named(name));
         for &node in view.orderers.iter().chain(&view.peers) {
-            let uses_desired_keys =
-                self.scope.manages(&node.org) && (self.is_new(node) || self.is_current(node));
+            let uses_desired_keys = self.scope.manages(&node.org)
+                && (self.is_new(node) || self.has_up_to_date_pod(node));
             let name = &node.key.name;
             if uses_desired_keys {
                 draft
                     .record
-                    .keys
+                    .key_digests
                     .insert(name.clone(), key_digest(node, self.facts));
             } else if let Some(digest) = old_digests.get(name) {
-                draft.record.keys.insert(name.clone(), digest.clone());
+                draft
+                    .record
+                    .key_digests
+                    .insert(name.clone(), digest.clone());
             }
         }
         self.record_revocations_and_retired_cas(&mut draft.record);

@@ -22,7 +22,7 @@ impl Planner<'_> {
 
         let mut nodes_to_mark = BTreeSet::new();
         for node in self.managed_nodes() {
-            let claim = node.key.claim("data");
+            let claim = node.key.claim_for_template("data");
             let (Some(observed_claim), Some(desired_mark)) = (
                 self.observed.inventory.claims.get(&claim),
                 self.desired.volume_mark(node),
@@ -32,12 +32,12 @@ impl Planner<'_> {
             let old_mark = observed_claim.mark.as_ref();
             let has_matching_mark = old_mark.is_some_and(|mark| mark.matches(&desired_mark));
             let wrong_blocks = match old_mark {
-                Some(old_mark) if !has_matching_mark => old_mark.blocks.clone(),
+                Some(old_mark) if !has_matching_mark => old_mark.genesis_fingerprints.clone(),
                 _ => BTreeSet::new(),
             };
             let mut new_mark = desired_mark.merged_with(old_mark);
             new_mark
-                .blocks
+                .genesis_fingerprints
                 .retain(|block| !wrong_blocks.contains(block));
 
             let has_verified_blocks = has_seen_genesis_block && self.has_shown_blocks(node);

@@ -118,7 +118,7 @@ impl<'a> Planner<'a> {
             .orderers
             .iter()
             .any(|node| self.is_outdated(node) || !self.is_ready(node));
-        let start_maintenance = self.state_change_step(view, ConsensusState::Maintenance);
+        let start_maintenance = self.state_change_step_if_needed(view, ConsensusState::Maintenance);
 
         let mut type_change = self
             .update_step(view, differences)
@@ -165,7 +165,8 @@ impl<'a> Planner<'a> {
         let are_orderers_synced = orderers
             .iter()
             .all(|orderer| self.synced_ledger(orderer, view).is_some());
-        let Some(end_maintenance) = self.state_change_step(view, ConsensusState::Normal) else {
+        let Some(end_maintenance) = self.state_change_step_if_needed(view, ConsensusState::Normal)
+        else {
             // Maintenance mode has ended. Peers get no blocks during it, so only orderers can tell.
             if are_orderers_synced {
                 draft.record.migration = None;
@@ -204,7 +205,11 @@ impl<'a> Planner<'a> {
 
     /// The update that starts or ends maintenance mode. `None` if the channel already has `state`,
     /// or if its configuration is unknown.
-    fn state_change_step(&self, view: &ChannelView<'a>, state: ConsensusState) -> Option<Step> {
+    fn state_change_step_if_needed(
+        &self,
+        view: &ChannelView<'a>,
+        state: ConsensusState,
+    ) -> Option<Step> {
         let comparison = view
             .comparison
             .filter(|comparison| comparison.state != state)?;

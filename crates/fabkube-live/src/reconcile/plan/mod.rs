@@ -61,7 +61,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     let planner = Planner::new(input, observed);
     let views = planner.channel_views();
     let planner = Planner {
-        rotation: planner.key_rotation(&views),
+        key_rotation: planner.plan_key_rotation(&views),
         ..planner
     };
 

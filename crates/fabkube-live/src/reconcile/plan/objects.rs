@@ -67,9 +67,9 @@ impl<'a> Planner<'a> {
             plan.refuse(problem);
         }
 
-        let is_rotating_orderer_keys = self.rotation.rotating_consenter.is_some()
+        let is_rotating_orderer_keys = self.key_rotation.rotating_consenter.is_some()
             || self
-                .rotation
+                .key_rotation
                 .held_back_nodes
                 .iter()
                 .any(|node| node.role == Role::Orderer);
@@ -91,7 +91,7 @@ impl<'a> Planner<'a> {
                 plan.refuse(problem);
             }
             match apply_step(object, state, other_tool_help) {
-                Some(step) if self.rotation.holds_back_object(object, self.facts) => {
+                Some(step) if self.key_rotation.holds_back_object(object, self.facts) => {
                     plan.add(step.deferred());
                 }
                 Some(step) if has_pods(object) && self.awaits_secret(&object.key) => {
@@ -158,7 +158,11 @@ impl<'a> Planner<'a> {
             .map(|volume| (&volume.workload, volume.name))
             .collect();
         let inventory = &self.observed.inventory;
-        let has_claim = |workload: &Key, name| inventory.claims.contains_key(&workload.claim(name));
+        let has_claim = |workload: &Key, name| {
+            inventory
+                .claims
+                .contains_key(&workload.claim_for_template(name))
+        };
 
         for (ObjectKey { kind, key }, state) in &inventory.objects {
             let has_couchdb = match state {
@@ -197,7 +201,7 @@ impl<'a> Planner<'a> {
             if !managed_workloads.contains(workload) {
                 continue;
             }
-            let key = workload.claim(volume.name);
+            let key = workload.claim_for_template(volume.name);
             let Some(claim) = self.observed.inventory.claims.get(&key) else {
                 continue;
             };
@@ -208,7 +212,7 @@ impl<'a> Planner<'a> {
             let grows = parse_quantity(new_size) > parse_quantity(old_size);
             let size_remedy = format!("set its `storage.size` to {old_size} again");
             if let Some(class) = &storage.class
-                && claim.class != storage.class
+                && claim.storage_class != storage.class
             {
                 let message = format!("the volume `{key}` cannot move to the class `{class}`");
                 refuse_volume_change_once(message, "restore its `storage.className`", plan);
@@ -272,7 +276,7 @@ impl<'a> Planner<'a> {
             } else if object.is_workload() && component == names::CHAINCODE {
                 let server = self.observed.workloads.get(key);
                 let server_uses =
-                    server.and_then(|server| package_uses.get(server.package.as_ref()?));
+                    server.and_then(|server| package_uses.get(server.package_id.as_ref()?));
                 for package_use in server_uses.into_iter().flatten() {
                     if is_use_ending(package_use, views) {
                         must_wait = true;
@@ -288,7 +292,7 @@ impl<'a> Planner<'a> {
                 step.subject = key.qualified();
                 let namespace = key.namespace.clone();
                 step = step.with_hazard(
-                    Harm::DeletesElsewhere { namespace }.into_hazard(&change_identity),
+                    Harm::DeletesInUnlistedNamespace { namespace }.into_hazard(&change_identity),
                 );
             }
             let step = step.with_reason("not in your files");
@@ -358,11 +362,11 @@ fn apply_step(
         }
         ObjectState::Same
         | ObjectState::Stale(_)
-        | ObjectState::Foreign(_)
+        | ObjectState::InOtherNetwork(_)
         | ObjectState::Extra { .. }
         | ObjectState::Rejected { .. }
         | ObjectState::PodRefused(_)
-        | ObjectState::Occupied => return None,
+        | ObjectState::NameTaken => return None,
     };
 
     let title = format!("{verb} {kind}");
@@ -379,7 +383,7 @@ fn apply_step(
         }
         if change.is_unowned {
             step.subject = key.qualified();
-            step = step.with_hazard(Harm::TakesOver.into_hazard(&[kind, &key.qualified()]));
+            step = step.with_hazard(Harm::TakesOverObject.into_hazard(&[kind, &key.qualified()]));
         }
     }
     Some(step)
@@ -419,7 +423,7 @@ fn apply_refusal(object: &ObjectKey, state: &ObjectState) -> Option<Problem> {
                         memory: 1Gi}}`, or ask the cluster's administrator";
             Some(Problem::new(Code::ObjectRejected, message).help(help))
         }
-        ObjectState::Occupied => {
+        ObjectState::NameTaken => {
             let namespace = &key.namespace;
             let message = format!(
                 "the address of another company's node would replace the {kind} \

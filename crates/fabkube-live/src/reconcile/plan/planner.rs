@@ -27,11 +27,11 @@ pub(super) struct Planner<'a> {
     pub stale_secret_readers: BTreeSet<&'a Key>,
     /// The workloads that do not run as the files say yet, by org.
     pub starting_workloads: BTreeMap<&'a str, Vec<&'a Key>>,
-    pub rotation: KeyRotation<'a>,
+    pub key_rotation: KeyRotation<'a>,
     pub damage: Vec<Damage>,
 }
 
-/// The progress in giving consenters their new keys, one at a time. [`Planner::key_rotation`]
+/// The progress in giving consenters their new keys, one at a time. [`Planner::plan_key_rotation`]
 /// computes it.
 #[derive(Default)]
 pub(super) struct KeyRotation<'a> {
@@ -101,7 +101,7 @@ impl<'a> Planner<'a> {
                 .flat_map(|(_, secret)| &secret.readers)
                 .collect(),
             starting_workloads: BTreeMap::new(),
-            rotation: KeyRotation::default(),
+            key_rotation: KeyRotation::default(),
             damage: diagnose(scope, observed),
         };
 
@@ -120,7 +120,9 @@ impl<'a> Planner<'a> {
         for workload in &desired.workloads {
             let key = &workload.key;
             if let Some(observed_workload) = observed.workloads.get(key)
-                && !input.settings.are_applied(key, &observed_workload.settings)
+                && !input
+                    .settings
+                    .are_applied(key, &observed_workload.setting_digests)
             {
                 planner.unapplied_workloads.insert(key);
             }
@@ -178,7 +180,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether a node has a pod with the settings and the keys in the files.
-    pub(super) fn is_current(&self, node: &DesiredNode) -> bool {
+    pub(super) fn has_up_to_date_pod(&self, node: &DesiredNode) -> bool {
         self.pod(node).is_some()
             && !self.is_outdated(node)
             && !self.unapplied_workloads.contains(&node.key)
@@ -196,9 +198,9 @@ impl<'a> Planner<'a> {
         !self.observed.nodes.contains_key(&node.key)
             && !self
                 .observed
-                .hidden_namespaces
+                .forbidden_namespaces
                 .contains_key(&node.key.namespace)
-            && !claims.contains_key(&node.key.claim("data"))
+            && !claims.contains_key(&node.key.claim_for_template("data"))
     }
 
     /// Whether a node has a channel, as far as this run can tell.

@@ -24,7 +24,7 @@ impl Planner<'_> {
                 pods: stateful_set.stateful_pods,
             };
             let is_held_back_peer = self
-                .rotation
+                .key_rotation
                 .held_back_nodes
                 .iter()
                 .any(|node| node.key == *key && node.role == Role::Peer);

@@ -54,7 +54,7 @@ impl<'a> Planner<'a> {
             if !needs_restart || migrating_nodes.contains(&node.key) {
                 continue;
             }
-            if self.rotation.holds_back(node) {
+            if self.key_rotation.holds_back(node) {
                 let mut step = self
                     .restart_step(node, reasons)
                     .with_reason("it gets a new key");
@@ -79,20 +79,21 @@ impl<'a> Planner<'a> {
                 .any(|step| step.action.kind().changes_membership());
         let orderers_wait = must_orderers_wait.then_some(Wait::EarlierSteps);
         // If a restarted node fails, the new settings may be the cause, so no more peers get them.
-        let fails_with_new_settings = |node| self.is_current(node) && self.refuses_blocks(node);
+        let fails_with_new_settings =
+            |node| self.has_up_to_date_pod(node) && self.refuses_blocks(node);
         let must_peers_wait = !orderers.is_empty()
             || !roles_with_rejected_key.is_empty()
             || self.managed_nodes().any(fails_with_new_settings);
         let peers_wait = must_peers_wait.then_some(Wait::EarlierSteps);
 
-        plan.append(self.restart_orderers(orderers, orderers_wait, views, reasons));
-        plan.append(self.restart_peers(peers, peers_wait.as_ref(), views, reasons));
+        plan.append(self.plan_orderer_restarts(orderers, orderers_wait, views, reasons));
+        plan.append(self.plan_peer_restarts(peers, peers_wait.as_ref(), views, reasons));
         plan
     }
 
     /// Restarts orderers one at a time. Those that do not work go first, because that costs no
     /// vote. Leaders come last.
-    fn restart_orderers(
+    fn plan_orderer_restarts(
         &self,
         mut orderers: Vec<&'a DesiredNode>,
         mut wait: Option<Wait>,
@@ -122,7 +123,7 @@ impl<'a> Planner<'a> {
                 for view in views.iter().filter(|view| view.has_member(node)) {
                     let has_no_spare_vote = view.quorum.size <= view.quorum.needed_votes;
                     step.interrupts |= is_leader || (view.has_consenter(node) && has_no_spare_vote);
-                    step = step.with_wait(self.wait_for_orderers(node, view));
+                    step = step.with_wait(self.other_orderers_wait(node, view));
                 }
             }
             // Working orderers restart one at a time.
@@ -134,7 +135,7 @@ impl<'a> Planner<'a> {
 
     /// Restarts peers one at a time, even in different orgs, because a gateway that waits for a
     /// stopping peer of another org must not stop itself. Peers with revoked keys go first.
-    fn restart_peers(
+    fn plan_peer_restarts(
         &self,
         mut peers: Vec<&'a DesiredNode>,
         wait: Option<&Wait>,
@@ -186,7 +187,7 @@ impl<'a> Planner<'a> {
                 if step.wait.is_none() {
                     step.wait = org_peers
                         .iter()
-                        .find_map(|sibling| self.wait_for_peer(node, sibling, views));
+                        .find_map(|sibling| self.sibling_peer_wait(node, sibling, views));
                     is_turn_taken = true;
                 }
             }
@@ -225,8 +226,9 @@ impl<'a> Planner<'a> {
         let leaves_fabric_1 = running_version.is_some_and(|version| version.major == 1)
             && self.desired.version.major > 1;
         if leaves_fabric_1 {
-            step = step
-                .with_hazard(Harm::LeavesFabric1.into_hazard(&[&self.desired.version.to_string()]));
+            step = step.with_hazard(
+                Harm::UpgradesFromFabric1.into_hazard(&[&self.desired.version.to_string()]),
+            );
         }
 
         let is_changing = self
@@ -259,11 +261,13 @@ impl<'a> Planner<'a> {
         let Some(ledgers) = self.observed.ledgers(node) else {
             return false;
         };
-        ledgers.keys().any(|name| self.observed.leads(node, name))
+        ledgers
+            .keys()
+            .any(|name| self.observed.is_leader_of(node, name))
     }
 
     /// Why a channel cannot do without an orderer now.
-    fn wait_for_orderers(&self, node: &DesiredNode, view: &ChannelView<'a>) -> Option<Wait> {
+    fn other_orderers_wait(&self, node: &DesiredNode, view: &ChannelView<'a>) -> Option<Wait> {
         let quorum = &view.quorum;
         let has_no_vote = match self.ledger_presence(node, view.name()) {
             LedgerPresence::Present(ledger) => ledger.is_passive,
@@ -295,7 +299,7 @@ impl<'a> Planner<'a> {
         };
         let other_consenters = quorum.size - 1;
         let is_vote_needed = remaining_votes < quorum.needed_votes.min(other_consenters);
-        (has_unmanaged_consenters && quorum.has_leader && is_vote_needed)
+        (has_unmanaged_consenters && quorum.may_have_leader && is_vote_needed)
             .then(|| view.quorum_wait())
     }
 
@@ -309,7 +313,7 @@ impl<'a> Planner<'a> {
         }
         if let Some(ledger) = self.ordering_ledger(node, view) {
             // After its restart, it must have found the leader, if there is one.
-            let misses_leader = ledger.has_leader == Some(false) && quorum.has_leader;
+            let misses_leader = ledger.has_leader == Some(false) && quorum.may_have_leader;
             return misses_leader && !self.is_outdated(node);
         }
 
@@ -325,7 +329,7 @@ impl<'a> Planner<'a> {
             | Some(
                 PodState::Stopping | PodState::Starting | PodState::NotReady | PodState::Ready,
             ) => true,
-            Some(PodState::MachineDown { .. }) => quorum.has_leader && !is_quorum_lost,
+            Some(PodState::MachineDown { .. }) => quorum.may_have_leader && !is_quorum_lost,
             Some(_) => !is_quorum_lost,
         }
     }
@@ -343,7 +347,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Why another peer of its org cannot serve the clients of a peer now.
-    fn wait_for_peer(
+    fn sibling_peer_wait(
         &self,
         node: &DesiredNode,
         sibling: &DesiredNode,

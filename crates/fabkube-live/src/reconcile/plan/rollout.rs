@@ -77,7 +77,7 @@ impl<'a> Planner<'a> {
             && self
                 .scope
                 .partners()
-                .any(|partner| observed.is_approved_by(&partner.msp_id));
+                .any(|partner| observed.is_next_approved_by(&partner.msp_id));
         is_lost_here || is_lost_by_partner
     }
 

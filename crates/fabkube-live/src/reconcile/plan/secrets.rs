@@ -9,7 +9,7 @@ use fabkube_generate::desired::Key;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::Role;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ impl Planner<'_> {
         let max_listed = 5;
         let message = format!(
             "another controller owns these Secrets, and their data differs from your files: {}",
-            first_few(max_listed, due_secrets.keys().map(|secret| &secret.name))
+            list_at_most(max_listed, due_secrets.keys().map(|secret| &secret.name))
         );
         let mut help = Advice::default();
         let mut select_options = String::new();
@@ -61,9 +61,9 @@ impl Planner<'_> {
 
     /// Whether a Secret belongs to a consenter whose turn for a new key has not come.
     fn must_keep_old_key(&self, secret: &Key) -> bool {
-        self.rotation.held_back_nodes.iter().any(|node| {
+        self.key_rotation.held_back_nodes.iter().any(|node| {
             node.role == Role::Orderer
-                && self.rotation.awaits_turn(node)
+                && self.key_rotation.awaits_turn(node)
                 && node.key.namespace == secret.namespace
                 && self.facts.secrets_of(node).contains_key(&secret.name)
         })

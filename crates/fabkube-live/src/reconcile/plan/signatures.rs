@@ -135,7 +135,7 @@ impl<'a> Planner<'a> {
         &self,
         view: &ChannelView<'a>,
     ) -> impl Iterator<Item = &'a PublishedSignature> {
-        let checksum = &self.scope.limits.checksum;
+        let checksum = &self.scope.limits.bundle_checksum;
         let inventory = &self.observed.inventory;
         let is_agent = self.scope.is_agent();
         inventory
@@ -157,7 +157,7 @@ impl<'a> Planner<'a> {
 
     /// Signs an update that a partner asks for. Only the partner knows when its nodes are ready for
     /// it, so this agent does not submit it.
-    pub(super) fn cosign(
+    pub(super) fn cosign_partner_update(
         &self,
         view: &ChannelView<'a>,
         differences: &[Difference<'a>],
@@ -216,10 +216,9 @@ impl<'a> Planner<'a> {
             Edit::RemoveConsenter(tls_key) => {
                 let key = SettingKey::new(&["Orderer"], SettingPart::Consenter(tls_key.clone()));
                 let namespace = &self.partner_consenter(view, &key)?.key.namespace;
-                let is_requested_by_owner = self
-                    .scope
-                    .partners()
-                    .any(|org| org.msp_id == request.msp_id && org.secret.namespace == *namespace);
+                let is_requested_by_owner = self.scope.partners().any(|org| {
+                    org.msp_id == request.msp_id && org.msp_secret.namespace == *namespace
+                });
                 if !is_requested_by_owner {
                     return None;
                 }

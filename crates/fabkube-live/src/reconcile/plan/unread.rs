@@ -13,7 +13,7 @@ impl ChannelView<'_> {
     }
 
     /// Whether it is certain that the channel has no transactions, and so no chaincodes.
-    pub(super) fn is_unused(&self) -> bool {
+    pub(super) fn has_no_transactions(&self) -> bool {
         let has_only_genesis_block = self.height == 1;
         !self.is_shared() && self.is_ordered_by_project() && (self.is_new || has_only_genesis_block)
     }
@@ -35,7 +35,7 @@ impl<'a> Planner<'a> {
                 .and_then(|channel| channel.chaincodes.get(&chaincode.name));
             has_synced_peer && matches!(answer, Some(Ok(_)))
         });
-        manages_peers && !are_definitions_read && !view.is_unused()
+        manages_peers && !are_definitions_read && !view.has_no_transactions()
     }
 
     /// Whether any peer has the channel's highest known block.
@@ -47,7 +47,7 @@ impl<'a> Planner<'a> {
 
     /// Whether new nodes are still fetching a channel that moves into the cluster. Its past must not
     /// become the base of steps, or of its first record.
-    pub(super) fn is_moving_in(&self, view: &ChannelView<'_>) -> bool {
+    pub(super) fn is_moving_into_cluster(&self, view: &ChannelView<'_>) -> bool {
         // The orderers of a founder may have to join before any peer can catch up.
         let is_among_consenters = !view.quorum.own_consenters.is_empty();
         let may_all_stay_unready = view

@@ -20,7 +20,7 @@ impl<'a> ChannelView<'a> {
     }
 
     /// Whether earlier files had a chaincode. A move adds it after the channel has got its record.
-    pub(super) fn has_managed(&self, chaincode: &DesiredChaincode) -> bool {
+    pub(super) fn was_in_earlier_files(&self, chaincode: &DesiredChaincode) -> bool {
         let is_in_record = self.stored_record.is_some_and(|record| {
             record.values.contains_key(&record_key(chaincode))
                 || record.approvals.contains_key(&chaincode.name)
@@ -52,7 +52,7 @@ impl<'a> ChannelView<'a> {
     ) -> DifferenceOrigin {
         let is_addition = running_digest.is_none();
         // Other companies wrote the genesis block, so it says nothing about our earlier files.
-        if self.is_followed {
+        if self.is_defined_by_others {
             return if is_addition || self.only_adds_anchor_peers(key) {
                 DifferenceOrigin::Files
             } else {
@@ -91,7 +91,7 @@ impl<'a> ChannelView<'a> {
         // Without the genesis block, only anchor peers are known to be absent at first.
         let was_absent_at_genesis = match self.genesis_settings {
             Some(_) => genesis_digest.is_none(),
-            None => key.is_value("AnchorPeers"),
+            None => key.is_value_named("AnchorPeers"),
         };
         // A member that the genesis block lacks may have come and gone since.
         let is_new_value = is_addition && was_absent_at_genesis && !key.is_member_or_consenter();
@@ -106,7 +106,7 @@ impl<'a> ChannelView<'a> {
 
     /// Whether a setting has anchor peers, and the files keep all that the channel has.
     fn only_adds_anchor_peers(&self, key: &SettingKey) -> bool {
-        key.is_value("AnchorPeers")
+        key.is_value_named("AnchorPeers")
             && self
                 .comparison
                 .and_then(|comparison| comparison.running.get(key).zip(comparison.wanted.get(key)))
@@ -115,7 +115,7 @@ impl<'a> ChannelView<'a> {
 
     /// Whether a setting has the anchor peers of an org for which the files name none.
     fn wants_default_anchor_peers(&self, key: &SettingKey) -> bool {
-        key.is_value("AnchorPeers")
+        key.is_value_named("AnchorPeers")
             && key
                 .group
                 .last()

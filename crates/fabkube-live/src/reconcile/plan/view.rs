@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 pub(super) struct ChannelView<'a> {
     pub desired: &'a DesiredChannel,
     /// Whether other companies define the channel, so that the files have only our members.
-    pub is_followed: bool,
+    pub is_defined_by_others: bool,
     /// The channel as it was observed. `None` if no node is known to have it.
     pub observed: Option<&'a observed::ObservedChannel>,
     pub orderers: Vec<&'a DesiredNode>,
@@ -90,7 +90,7 @@ impl<'a> ChannelView<'a> {
 
     /// Corrects the origin of a difference by the digests, which are newer than the record if
     /// scripts have changed the channel.
-    pub(super) fn corrected_origin(
+    pub(super) fn origin_corrected_by_digests(
         &self,
         origin: DifferenceOrigin,
         subject: &str,
@@ -191,7 +191,7 @@ impl<'a> Planner<'a> {
             .map(|channel| self.channel_view(channel))
             .collect();
         for view in &mut views {
-            if self.is_moving_in(view) {
+            if self.is_moving_into_cluster(view) {
                 // Its nodes still show an old configuration, on which no step may be based.
                 view.comparison = None;
             }
@@ -232,7 +232,7 @@ impl<'a> Planner<'a> {
 
         ChannelView {
             desired: desired_channel,
-            is_followed: self.input.channels.followed.contains(name),
+            is_defined_by_others: self.input.channels.followed.contains(name),
             observed: observed_channel,
             height: observed_channel.map_or(0, |observed_channel| observed_channel.height),
             block_source,

@@ -163,7 +163,7 @@ impl<'a> Diagnosis<'a> {
                     .finding(message, help)
                     .with_details(slice::from_ref(reason))
             }
-            JobState::Hidden => Cause::NoAccess
+            JobState::Forbidden => Cause::NoAccess
                 .finding(
                     "cannot see whether the Job has finished",
                     "ask the cluster's administrator for the right to list Jobs",

@@ -44,7 +44,7 @@ impl Diagnosis<'_> {
         Finding {
             message: format!("{}: `{host}` {symptom} in the cluster", finding.message),
             help,
-            ..finding.with_details(slice::from_ref(&dial.line))
+            ..finding.with_details(slice::from_ref(&dial.log_line))
         }
     }
 

@@ -20,7 +20,7 @@ impl Diagnosis<'_> {
         };
 
         let finding = match backups {
-            ScheduledBackups::Hidden => Some(Cause::NoAccess.finding(
+            ScheduledBackups::Forbidden => Some(Cause::NoAccess.finding(
                 "cannot see whether scheduled backups succeed",
                 "ask the cluster's administrator for the rights to get CronJobs and to list Jobs",
             )),
@@ -77,7 +77,7 @@ impl BackupRuns<'_> {
                     self.replace_job_help(job)
                 ),
             ),
-            JobState::Running(_) | JobState::Complete | JobState::Hidden => return None,
+            JobState::Running(_) | JobState::Complete | JobState::Forbidden => return None,
         };
         Some(finding)
     }

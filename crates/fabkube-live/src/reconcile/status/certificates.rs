@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use time::{Duration, OffsetDateTime};
 
 /// How many days before its expiry a certificate is reported, as by the alert in Prometheus.
-const NOTICE_DAYS: i64 = 30;
+const EXPIRY_NOTICE_DAYS: i64 = 30;
 
 /// A certificate that needs renewal.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -33,9 +33,9 @@ impl Diagnosis<'_> {
         }
 
         let mut expiring_certificates = BTreeSet::new();
-        let notice_period_end = now + Duration::days(NOTICE_DAYS);
+        let notice_period_end = now + Duration::days(EXPIRY_NOTICE_DAYS);
         for certificate in &self.project.certificates {
-            if certificate.expires >= notice_period_end {
+            if certificate.not_after >= notice_period_end {
                 continue;
             }
 
@@ -46,8 +46,8 @@ impl Diagnosis<'_> {
                 ),
                 _ => ("certificate", Self::renewal_help()),
             };
-            let expiry_date = certificate.expires.date();
-            let finding = if certificate.expires > now {
+            let expiry_date = certificate.not_after.date();
+            let finding = if certificate.not_after > now {
                 Cause::CertificateExpiring
                     .finding(format!("the {kind} expires on {expiry_date}"), help)
             } else {
@@ -111,7 +111,7 @@ impl Diagnosis<'_> {
     }
 
     fn renewal_help() -> Advice {
-        let renew = command::fabkube(format!("crypto renew --expiring {NOTICE_DAYS}d"));
+        let renew = command::fabkube(format!("crypto renew --expiring {EXPIRY_NOTICE_DAYS}d"));
         advice!("run {}, then {}", renew, command::apply())
     }
 }

@@ -4,7 +4,7 @@ use super::{Cause, Diagnosis};
 use crate::reconcile::observed::{self, Definition, ObservedWorkload, Runnable};
 use fabkube_generate::desired::{DesiredChaincode, DesiredChannel};
 use fabkube_model::advice::Advice;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -152,7 +152,7 @@ impl Diagnosis<'_> {
         if !unapproving_orgs.is_empty() {
             let message = format!(
                 "{version_label} lacks the approval of {}",
-                first_few(5, unapproving_orgs.iter())
+                list_at_most(5, unapproving_orgs.iter())
             );
             let lacks_own_approval = self
                 .desired
@@ -229,7 +229,7 @@ impl Diagnosis<'_> {
                 .observed
                 .workloads
                 .values()
-                .any(|server| server.package.as_ref() == Some(package_id));
+                .any(|server| server.package_id.as_ref() == Some(package_id));
             let needs_server = !chaincode.servers.is_empty();
             if needs_server && !has_server {
                 let message = format!("{chaincode_label} has no server in the cluster");
@@ -278,7 +278,7 @@ impl Diagnosis<'_> {
             let message = format!(
                 "too few endorsers in `{}` are known to {}, so transactions fail there",
                 channel.name,
-                first_few(3, peers_lacking_endorsers.iter().map(|node| &node.key.name))
+                list_at_most(3, peers_lacking_endorsers.iter().map(|node| &node.key.name))
             );
             let help = "peers need half a minute to find each other; after that, check that the \
                         anchor peers run, that pods can reach the hosts of exposed peers (`fabkube \

@@ -5,7 +5,7 @@ use crate::reconcile::control;
 use crate::reconcile::quorum::{self, Vote};
 use fabkube_generate::channel::Membership;
 use fabkube_generate::desired::{DesiredChannel, DesiredNode};
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use fabkube_model::{advice, command};
 use fabric_client::Error;
 use serde::Serialize;
@@ -65,7 +65,7 @@ impl Diagnosis<'_> {
         let membership = observed.membership(&channel.name);
         let leader = desired
             .nodes_of(channel)
-            .find(|node| observed.leads(node, &channel.name));
+            .find(|node| observed.is_leader_of(node, &channel.name));
         let quorum = membership.and_then(|membership| self.check_quorum(channel, membership));
         if let Some(membership) = membership {
             self.check_anchor_peers(channel, membership);
@@ -206,7 +206,7 @@ impl Diagnosis<'_> {
             );
             let help = format!(
                 "correct the problems of {}",
-                first_few(5, down_nodes.iter())
+                list_at_most(5, down_nodes.iter())
             );
             self.report(&channel.name, Cause::NoQuorum.finding(message, help));
         } else if membership.is_raft() && !active_ledgers.is_empty() && has_no_leader {
@@ -276,7 +276,7 @@ impl Diagnosis<'_> {
         let finding = if has_any_anchor {
             let message = format!(
                 "no anchor peers for {}, so gossip depends on those of other organizations",
-                first_few(3, orgs_without_anchors.iter())
+                list_at_most(3, orgs_without_anchors.iter())
             );
             Cause::NoAnchorPeers.finding(message, help).into_warning()
         } else {

@@ -41,7 +41,8 @@ impl Diagnosis<'_> {
     }
 
     fn check_commit_hashes(&mut self, channel: &DesiredChannel) {
-        let Some(block) = damage::first_differing_commit_hash(self.desired, self.observed, channel)
+        let Some(block) =
+            damage::first_block_with_differing_hash(self.desired, self.observed, channel)
         else {
             return;
         };

@@ -7,7 +7,7 @@ use crate::reconcile::unrecorded::{adoption_help, is_unrecorded};
 use fabkube_generate::desired::DesiredNode;
 use fabkube_model::advice::Advice;
 use fabkube_model::network::Role;
-use fabkube_model::words::first_few;
+use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
 use fabric_client::Error;
 use serde::Serialize;
@@ -40,7 +40,7 @@ impl Diagnosis<'_> {
         let pod = self.observed.pod(node);
         let is_namespace_visible = !self
             .observed
-            .hidden_namespaces
+            .forbidden_namespaces
             .contains_key(&node.key.namespace);
 
         NodeStatus {
@@ -79,7 +79,7 @@ impl Diagnosis<'_> {
                         self.report(&node.key, self.no_blocks_finding(node, error));
                     }
                     if ledger.is_refused_by_orderers {
-                        self.report(&node.key, Self::shut_out_finding(channel));
+                        self.report(&node.key, Self::refused_by_orderers_finding(channel));
                     }
                 }
                 Some(Err(error)) => self.report_node_error(node, error),
@@ -116,7 +116,7 @@ impl Diagnosis<'_> {
         Cause::NotInFiles.finding(message, help)
     }
 
-    fn shut_out_finding(channel: &str) -> Finding {
+    fn refused_by_orderers_finding(channel: &str) -> Finding {
         Cause::NotJoined.finding(
             format!("the orderers of `{channel}` refuse to send it blocks"),
             "ask the other companies whether they have removed your organization, or have not \
@@ -139,7 +139,7 @@ impl Diagnosis<'_> {
     }
 
     fn not_joined_finding(&self, channels: &[&String]) -> Finding {
-        let names = first_few(3, channels.iter().map(|channel| format!("`{channel}`")));
+        let names = list_at_most(3, channels.iter().map(|channel| format!("`{channel}`")));
         Cause::NotJoined.finding(format!("not joined to {names}"), self.apply_help())
     }
 

@@ -17,9 +17,9 @@ pub struct RenderedFiles {
     /// The digests that show whether each workload's manifest has been applied.
     pub settings: SettingDigests,
     /// The digests of each channel, by channel name.
-    pub digests: BTreeMap<String, Digests>,
+    pub channel_digests: BTreeMap<String, Digests>,
     /// The names of the Jobs that carry out these files.
-    pub jobs: BTreeSet<String>,
+    pub job_names: BTreeSet<String>,
 }
 
 impl Status {
@@ -77,7 +77,7 @@ fn check_workloads(rendered: &RenderedFiles, observed: &Observed, findings: &mut
         };
         let is_applied = rendered
             .settings
-            .are_applied(&workload.key, &observed_workload.settings);
+            .are_applied(&workload.key, &observed_workload.setting_digests);
         let awaits_restart =
             observed_workload.is_node && observed_workload.pods.iter().any(|pod| pod.is_outdated);
         let message = if !is_applied {
@@ -117,7 +117,8 @@ fn check_jobs(rendered: &RenderedFiles, observed: &Observed, findings: &mut Find
     // Only a Job's name shows changes to other objects, such as network policies. `apply`
     // deletes the Job when it changes anything.
     for (namespace, job) in &observed.activity.jobs {
-        let is_from_other_files = !rendered.jobs.is_empty() && !rendered.jobs.contains(&job.name);
+        let is_from_other_files =
+            !rendered.job_names.is_empty() && !rendered.job_names.contains(&job.name);
         if job.state == JobState::Complete && is_from_other_files {
             let message = "the last Job was rendered from other files";
             let delete_command =
@@ -138,7 +139,7 @@ fn was_deployed_from_other_files(
     observed: &Observed,
     channel: &DesiredChannel,
 ) -> bool {
-    let Some(rendered_digests) = rendered.digests.get(&channel.name) else {
+    let Some(rendered_digests) = rendered.channel_digests.get(&channel.name) else {
         return false;
     };
     let config_map_name = names::digests_config_map(&rendered.desired.name, &channel.name);
@@ -150,7 +151,7 @@ fn was_deployed_from_other_files(
         let expected_digests = rendered_digests.with_versions_from(Some(stored_digests));
         // A restore can mark the digests as unfinished, although the files are the same. Marking
         // both sides hides that difference.
-        expected_digests.marked_unfinished() != stored_digests.marked_unfinished()
+        expected_digests.with_unfinished_mark() != stored_digests.with_unfinished_mark()
     })
 }
 
@@ -161,14 +162,15 @@ fn is_from_replaced_manifests(
     observed: &Observed,
 ) -> bool {
     let has_other_settings = |key: &Key| {
-        observed
-            .workloads
-            .get(key)
-            .is_some_and(|workload| !rendered.settings.are_applied(key, &workload.settings))
+        observed.workloads.get(key).is_some_and(|workload| {
+            !rendered
+                .settings
+                .are_applied(key, &workload.setting_digests)
+        })
     };
 
     finding.subjects.iter().all(|subject| match finding.cause {
-        Cause::JobFailed | Cause::JobHeld => !rendered.jobs.contains(subject),
+        Cause::JobFailed | Cause::JobHeld => !rendered.job_names.contains(subject),
         Cause::NoImage | Cause::Crashing => rendered
             .desired
             .workloads
@@ -185,7 +187,7 @@ fn has_lost_records(rendered: &RenderedFiles, observed: &Observed) -> bool {
     let has_no_records =
         observed.inventory.digests.is_empty() && observed.inventory.records.is_empty();
     let sees_all_namespaces =
-        observed.hidden_namespaces.is_empty() && activity.unreadable_namespaces.is_empty();
+        observed.forbidden_namespaces.is_empty() && activity.unreadable_namespaces.is_empty();
     let is_idle = activity.lease_holders.is_empty()
         && activity
             .jobs
@@ -193,7 +195,7 @@ fn has_lost_records(rendered: &RenderedFiles, observed: &Observed) -> bool {
             .all(|job| job.state == JobState::Complete);
     let needs_record = |channel: &DesiredChannel| {
         let has_digests = rendered
-            .digests
+            .channel_digests
             .get(&channel.name)
             .is_some_and(|digests| !digests.is_empty());
         let has_nodes = rendered.desired.nodes_of(channel).next().is_some();

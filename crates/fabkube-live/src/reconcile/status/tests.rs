@@ -67,8 +67,8 @@ fn desired() -> Desired {
     Desired {
         name: "sample".into(),
         orgs: vec![desired::DesiredOrg {
-            secret: key("msp"),
-            authorities: ["ours".into()].into(),
+            msp_secret: key("msp"),
+            ca_fingerprints: ["ours".into()].into(),
             ..Default::default()
         }],
         workloads: nodes().chain(["server"]).map(workload).collect(),
@@ -195,8 +195,8 @@ impl Case {
         RenderedFiles {
             desired: self.input.desired.clone(),
             settings: self.input.settings.clone(),
-            digests: self.input.channels.digests.clone(),
-            jobs: self.jobs.clone(),
+            channel_digests: self.input.channels.digests.clone(),
+            job_names: self.jobs.clone(),
         }
     }
 
@@ -358,9 +358,9 @@ fn older_secrets_are_an_error_and_older_files_alone_a_warning() {
     };
     case.observed.inventory.records = [("trade".into(), record)].into();
     case.observed.ca_fingerprints = [(key("msp"), ["ours".into()].into())].into();
-    case.observed.revoked = [(key("msp"), revoked.clone())].into();
+    case.observed.revocations_by_secret = [(key("msp"), revoked.clone())].into();
     case.expect("Healthy; OlderFiles a");
-    case.observed.revoked = [(key("msp"), BTreeSet::new())].into();
+    case.observed.revocations_by_secret = [(key("msp"), BTreeSet::new())].into();
     case.expect("Unhealthy; OlderFiles a; OlderSecrets a");
     case.input.desired.orgs[0].current_revocations = revoked;
     case.expect("Unhealthy; OlderSecrets a");
@@ -382,14 +382,14 @@ fn an_expired_certificate_is_reported_once() {
         .project
         .certificates
         .push(desired::CertificateValidity {
-            begins: OffsetDateTime::UNIX_EPOCH,
+            not_before: OffsetDateTime::UNIX_EPOCH,
             holder: "a.example.com".into(),
             role: EntryRole::Peer,
-            expires,
+            not_after: expires,
         });
     case.expect("Healthy; CertificateExpiring a.example.com");
 
-    case.input.project.certificates[0].expires = NOW;
+    case.input.project.certificates[0].not_after = NOW;
     case.node("a").ledgers = Err(Error::CertificateExpired);
     case.expect("Unhealthy; CertificateExpired a.example.com");
     case.input.project.certificates.clear();
@@ -457,7 +457,7 @@ fn waiting_lasts_until_the_job_has_ended() {
             .message
             .ends_with("no Secret")
     );
-    with_job(JobState::Hidden).expect("Healthy; NoAccess job");
+    with_job(JobState::Forbidden).expect("Healthy; NoAccess job");
 
     let mut case = with_job(JobState::Failed("why".into()));
     case.observed.workloads.remove(&key("server"));
@@ -481,7 +481,7 @@ fn the_committed_version_needs_a_server_until_it_is_replaced() {
     case.expect("Unhealthy; NoServer a; NotCommitted assets");
 
     let server = observed::ObservedWorkload {
-        package: Some("old".into()),
+        package_id: Some("old".into()),
         ..Default::default()
     };
     case.observed.workloads.insert(key("old"), server);

@@ -27,7 +27,7 @@ impl Diagnosis<'_> {
     pub(super) fn check_deployed(&mut self) -> bool {
         let desired = self.desired;
         let observed = self.observed;
-        for (namespace, reason) in &observed.hidden_namespaces {
+        for (namespace, reason) in &observed.forbidden_namespaces {
             let help =
                 "ask the cluster's administrator for the rights in `fabkube explain troubleshoot`";
             let finding = Cause::NoAccess.finding("cannot read this namespace", help);
@@ -40,8 +40,8 @@ impl Diagnosis<'_> {
                 self.report(&volume.claim.namespace, finding);
                 return false;
             }
-            VolumeOwner::OtherBlocks(volume) => {
-                self.report_other_blocks(&volume);
+            VolumeOwner::OtherGenesisBlocks(volume) => {
+                self.report_other_genesis_blocks(&volume);
                 return false;
             }
             VolumeOwner::ThisNetwork => self.check_overwritten_keys(),
@@ -74,7 +74,7 @@ impl Diagnosis<'_> {
 
     /// Reports a mark with other genesis blocks, and the pods that keep the ledgers from being
     /// compared with the files.
-    fn report_other_blocks(&mut self, volume: &ForeignVolume) {
+    fn report_other_genesis_blocks(&mut self, volume: &ForeignVolume) {
         let desired = self.desired;
         let observed = self.observed;
         let namespace = &volume.claim.namespace;
@@ -108,7 +108,7 @@ impl Diagnosis<'_> {
                 .orgs
                 .iter()
                 .find(|org| observed.has_only_foreign_cas(org))
-                .map(|org| org.secret.namespace.clone())
+                .map(|org| org.msp_secret.namespace.clone())
         } else {
             observed
                 .nodes
@@ -164,7 +164,7 @@ impl Diagnosis<'_> {
                         `--context`";
             return Some(Cause::OtherNetwork.finding(message, help));
         }
-        if observed.hidden_namespaces.contains_key(namespace) {
+        if observed.forbidden_namespaces.contains_key(namespace) {
             return None;
         }
 
@@ -236,7 +236,11 @@ impl Diagnosis<'_> {
     fn workload_findings(&self, desired_workload: &desired::DesiredWorkload) -> Vec<Finding> {
         let key = &desired_workload.key;
         let workload = match self.observed.workloads.get(key) {
-            None if self.observed.hidden_namespaces.contains_key(&key.namespace) => {
+            None if self
+                .observed
+                .forbidden_namespaces
+                .contains_key(&key.namespace) =>
+            {
                 return Vec::new();
             }
             None => {
@@ -255,7 +259,7 @@ impl Diagnosis<'_> {
                 "Kubernetes has created no pod",
                 advice!("see {}", events_command),
             );
-            return vec![finding.with_details(workload.failure.as_slice())];
+            return vec![finding.with_details(workload.pod_creation_failure.as_slice())];
         }
 
         // A stopping pod is no problem if its replacement is ready.

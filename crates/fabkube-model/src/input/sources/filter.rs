@@ -137,7 +137,7 @@ impl Filter {
             .map(|file| Place::file(&self.dir.display_path(file)));
         Some(
             Problem::new(Code::TrackedSourcesLeftOut, message)
-                .at_all(places)
+                .at_places(places)
                 .help(help),
         )
     }
@@ -148,7 +148,8 @@ impl Filter {
         let is_hidden = |part: &OsStr| part.as_encoded_bytes().starts_with(b".");
         let covers_skipped_file =
             |path: &Path| skipped_files.iter().any(|file| file.starts_with(path));
-        let is_safe_to_include = |path: &Path| !path.iter().any(is_hidden) && self.has_no_key(path);
+        let is_safe_to_include =
+            |path: &Path| !path.iter().any(is_hidden) && self.has_no_private_key(path);
 
         let path = self
             .gitignored_paths
@@ -166,7 +167,7 @@ impl Filter {
 
     /// Whether a file, or every file in a folder, is readable and has no private key. Files that
     /// git does not track count, too.
-    fn has_no_key(&self, path: &Path) -> bool {
+    fn has_no_private_key(&self, path: &Path) -> bool {
         let files = match self.dir.is_dir(path) {
             Ok(true) => self.dir.walk(path),
             Ok(false) => Ok(vec![path.to_owned()]),

@@ -104,7 +104,7 @@ impl SourceFolder {
 
         let is_test_key = DockerRules::parse(&self.test_key_patterns.join("\n"))
             .is_ok_and(|rules| rules.excludes(file));
-        let (key_description, help) = if self.is_project_key(&bytes)? {
+        let (key_description, help) = if self.contains_project_key(&bytes)? {
             let help = "remove the file: other organizations get the chaincode's files";
             ("a private key of this network", help.to_owned())
         } else if is_test_key {
@@ -131,7 +131,7 @@ impl SourceFolder {
 
     /// Whether `bytes` has a private key that belongs to one of the network's certificates, and so
     /// was copied by mistake.
-    fn is_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
+    fn contains_project_key(&self, bytes: &[u8]) -> Result<bool, fs::Error> {
         let crypto_dir = Dir::from_user_path(&self.crypto_dir)?;
         for file in crypto_dir.walk(Dir::itself())? {
             let certificate = match crypto_dir.read(&file) {

@@ -200,7 +200,7 @@ impl Library {
                 continue;
             };
 
-            if newest_matching_version(version.as_str()) < self.min_version {
+            if newest_version_with_prefix(version.as_str()) < self.min_version {
                 let line_number = text[..version.end()].lines().count();
                 let path = context.dir.display_path(file.as_ref());
                 return Ok(Some(Place::new(
@@ -214,7 +214,7 @@ impl Library {
 }
 
 /// The newest version that begins with these numbers.
-fn newest_matching_version(version: &str) -> [u32; 3] {
+fn newest_version_with_prefix(version: &str) -> [u32; 3] {
     let mut numbers = version.split('.').map_while(|number| number.parse().ok());
     std::array::from_fn(|_| numbers.next().unwrap_or(u32::MAX))
 }

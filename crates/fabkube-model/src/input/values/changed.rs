@@ -59,12 +59,12 @@ impl<'a> ChangedSetting<'a> {
 pub(super) fn find(tree: &YamlNode) -> Vec<ChangedSetting<'_>> {
     let mut settings = Vec::new();
     if let Some(defaults) = defaults(&mut Problems::new()) {
-        collect(tree, &mut Vec::new(), &defaults, &mut settings);
+        collect_changed_settings(tree, &mut Vec::new(), &defaults, &mut settings);
     }
     settings
 }
 
-fn collect<'a>(
+fn collect_changed_settings<'a>(
     node: &'a YamlNode,
     path: &mut Vec<&'a str>,
     defaults: &YamlNode,
@@ -76,14 +76,14 @@ fn collect<'a>(
         YamlContent::Mapping(entries) => {
             for (key, value) in entries {
                 path.push(key.text().unwrap_or_default());
-                collect(value, path, defaults, settings);
+                collect_changed_settings(value, path, defaults, settings);
                 path.pop();
             }
             return;
         }
     };
 
-    let is_set_by_user = node.place.name() != DEFAULTS_NAME;
+    let is_set_by_user = node.place.source_name() != DEFAULTS_NAME;
     if is_empty || !is_set_by_user {
         return;
     }

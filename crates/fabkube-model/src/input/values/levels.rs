@@ -64,7 +64,7 @@ impl Values {
             .collect();
         let new_org_key =
             |key: &str| new_name_for(key).filter(|name| !taken_org_keys.contains(name));
-        settings.orgs.rename(&new_org_key);
+        settings.orgs.rename_keys(&new_org_key);
 
         if let Some(orgs) = self.tree.get_mut("orgs")
             && let YamlContent::Mapping(entries) = &mut orgs.content
@@ -81,8 +81,9 @@ impl Values {
             .iter()
             .map(|(key, _)| key.value.clone())
             .collect();
-        org_namespaces
-            .rename(&|key| new_name_for(key).filter(|name| !taken_namespace_keys.contains(name)));
+        org_namespaces.rename_keys(&|key| {
+            new_name_for(key).filter(|name| !taken_namespace_keys.contains(name))
+        });
     }
 
     /// The settings of a node, without those of its CouchDB. `component` is `peer` or `orderer`.
@@ -119,7 +120,7 @@ impl Values {
     }
 
     /// The settings of a peer's CouchDB.
-    pub fn couchdb(&self, domain: &str, hostname: &str) -> CouchDbSettings {
+    pub fn couchdb_settings(&self, domain: &str, hostname: &str) -> CouchDbSettings {
         let node_level = self
             .node_section(domain, hostname)
             .and_then(|node_level| node_level.get("couchdb"));
@@ -134,12 +135,12 @@ impl Values {
     }
 
     /// The settings of an org's Fabric CA.
-    pub fn ca(&self, domain: &str) -> CaSettings {
+    pub fn ca_settings(&self, domain: &str) -> CaSettings {
         self.org_component(domain, "ca")
     }
 
     /// The settings of an org's CLI pod.
-    pub fn cli(&self, domain: &str) -> CliSettings {
+    pub fn cli_settings(&self, domain: &str) -> CliSettings {
         self.org_component(domain, "cli")
     }
 
@@ -176,7 +177,12 @@ impl Values {
     }
 
     /// The `expose` settings of a node. `component` is `peer` or `orderer`.
-    pub fn exposure(&self, component: &str, domain: &str, hostname: &str) -> ExposureSettings {
+    pub fn exposure_settings(
+        &self,
+        component: &str,
+        domain: &str,
+        hostname: &str,
+    ) -> ExposureSettings {
         let levels = self
             .node_levels(component, domain, hostname)
             .map(|level| level?.get("expose"));
@@ -186,7 +192,7 @@ impl Values {
     }
 
     /// The settings of an org's gateway.
-    pub fn gateway(&self, domain: &str) -> GatewaySettings {
+    pub fn gateway_settings(&self, domain: &str) -> GatewaySettings {
         self.org_component(domain, "gateway")
     }
 
@@ -194,7 +200,7 @@ impl Values {
     /// pod acts for all of the orgs, so it gets their `defaults` only if these are equal.
     pub fn agent_pod_settings(&self, domains: &[&str], component: &str) -> NodeSettings {
         match domains {
-            [first_domain, ..] if self.have_equal_defaults(domains) => {
+            [first_domain, ..] if self.orgs_have_equal_defaults(domains) => {
                 self.org_pod_settings(first_domain, component)
             }
             _ => self.pod_settings(component),
@@ -204,13 +210,17 @@ impl Values {
     /// The place of an org's `nodeSelector` or `affinity` that the pod of `jobs` or `operator` does
     /// not get, because the `defaults` of the orgs in its namespace differ. `None` if there is no
     /// such setting, or if the user has chosen machines for that `component`.
-    pub fn find_unapplied_placement(&self, domains: &[&str], component: &str) -> Option<Place> {
+    pub fn find_ignored_scheduling_constraint(
+        &self,
+        domains: &[&str],
+        component: &str,
+    ) -> Option<Place> {
         let has_component_placement = self
             .tree
             .get(component)
             .and_then(placement_setting)
             .is_some();
-        if has_component_placement || self.have_equal_defaults(domains) {
+        if has_component_placement || self.orgs_have_equal_defaults(domains) {
             return None;
         }
 
@@ -221,7 +231,7 @@ impl Values {
             .map(|setting| setting.place.clone())
     }
 
-    fn have_equal_defaults(&self, domains: &[&str]) -> bool {
+    fn orgs_have_equal_defaults(&self, domains: &[&str]) -> bool {
         let defaults = |domain| self.org_section(domain, "defaults");
         domains.windows(2).all(|pair| {
             defaults(pair[0])

@@ -73,7 +73,7 @@ pub fn defaults(problems: &mut Problems) -> Option<YamlNode> {
 
 /// Whether a setting has its default because the user did not set it.
 pub fn is_default<T>(setting: &Spanned<T>) -> bool {
-    setting.place.name() == DEFAULTS_NAME
+    setting.place.source_name() == DEFAULTS_NAME
 }
 
 /// The content of values.yaml. fabkube's embedded values.yaml explains each setting.

@@ -104,12 +104,12 @@ fn expand_null_security_context(key: &str, value: &mut YamlNode) {
         _ => return,
     };
     if is_explicit_null(value) {
-        spread_null(value, fields);
+        expand_to_null_fields(value, fields);
     }
 }
 
 /// Replaces a null with a map in which each of the fields is null.
-fn spread_null(null: &mut YamlNode, fields: &[&str]) {
+fn expand_to_null_fields(null: &mut YamlNode, fields: &[&str]) {
     let entries = fields
         .iter()
         .map(|&field| (YamlNode::string(field, null.place.clone()), null.clone()))

@@ -58,7 +58,7 @@ pub struct Agent {
     pub arguments: Vec<String>,
     /// The orgs whose administrators' keys it mounts.
     #[serde(skip)]
-    pub admins: Vec<OrgId>,
+    pub admin_orgs: Vec<OrgId>,
     pub grants: Vec<Grant>,
 }
 
@@ -160,14 +160,14 @@ impl Network {
             let kind = AgentKind::Operator {
                 port: OPERATOR_PORT,
                 service_monitor: operator.service_monitor.clone().map(Box::new),
-                rule_labels: self.rule_labels(&workload),
+                rule_labels: self.prometheus_rule_labels(&workload),
             };
             Agent {
                 kind,
                 workload,
                 account: names::operator(&self.name),
                 arguments: vec![names::OPERATOR.to_owned()],
-                admins: Vec::new(),
+                admin_orgs: Vec::new(),
                 grants: Vec::new(),
             }
         })
@@ -202,7 +202,7 @@ impl Network {
                 workload,
                 account: account.clone(),
                 arguments: vec!["job".to_owned()],
-                admins: Vec::new(),
+                admin_orgs: Vec::new(),
                 grants: Vec::new(),
             }
         })
@@ -237,7 +237,7 @@ impl Network {
             workload: self.job_workload(&job_name, namespace, names::FLOW, image),
             account: format!("{}-{}", self.name, names::FLOW),
             arguments: arguments.clone(),
-            admins: Vec::new(),
+            admin_orgs: Vec::new(),
             grants: Vec::new(),
         })
     }
@@ -248,7 +248,7 @@ impl Network {
         let mut agents = Vec::new();
         for namespace in self.org_namespaces() {
             let mut agent = agent_in(namespace);
-            agent.admins = self.orgs_in(namespace).map(|org| org.id).collect();
+            agent.admin_orgs = self.orgs_in(namespace).map(|org| org.id).collect();
             agent.grants = rights::agent_grants(self, &agent);
             agents.push(agent);
         }
@@ -288,14 +288,14 @@ impl Network {
                 overdue_seconds: overdue_after(&schedule.cron)
                     .unwrap_or_default()
                     .whole_seconds(),
-                rule_labels: self.rule_labels(&workload),
+                rule_labels: self.prometheus_rule_labels(&workload),
             },
             arguments: vec![
                 names::BACKUP.to_owned(),
                 format!("--keep={}", schedule.keep),
                 format!("--store={}", serde_json::json!(store_in_pod)),
             ],
-            admins: admin_orgs,
+            admin_orgs,
             grants: rights::backup_grants(self, &name),
             account: name,
             workload,
@@ -303,7 +303,7 @@ impl Network {
     }
 
     /// The labels of an agent's PrometheusRule; `None` if alerts are disabled.
-    fn rule_labels(&self, workload: &Workload) -> Option<Labels> {
+    fn prometheus_rule_labels(&self, workload: &Workload) -> Option<Labels> {
         let mut labels = self.monitoring.rule.as_ref()?.labels.clone();
         labels.extend(workload.labels.clone());
         Some(labels)

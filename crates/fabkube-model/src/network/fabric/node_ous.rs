@@ -27,7 +27,7 @@ impl NodeOus {
     }
 
     /// Whether administrators are identified by their certificates, not by a role.
-    pub fn lists_admins(self) -> bool {
+    pub fn uses_admincerts(self) -> bool {
         self != NodeOus::On
     }
 }

@@ -82,8 +82,8 @@ impl FromStr for FabricVersion {
             _ => return Err(format!("invalid Fabric version `{text}`")),
         };
 
-        let newest_release =
-            newest_patch(major, minor).ok_or_else(|| format!("unknown Fabric version `{text}`"))?;
+        let newest_release = newest_patch_release(major, minor)
+            .ok_or_else(|| format!("unknown Fabric version `{text}`"))?;
         Ok(Self {
             patch: patch.unwrap_or(newest_release.patch),
             ..newest_release
@@ -117,12 +117,12 @@ impl FabricVersion {
 
     /// The newest patch release of this version's line that fabkube knows, if this version is newer
     /// than that; otherwise `None`.
-    pub fn newest_known_patch_if_older(self) -> Option<Self> {
-        newest_patch(self.major, self.minor).filter(|release| *release < self)
+    pub fn fallback_for_unknown_patch(self) -> Option<Self> {
+        newest_patch_release(self.major, self.minor).filter(|release| *release < self)
     }
 }
 
-fn newest_patch(major: u32, minor: u32) -> Option<FabricVersion> {
+fn newest_patch_release(major: u32, minor: u32) -> Option<FabricVersion> {
     NEWEST_RELEASES
         .iter()
         .chain(SUPERSEDED_RELEASES)
@@ -246,9 +246,9 @@ const VERSION_SPECIFIC_KEYS: &[(&str, ReleaseRange)] = &[
 
 /// The defaults of a release's configtxgen, and what it requires.
 #[derive(Clone, Copy, Debug)]
-pub struct ConfigTxGen {
+pub struct ConfigtxgenDefaults {
     /// The default of `Orderer.Addresses`.
-    pub addresses: &'static [&'static str],
+    pub orderer_addresses: &'static [&'static str],
     pub kafka_brokers: &'static [&'static str],
     pub snapshot_interval_size: u32,
     pub policies: DefaultPolicies,
@@ -280,7 +280,7 @@ impl FabricVersion {
     }
 
     /// The defaults and requirements of its configtxgen.
-    pub fn configtxgen_defaults(self) -> ConfigTxGen {
+    pub fn configtxgen_defaults(self) -> ConfigtxgenDefaults {
         const MB: u32 = 1024 * 1024;
 
         let (orderer_addresses, empty_lists): (&[&str], _) = if self.is_at_least(2, 2) {
@@ -294,8 +294,8 @@ impl FabricVersion {
             (DefaultPolicies::FilledIn, 20 * MB)
         };
 
-        ConfigTxGen {
-            addresses: orderer_addresses,
+        ConfigtxgenDefaults {
+            orderer_addresses,
             kafka_brokers: &["127.0.0.1:9092"],
             snapshot_interval_size,
             policies: default_policies,
@@ -360,7 +360,7 @@ pub(crate) fn recommended_release(required_ranges: &[ReleaseRange]) -> Option<Fa
 pub(crate) const WITH_BFT: FabricVersion = FabricVersion::new(3, 1, 5);
 
 /// The release for files that have a system channel and need nothing newer than Fabric 1.4.
-pub(crate) const WITH_SYSTEM_CHANNEL: FabricVersion = FabricVersion::new(1, 4, 12);
+pub(crate) const NEWEST_1_4_RELEASE: FabricVersion = FabricVersion::new(1, 4, 12);
 
 /// The oldest release that can be deployed. Older orderers refuse keys in the orderer.yaml of
 /// 1.4.12, and older nodes do not serve `/version`.
@@ -401,7 +401,7 @@ mod tests {
         let known = |text: &str| {
             text.parse::<FabricVersion>()
                 .unwrap()
-                .newest_known_patch_if_older()
+                .fallback_for_unknown_patch()
         };
         assert_eq!(known("3.1.99"), Some(WITH_BFT));
         assert_eq!([known("3.1"), known("2.5.16"), known("1.3.0")], [None; 3]);
@@ -446,7 +446,7 @@ mod tests {
                 .parse::<FabricVersion>()
                 .unwrap()
                 .configtxgen_defaults()
-                .addresses
+                .orderer_addresses
         };
         assert_eq!(
             ["1.4", "2.0", "2.1"].map(addresses),

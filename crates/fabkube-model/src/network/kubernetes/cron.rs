@@ -15,7 +15,7 @@ const WEEKDAY: Field = Field::new(0, 6, "sun mon tue wed thu fri sat");
 const SEARCHED_DAYS: usize = 29 * 366;
 
 /// Whether Kubernetes accepts a schedule.
-pub(crate) fn is_schedule(text: &str) -> bool {
+pub(crate) fn is_valid_schedule(text: &str) -> bool {
     longest_pause(text).is_some()
 }
 
@@ -38,7 +38,7 @@ struct Calendar {
     months: BTreeSet<u8>,
     weekdays: BTreeSet<u8>,
     /// Whether both days and weekdays are restricted. A date then has to match only one of them.
-    is_either_day_enough: bool,
+    is_day_or_weekday_enough: bool,
 }
 
 impl Calendar {
@@ -66,7 +66,7 @@ impl Calendar {
             days: DAY.parse_list(days)?,
             months: MONTH.parse_list(months)?,
             weekdays: WEEKDAY.parse_list(weekdays)?,
-            is_either_day_enough: !has_wildcard(days) && !has_wildcard(weekdays),
+            is_day_or_weekday_enough: !has_wildcard(days) && !has_wildcard(weekdays),
         })
     }
 
@@ -79,7 +79,7 @@ impl Calendar {
         let matches_weekday = self
             .weekdays
             .contains(&date.weekday().number_days_from_sunday());
-        if self.is_either_day_enough {
+        if self.is_day_or_weekday_enough {
             matches_day_of_month || matches_weekday
         } else {
             matches_day_of_month && matches_weekday
@@ -189,7 +189,7 @@ mod tests {
             "@daily",
             "@every 1h30m",
         ] {
-            assert!(is_schedule(valid), "{valid}");
+            assert!(is_valid_schedule(valid), "{valid}");
         }
         for invalid in [
             "0 3 * *",
@@ -201,7 +201,7 @@ mod tests {
             "@nightly",
             "@every day",
         ] {
-            assert!(!is_schedule(invalid), "{invalid}");
+            assert!(!is_valid_schedule(invalid), "{invalid}");
         }
     }
 }

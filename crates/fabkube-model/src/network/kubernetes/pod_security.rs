@@ -42,7 +42,8 @@ const BASELINE_SELINUX_TYPES: &[&str] = &[
 ];
 /// The prefix of the pod annotations that set AppArmor profiles before Kubernetes 1.30. They still
 /// apply.
-pub(crate) const APPARMOR_ANNOTATION: &str = "container.apparmor.security.beta.kubernetes.io/";
+pub(crate) const APPARMOR_ANNOTATION_PREFIX: &str =
+    "container.apparmor.security.beta.kubernetes.io/";
 const MAY_ESCALATE: &str = "no `allowPrivilegeEscalation: false`";
 const KEEPS_CAPABILITIES: &str = "no `capabilities: {drop: [ALL]}`";
 /// The fields that `restricted` demands from a pod or from each of its containers, each with the
@@ -126,11 +127,11 @@ pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
         .entries()
         .into_iter()
         .flat_map(|annotations| annotations.iter())
-        .filter(|(key, _)| key.starts_with(APPARMOR_ANNOTATION))
+        .filter(|(key, _)| key.starts_with(APPARMOR_ANNOTATION_PREFIX))
         .map(|(_, profile)| profile.text().unwrap_or_default());
 
     let containers = || maps_in_list("initContainers").chain(maps_in_list("containers"));
-    let container_contexts: Vec<_> = containers().map(context_of).collect();
+    let container_contexts: Vec<_> = containers().map(security_context_of).collect();
 
     let mut violations = PodSecurityViolations::default();
     for container in containers() {
@@ -186,7 +187,7 @@ pub(crate) fn missing_field_violations(
 }
 
 /// The `securityContext` of a container; null if it has none.
-pub(crate) fn context_of(container: &FreeMap) -> &FreeForm {
+pub(crate) fn security_context_of(container: &FreeMap) -> &FreeForm {
     container
         .get("securityContext")
         .map_or(UNSET, |context| &context.value)
@@ -195,7 +196,7 @@ pub(crate) fn context_of(container: &FreeMap) -> &FreeForm {
 /// Finds the Pod Security violations of a container, in a pod that itself meets the strictest
 /// level.
 pub(crate) fn container_violations(container: &FreeMap) -> PodSecurityViolations {
-    violations_with_context(container, context_of(container))
+    violations_with_context(container, security_context_of(container))
 }
 
 /// Finds the Pod Security violations in fields that replace those of a `securityContext` that meets

@@ -33,7 +33,7 @@ pub(crate) fn check_structure(problems: &mut Problems, type_name: &str, entries:
 
     for (key, value) in entries.iter() {
         if let Some(field) = fields.iter().find(|field| field.name == key.value) {
-            check_value(problems, key, field.kind, value);
+            check_value(problems, key, field.value_type, value);
         } else if let Some(suggestion) = closest_match(key, &field_names) {
             let message = format!("unknown field `{key}` in `{type_name}`");
             let help = format!("did you mean `{suggestion}`?");
@@ -167,7 +167,7 @@ fn report_wrong_type(
 struct Field {
     name: &'static str,
     /// The type of its value.
-    kind: &'static str,
+    value_type: &'static str,
 }
 
 /// The fields of a structure; empty if it is not listed.
@@ -178,7 +178,10 @@ fn fields_of_structure(structure: &str) -> Vec<Field> {
         .skip(1)
         .take_while(|word| !word.ends_with(':'))
         .map(|word| word.split_once('=').unwrap_or((word, "text")))
-        .map(|(name, kind)| Field { name, kind })
+        .map(|(name, kind)| Field {
+            name,
+            value_type: kind,
+        })
         .collect()
 }
 

@@ -33,20 +33,22 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     }
 
     let root_path = &[];
-    if let Some(path) = first_difference(before, after, root_path, &patchable_paths) {
+    if let Some(path) = first_differing_path(before, after, root_path, &patchable_paths) {
         return Some(format!("`{path}`"));
     }
     if before["spec"]["selector"] != after["spec"]["selector"] {
         return Some("`spec.selector`".to_owned());
     }
-    if let Some(key_description) = changed_reserved_key(&before["metadata"], &after["metadata"]) {
+    if let Some(key_description) =
+        describe_changed_reserved_key(&before["metadata"], &after["metadata"])
+    {
         return Some(key_description);
     }
 
     let pod_before = pod_template(before)?;
     let pod_after = pod_template(after)?;
     if let Some(key_description) =
-        changed_reserved_key(&pod_before["metadata"], &pod_after["metadata"])
+        describe_changed_reserved_key(&pod_before["metadata"], &pod_after["metadata"])
     {
         return Some(format!("{key_description} in the pods"));
     }
@@ -70,7 +72,7 @@ pub(super) fn list_items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// The path of the first difference outside of the `ignored_paths`.
-fn first_difference(
+fn first_differing_path(
     old: &Value,
     new: &Value,
     path: &[&str],
@@ -89,12 +91,12 @@ fn first_difference(
         .filter_map(Value::as_str)
         .find_map(|key| {
             let child_path = [path, &[key]].concat();
-            first_difference(&old[key], &new[key], &child_path, ignored_paths)
+            first_differing_path(&old[key], &new[key], &child_path, ignored_paths)
         })
 }
 
 /// A label or an annotation of fabkube that differs in two `metadata`.
-fn changed_reserved_key(old_metadata: &Value, new_metadata: &Value) -> Option<String> {
+fn describe_changed_reserved_key(old_metadata: &Value, new_metadata: &Value) -> Option<String> {
     let changed_key_in = |field: &str, is_reserved: fn(&str) -> bool| {
         [&old_metadata[field], &new_metadata[field]]
             .into_iter()

@@ -175,7 +175,7 @@ impl Patch {
         {
             let message = format!(
                 "a patch cannot change {} of {object_description}",
-                refusal.part
+                refusal.changed_part
             );
             problems.report_at(Code::ForbiddenPatch, &self.place, message, refusal.help);
             return None;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 /// A change of a container's environment that `extraEnv` would refuse.
 pub(super) struct RefusedChange {
     /// What the patch has changed, in words: "the variable `CORE_PEER_ID`".
-    pub part: String,
+    pub changed_part: String,
     pub help: String,
 }
 
@@ -57,7 +57,7 @@ fn refused_container_change(
 ) -> Option<RefusedChange> {
     if old_container["envFrom"] != new_container["envFrom"] {
         return Some(RefusedChange {
-            part: "`envFrom`".to_owned(),
+            changed_part: "`envFrom`".to_owned(),
             help: "list each variable in `extraEnv`, with `valueFrom`, so that fabkube can check \
                    its name"
                 .to_owned(),
@@ -87,7 +87,7 @@ fn refused_container_change(
             // A variable without a remedy may be changed.
             let help = managed::remedy_for_variable(name, &managed_env).or(secret_remedy)?;
             Some(RefusedChange {
-                part: format!("the variable `{name}`"),
+                changed_part: format!("the variable `{name}`"),
                 help,
             })
         })

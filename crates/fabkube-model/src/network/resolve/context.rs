@@ -54,7 +54,7 @@ impl<'a> Context<'a> {
         mut problems: Problems,
     ) -> Self {
         let name = &inputs.values.settings.network.name;
-        if let Err(reason) = names::check_label(name, names::MAX_LABEL_LENGTH) {
+        if let Err(reason) = names::check_dns_1035_label(name, names::MAX_LABEL_LENGTH) {
             let message = format!("invalid network name `{name}`: {reason}");
             let help = "use lower-case letters, digits and `-`; begin with a letter";
             problems.report_at(Code::InvalidKubernetesName, &name.place, message, help);
@@ -138,7 +138,7 @@ impl<'a> Context<'a> {
     }
 
     /// How many problems there are so far: a checkpoint for [`Self::errors_since`].
-    pub(crate) fn checkpoint(&self) -> usize {
+    pub(crate) fn problem_checkpoint(&self) -> usize {
         self.problems.borrow().iter().count()
     }
 
@@ -196,7 +196,7 @@ pub fn cluster_domain(values: &Values, problems: &mut Problems) -> String {
     let name = domain.strip_suffix('.').unwrap_or(domain.as_str());
     let has_invalid_label = name
         .split('.')
-        .any(|label| names::check_label(label, names::MAX_LABEL_LENGTH).is_err());
+        .any(|label| names::check_dns_1035_label(label, names::MAX_LABEL_LENGTH).is_err());
     if name.is_empty() || has_invalid_label {
         let message = format!("invalid cluster domain `{domain}`");
         let help = "write the DNS domain of the cluster: `cluster.local` in most clusters";

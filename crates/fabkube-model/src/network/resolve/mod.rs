@@ -55,7 +55,7 @@ pub fn resolve(
 fn build(cx: &Context<'_>) -> Result<Network, Stop> {
     let layout = NetworkLayout::new(cx);
     let orgs = orgs::build(cx, &layout);
-    let job_pods = agents::job_pods(cx, &orgs, &layout.external.ips_by_host);
+    let job_pods = agents::job_pods(cx, &orgs, &layout.external_nodes.ips_by_host);
     let agents = agents::resolve(cx, &orgs);
     let kube_context = &cx.inputs.values.settings.kube_context;
 
@@ -83,8 +83,8 @@ fn build(cx: &Context<'_>) -> Result<Network, Stop> {
             .then(|| kafka::topic_replicas(layout.kafka.as_ref())),
         monitoring: monitoring::for_network(cx, &orgs, &layout.channels, layout.kafka.as_ref()),
         new_port_allocations: layout.exposures.new_node_ports,
-        external_nodes: layout.external.nodes,
-        partner_namespaces: layout.external.partner_namespaces,
+        external_nodes: layout.external_nodes.nodes,
+        partner_namespaces: layout.external_nodes.partner_namespaces,
         orgs,
         channels: layout.channels,
         chaincodes: layout.chaincodes.list,
@@ -110,7 +110,7 @@ fn parse_patches(cx: &Context<'_>) -> Vec<Patch> {
 /// Resolves a single organization of configtx.yaml, by its `Name` or `ID` there, or by its name or
 /// domain in crypto-config.yaml. With `profile`, it is looked up in that profile. Fails if it is
 /// not found, or if `problems` has an error.
-pub fn organization(
+pub fn resolve_standalone_org(
     inputs: &Inputs,
     lock: &Lock,
     name: &str,

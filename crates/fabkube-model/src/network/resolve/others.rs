@@ -10,7 +10,7 @@ use std::path::Path;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PartnerNodes {
     /// Role and domain of each organization that declared its nodes, even if it has none.
-    orgs: Vec<(Role, String)>,
+    org_domains: Vec<(Role, String)>,
     nodes: Vec<PartnerNode>,
 }
 
@@ -30,7 +30,7 @@ impl PartnerNodes {
             let role = role_of_nodes_in(org_dir);
             let domain = org_dir.file_name().unwrap_or_default().to_string_lossy();
             partner_nodes
-                .orgs
+                .org_domains
                 .push((role, addresses::normalize_host(&domain)));
 
             for (node_name, node) in nodes {
@@ -83,7 +83,7 @@ impl PartnerNodes {
 
         // Only one label may precede the domain: a subdomain may belong to another organization.
         let (_, parent_domain) = host.split_once('.')?;
-        self.orgs
+        self.org_domains
             .iter()
             .find(|(org_role, domain)| *org_role == role && domain == parent_domain)
             .map(|(_, domain)| domain.as_str())

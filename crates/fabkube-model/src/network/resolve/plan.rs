@@ -17,7 +17,7 @@ pub(super) struct NetworkLayout<'a> {
     pub ordering: OrderingService,
     pub exposures: Exposures,
     /// The nodes of other parties that need a Service or a hosts file entry to be reached.
-    pub external: ExternalNodes,
+    pub external_nodes: ExternalNodes,
     pub channels: Vec<Channel>,
     pub endpoints: Endpoints,
     /// The Kafka cluster that fabkube runs; `None` if it runs none, or before the stage
@@ -57,7 +57,7 @@ impl<'a> NetworkLayout<'a> {
             roster,
             ordering,
             exposures,
-            external,
+            external_nodes: external,
             channels,
             endpoints,
             kafka,

@@ -49,9 +49,9 @@ impl YamlNode {
             YamlContent::Mapping(entries) => {
                 let mut mapping = MappingBuilder::default();
                 if dialect.merges_in_written_order() {
-                    mapping.extend_like_v2(entries, dialect, problems);
+                    mapping.extend_like_go_yaml_v2(entries, dialect, problems);
                 } else {
-                    mapping.extend_like_v4(entries, dialect, problems);
+                    mapping.extend_like_go_yaml_v4(entries, dialect, problems);
                 }
                 YamlContent::Mapping(mapping.entries)
             }
@@ -135,7 +135,7 @@ impl MappingBuilder {
     }
 
     /// Adds entries as yaml.v2 does: keys and merges apply in the order written.
-    fn extend_like_v2(
+    fn extend_like_go_yaml_v2(
         &mut self,
         entries: Vec<(YamlNode, YamlNode)>,
         dialect: Dialect,
@@ -172,7 +172,7 @@ impl MappingBuilder {
                     }
                 }
                 // A merge within the merged map is reported at its own place.
-                self.extend_like_v2(source_entries, dialect, problems);
+                self.extend_like_go_yaml_v2(source_entries, dialect, problems);
             }
             self.report_overridden_values(&key, &explicit_values_before_merge, problems);
         }
@@ -222,7 +222,7 @@ impl MappingBuilder {
             && let YamlContent::Mapping(new_entries) = value.content
         {
             let mut mapping = MappingBuilder::from_entries(mem::take(old_entries));
-            mapping.extend_like_v2(new_entries, dialect, problems);
+            mapping.extend_like_go_yaml_v2(new_entries, dialect, problems);
             *old_entries = mapping.entries;
             old_value.place = value.place;
         } else {
@@ -232,7 +232,7 @@ impl MappingBuilder {
 
     /// Adds entries as yaml v4 does: a map's own key wins, then the first merged map that has the
     /// key.
-    fn extend_like_v4(
+    fn extend_like_go_yaml_v4(
         &mut self,
         entries: Vec<(YamlNode, YamlNode)>,
         dialect: Dialect,

@@ -5,7 +5,7 @@
 mod tests;
 
 use super::node::{Scalar, Style, YamlContent, YamlNode};
-use crate::conflict::Conflict;
+use crate::conflict::MergeConflict;
 use crate::diag::{Code, Place, Problem, Problems};
 use saphyr_parser::{Event, Parser, ScalarStyle, ScanError, Span, Tag};
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ const BYTE_ORDER_MARK: char = '\u{feff}';
 /// (FK0109).
 pub fn parse(file: &Path, text: &str, problems: &mut Problems) -> Option<YamlNode> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
-    if let Some(conflict) = Conflict::find(text.as_bytes()) {
+    if let Some(conflict) = MergeConflict::find(text.as_bytes()) {
         problems.push(Problem::merge_conflict(file, conflict.line));
         return None;
     }

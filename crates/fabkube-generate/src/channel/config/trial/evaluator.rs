@@ -208,7 +208,7 @@ impl<'a> PolicyEvaluator<'a> {
     }
 
     /// Whether the signature of one signer satisfies all these policies.
-    pub(super) fn satisfies_all_alone(&self, signer: &ChannelSigner, policies: &[&str]) -> bool {
+    pub(super) fn signer_satisfies_all(&self, signer: &ChannelSigner, policies: &[&str]) -> bool {
         policies
             .iter()
             .all(|policy| self.satisfies(&[signer], policy))

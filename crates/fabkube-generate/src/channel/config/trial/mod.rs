@@ -12,8 +12,8 @@ mod undo;
 pub(crate) use chaincodes::{capability_problems, chaincode_problems};
 pub(crate) use evaluator::{Identity, IdentityKind, TrialInputs};
 pub(crate) use requirements::{
-    BATCH_TIMEOUT_DOUBT, ENDORSERS_DOUBT, ENDPOINTS_DOUBT, SIGNED_SIZE_DOUBT, SLOW_ELECTION_DOUBT,
-    max_bytes_doubt,
+    BATCH_TIMEOUT_DOUBT_KEY, ENDORSERS_DOUBT_KEY_PREFIX, ENDPOINTS_DOUBT_KEY,
+    SIGNED_SIZE_DOUBT_KEY, SLOW_ELECTION_DOUBT_KEY, max_bytes_doubt,
 };
 
 use crate::crypto::OwnCertificates;
@@ -135,13 +135,13 @@ fn comparable_policies(group: &ConfigGroup) -> impl Iterator<Item = (&String, &O
 
 /// Where the files define a channel and its organizations.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Places {
+pub(crate) struct ChannelPlaces {
     pub channel: Place,
     /// The place of each org, with the texts by which a message can name it.
     orgs: Vec<([String; 2], Place)>,
 }
 
-impl Places {
+impl ChannelPlaces {
     pub(crate) fn for_channel(channel: &Channel) -> Self {
         let orgs = channel.config.orgs().map(|(_, org)| {
             let names = [format!("`{}`", org.msp_id), format!("/{}/", org.name)];
@@ -172,7 +172,7 @@ impl Places {
 
 impl Objections {
     /// The error for the fatal objection; `None` if there is none.
-    pub(crate) fn refusal(&self, channel: &str, places: &Places) -> Option<Problem> {
+    pub(crate) fn refusal(&self, channel: &str, places: &ChannelPlaces) -> Option<Problem> {
         let message = format!(
             "this configuration would break `{channel}`: {}",
             self.fatal_reason.as_ref()?
@@ -188,7 +188,7 @@ impl Objections {
     /// Warnings for the files of a channel, which may already run with these faults.
     pub(crate) fn warnings(&self, channel: &Channel) -> Vec<Problem> {
         let name = &channel.name;
-        let places = Places::for_channel(channel);
+        let places = ChannelPlaces::for_channel(channel);
         let Some(fatal_reason) = &self.fatal_reason else {
             return self.problems(name, &places);
         };
@@ -218,7 +218,7 @@ impl Objections {
     }
 
     /// The [`Self::refusal`], or else a warning for each doubt.
-    pub(crate) fn problems(&self, channel_name: &str, places: &Places) -> Vec<Problem> {
+    pub(crate) fn problems(&self, channel_name: &str, places: &ChannelPlaces) -> Vec<Problem> {
         if let Some(refusal) = self.refusal(channel_name, places) {
             return vec![refusal];
         }

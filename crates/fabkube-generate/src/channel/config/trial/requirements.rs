@@ -26,16 +26,16 @@ pub(super) const APPLICATION_WRITERS: &str = "/Channel/Application/Writers";
 pub(super) const BLOCK_VALIDATION: &str = "/Channel/Orderer/BlockValidation";
 
 /// The prefix of the keys of doubts about the endorsement of future chaincodes.
-pub(crate) const ENDORSERS_DOUBT: &str = "endorsers";
+pub(crate) const ENDORSERS_DOUBT_KEY_PREFIX: &str = "endorsers";
 
 /// The key of the doubt that peers may find no orderer at the channel's endpoints.
-pub(crate) const ENDPOINTS_DOUBT: &str = "endpoints";
+pub(crate) const ENDPOINTS_DOUBT_KEY: &str = "endpoints";
 /// The key of the doubt that Raft's elections take too long.
-pub(crate) const SLOW_ELECTION_DOUBT: &str = "quick election";
+pub(crate) const SLOW_ELECTION_DOUBT_KEY: &str = "quick election";
 /// The key of the doubt that clients give up before the orderers cut a block.
-pub(crate) const BATCH_TIMEOUT_DOUBT: &str = "timeout";
+pub(crate) const BATCH_TIMEOUT_DOUBT_KEY: &str = "timeout";
 /// The key of the doubt that `AbsoluteMaxBytes` is too small for a signed update.
-pub(crate) const SIGNED_SIZE_DOUBT: &str = "signed size";
+pub(crate) const SIGNED_SIZE_DOUBT_KEY: &str = "signed size";
 
 /// The approximate size of a signature with its certificate, in bytes.
 const SIGNATURE_SIZE: usize = 1000;
@@ -195,7 +195,7 @@ impl Requirements<'_> {
                 !signers.is_empty()
                     && signers
                         .iter()
-                        .all(|signer| evaluator.satisfies_all_alone(signer, &[policy]))
+                        .all(|signer| evaluator.signer_satisfies_all(signer, &[policy]))
             });
         }
     }
@@ -304,7 +304,7 @@ impl Requirements<'_> {
         let is_solo_or_kafka = consenters.is_empty();
         let is_met = has_consenter_endpoint || (is_solo_or_kafka && !endpoints.is_empty());
         let failure = "peers may find no orderer: none of the orderers' endpoints is a consenter";
-        self.require(Importance::Useful, ENDPOINTS_DOUBT, failure, |_| is_met);
+        self.require(Importance::Useful, ENDPOINTS_DOUBT_KEY, failure, |_| is_met);
     }
 
     /// Requires that elections and blocks do not take too long.
@@ -327,7 +327,7 @@ impl Requirements<'_> {
         self.require(Importance::Vital, "election", failure, |_| {
             is_election_usable
         });
-        self.require(Importance::Useful, SLOW_ELECTION_DOUBT, failure, |_| {
+        self.require(Importance::Useful, SLOW_ELECTION_DOUBT_KEY, failure, |_| {
             is_election_quick
         });
 
@@ -336,7 +336,7 @@ impl Requirements<'_> {
             .iter()
             .all(|text| parse_go_duration(text).unwrap_or(0) < CLIENT_TIMEOUT_NANOS);
         let failure = "clients would give up before the orderers cut a block";
-        self.require(Importance::Useful, BATCH_TIMEOUT_DOUBT, failure, |_| {
+        self.require(Importance::Useful, BATCH_TIMEOUT_DOUBT_KEY, failure, |_| {
             is_batch_timeout_short
         });
     }
@@ -357,7 +357,7 @@ impl Requirements<'_> {
             evaluator
                 .signers(&[IdentityKind::Admin], assumption)
                 .iter()
-                .any(|admin| evaluator.satisfies_all_alone(admin, policies))
+                .any(|admin| evaluator.signer_satisfies_all(admin, policies))
         });
     }
 
@@ -381,13 +381,15 @@ impl Requirements<'_> {
         let admins = self
             .evaluator
             .signers(&[IdentityKind::Admin], Assumption::OneOfEachKind);
-        let signed_size = undo.size + SIGNATURE_SIZE * (admins.len() + EXTRA_SIGNATURES);
+        let signed_size = undo.size_bytes + SIGNATURE_SIZE * (admins.len() + EXTRA_SIGNATURES);
         let failure = format!(
             "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed_size} bytes"
         );
         let fits = |size: usize| size as u64 <= max_bytes;
-        self.require(Importance::Vital, "size", &failure, |_| fits(undo.size));
-        self.require(Importance::Useful, SIGNED_SIZE_DOUBT, &failure, |_| {
+        self.require(Importance::Vital, "size", &failure, |_| {
+            fits(undo.size_bytes)
+        });
+        self.require(Importance::Useful, SIGNED_SIZE_DOUBT_KEY, &failure, |_| {
             fits(signed_size)
         });
     }
@@ -485,7 +487,7 @@ impl Requirements<'_> {
                 .signers(&[IdentityKind::Client, IdentityKind::Admin], assumption)
                 .iter()
                 .any(|user| {
-                    members.contains(&user.msp_id) && evaluator.satisfies_all_alone(user, policies)
+                    members.contains(&user.msp_id) && evaluator.signer_satisfies_all(user, policies)
                 })
         });
     }
@@ -526,7 +528,7 @@ impl Requirements<'_> {
         unchecked_default_policies
             .retain(|path| find_policy(evaluator.root, root_path, path).is_some());
         for policy in unchecked_default_policies {
-            let key = format!("{ENDORSERS_DOUBT} {policy}");
+            let key = format!("{ENDORSERS_DOUBT_KEY_PREFIX} {policy}");
             let failure = format!(
                 "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"
             );
@@ -544,7 +546,7 @@ pub(crate) fn max_bytes_doubt(root: &ConfigGroup) -> Option<(String, String)> {
     let batch: BatchSize = root.group_at(&["Orderer"])?.value("BatchSize")?;
     let reason = "`AbsoluteMaxBytes` may be too small for later updates";
     let is_too_small = (batch.absolute_max_bytes as usize) < 3 * root.encoded_len();
-    is_too_small.then(|| (SIGNED_SIZE_DOUBT.to_owned(), reason.to_owned()))
+    is_too_small.then(|| (SIGNED_SIZE_DOUBT_KEY.to_owned(), reason.to_owned()))
 }
 
 /// The policies that orderers demand of every message (fabric

@@ -12,7 +12,7 @@ pub(super) struct Undo {
     /// name that is absolute or relative to that group.
     pub mod_policies: BTreeSet<(Vec<String>, String)>,
     /// The size in bytes of the update plus the configuration that it restores.
-    pub size: usize,
+    pub size_bytes: usize,
 }
 
 impl Undo {
@@ -20,7 +20,7 @@ impl Undo {
         let update = before.and_then(|before| delta::config_update("", after, before));
         let mut undo = Self {
             mod_policies: BTreeSet::new(),
-            size: before.unwrap_or(after).encoded_len()
+            size_bytes: before.unwrap_or(after).encoded_len()
                 + update.map_or(0, |update| update.encoded_len()),
         };
         undo.add_mod_policies(&[], before, after);

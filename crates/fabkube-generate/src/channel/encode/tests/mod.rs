@@ -152,7 +152,7 @@ fn encoding_is_deterministic_for_a_given_stamp() {
             "mychannel",
             group(&network, AddressForm::Deployed),
             network.fabric_version,
-            &block::Stamp {
+            &block::TimeAndNonce {
                 seconds: 1,
                 nonce: [nonce; 24],
             },

@@ -5,7 +5,7 @@ use super::page::{display_name, fingerprint_and_checksum, json_bytes, short_dige
 use super::{Facts, json_array, json_entries, json_str, policy};
 use crate::channel::inspect::content::{ConsenterEntry, SettingContent, host_and_port};
 use crate::channel::inspect::json;
-use crate::channel::inspect::msp::{MspContent, MspPart, RoleUnit, Unit};
+use crate::channel::inspect::msp::{MspContent, MspPart, OrganizationalUnit, RoleUnit};
 use crate::crypto::Certificate;
 use fabric_proto::policies::Policy;
 use fabric_proto::schema::{Declared, MajorVersion};
@@ -245,7 +245,7 @@ fn describe_node_ous(role_units: &[RoleUnit]) -> String {
         .join("; ")
 }
 
-fn issuer_suffix(unit: &Unit) -> String {
+fn issuer_suffix(unit: &OrganizationalUnit) -> String {
     match unit.issuer.as_slice() {
         [] => String::new(),
         issuer => format!(" issued by {}", describe_certificates(issuer)),

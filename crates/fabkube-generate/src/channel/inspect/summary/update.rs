@@ -8,7 +8,7 @@ use fabkube_model::words::count;
 use serde_json::{Value, json};
 
 /// The first word in the description of an added element.
-const NEW_PREFIX: &str = "new";
+const NEW_ELEMENT_LABEL: &str = "new";
 
 /// Adds the summary of a `ConfigUpdateEnvelope` to the page: the heading `title`, the signers, and
 /// what the update reads and writes.
@@ -84,7 +84,7 @@ fn describe_change(read_element: &Value, written_element: &Value) -> Option<Stri
     }
 
     let change = if is_new_element(read_element, written_element) {
-        NEW_PREFIX.to_owned()
+        NEW_ELEMENT_LABEL.to_owned()
     } else {
         format!("changed to version {new_version}")
     };

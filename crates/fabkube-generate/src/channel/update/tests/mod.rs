@@ -5,7 +5,7 @@ mod kinds;
 mod reviews;
 
 use super::changes::{ChangeKind, ChangedElement};
-use crate::channel::config::trial::{Places, TrialInputs};
+use crate::channel::config::trial::{ChannelPlaces, TrialInputs};
 use crate::channel::config::{block, delta};
 use crate::channel::testing::{
     application, block_of, codes, edit_consenters, group, orderer, public, reference_block,
@@ -28,7 +28,12 @@ pub(super) fn running(group: ConfigGroup) -> RunningConfig {
 }
 
 fn current_of(block: &[u8]) -> RunningConfig {
-    RunningConfig::from_bytes(block, Place::option("current.block"), &mut Problems::new()).unwrap()
+    RunningConfig::from_bytes(
+        block,
+        Place::cli_option("current.block"),
+        &mut Problems::new(),
+    )
+    .unwrap()
 }
 
 /// The changes of an update, as users see them.
@@ -357,8 +362,8 @@ fn an_org_cannot_leave_while_a_policy_needs_its_signature() {
         .policies
         .insert("Admins".into(), second.policies["Admins"].clone());
     let target = super::current::TargetConfig {
-        group,
-        places: Places::default(),
+        root_group: group,
+        places: ChannelPlaces::default(),
         trial_inputs: TrialInputs::default(),
     };
     let mut problems = Problems::new();

@@ -233,7 +233,8 @@ fn only_an_administrator_asks_for_the_signatures_of_others() {
         let folder =
             format!("peerOrganizations/org1.example.com/users/{user}@org1.example.com/msp");
         let folder =
-            fabkube_model::store::Store::with_keys(&plain_path(case.path(&folder))).unwrap();
+            fabkube_model::store::Store::open_for_private_keys(&plain_path(case.path(&folder)))
+                .unwrap();
         let identities = SigningIdentity::read(&folder, "Org1MSP", problems).unwrap();
         let signature = ConfigSignature::new(signed, &identities[0]).unwrap();
         current.signer_msp_id(wanted, &edit, &signature)

@@ -111,7 +111,7 @@ impl MspCheck<'_> {
         let name = &certificate.common_name;
         let key_kind = &certificate.key_kind;
         let is_valid_ca = certificate.is_ca
-            && certificate.signs_certificates
+            && certificate.may_sign_certificates
             && certificate.subject_key_id.is_some();
         let is_root = authorities
             .roots
@@ -119,7 +119,7 @@ impl MspCheck<'_> {
             .any(|root| root.is_same_as(certificate));
         let lacks_server_auth = certificate
             .extended_usage
-            .is_some_and(|usages| !usages.server);
+            .is_some_and(|usages| !usages.has_server_auth);
 
         let (code, message, help) = if !self.supports_key_kind(key_kind, usage) {
             (

@@ -53,7 +53,7 @@ pub(crate) fn warn_of_keys_among(
         .map(|file| Place::file(&dir.display_path(file)));
     problems.push(
         Problem::new(Code::KeysNotIgnored, message)
-            .at_all(places)
+            .at_places(places)
             .help(help),
     );
 }

@@ -63,19 +63,19 @@ impl OrgCheck<'_> {
         let certificate = pair.certificate()?;
         let extended_usage = certificate.extended_usage?;
         let detail = match (usage, member) {
-            (Usage::Identity, _) if !extended_usage.server => {
+            (Usage::Identity, _) if !extended_usage.has_server_auth => {
                 "has extended key usages, but not `serverAuth`, so Fabric rejects it"
             }
-            (Usage::Tls, _) if member.is_server() && !extended_usage.server => {
+            (Usage::Tls, _) if member.is_server() && !extended_usage.has_server_auth => {
                 "lacks the extended key usage `serverAuth`, so nobody can connect to it"
             }
             (Usage::Tls, Member::Node(node))
-                if node.role == Role::Orderer && !extended_usage.client =>
+                if node.role == Role::Orderer && !extended_usage.has_client_auth =>
             {
                 "lacks the extended key usage `clientAuth`, which orderers need to connect to each \
                  other"
             }
-            (Usage::Tls, Member::User(_)) if !extended_usage.client => {
+            (Usage::Tls, Member::User(_)) if !extended_usage.has_client_auth => {
                 "lacks the extended key usage `clientAuth`"
             }
             _ => return None,
@@ -92,7 +92,7 @@ impl OrgCheck<'_> {
 
     /// Checks an identity as the org's MSP does: it needs exactly one chain to a root, and one role
     /// by its OUs.
-    pub(super) fn identity_problem(
+    pub(super) fn chain_or_role_problem(
         &self,
         member: Member<'_>,
         pair: &StoredPair,

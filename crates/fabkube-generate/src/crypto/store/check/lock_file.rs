@@ -45,7 +45,7 @@ pub(crate) fn check_recorded_keys(
             continue;
         }
         let has_usable_cas =
-            check_org_in_block(request, org_in_block, &stored_orgs[index], problems);
+            require_cas_of_org_in_block(request, org_in_block, &stored_orgs[index], problems);
         if !has_usable_cas {
             unusable_org_indices.insert(index);
         }
@@ -86,7 +86,7 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
                             `crypto-config` to get a new key";
                 problems.push(
                     Problem::new(Code::SharedKey, message)
-                        .at_all(places)
+                        .at_places(places)
                         .help(help),
                 );
             }
@@ -95,7 +95,7 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
 }
 
 /// Reports a missing CA of an org that a stored block contains, and returns false in that case.
-fn check_org_in_block(
+fn require_cas_of_org_in_block(
     request: &KeyRequest<'_>,
     org_in_block: &OrgInBlock,
     stored_org: &StoredOrg,
@@ -292,7 +292,7 @@ fn changed_admin_problem(
 ) -> Option<Problem> {
     let (admin, stored_admin) = stored_org
         .members_of(org)
-        .find(|(member, _)| member.is_admin())?;
+        .find(|(member, _)| member.is_org_admin())?;
     let pair = &stored_admin.identity;
     let is_key_recorded = !org_lock.admin_key.is_empty();
     let is_key_unchanged = pair.fingerprint().as_ref() == Some(&org_lock.admin_key);
@@ -355,12 +355,12 @@ fn check_consenters_in_blocks(
     }
 
     // An orderer that the user's files no longer name may still have its folder.
-    let keys_on_disk = all_orderer_keys(request.store)?;
+    let keys_on_disk = orderer_keys_on_disk(request.store)?;
     missing_keys.retain(|key| !keys_on_disk.contains(&key.fingerprint));
     for key in missing_keys {
         let message = format!(
             "the genesis block identifies the consenter `{}` by a {} that was not found",
-            key.holder,
+            key.consenter_address,
             key.kind.as_str()
         );
         let help = help_start_again_or(format!(
@@ -374,7 +374,7 @@ fn check_consenters_in_blocks(
 
 /// The key fingerprints of all orderers in the store, even of those that are not nodes of the
 /// network.
-fn all_orderer_keys(store: &Store) -> Result<BTreeSet<String>, Stop> {
+fn orderer_keys_on_disk(store: &Store) -> Result<BTreeSet<String>, Stop> {
     let mut keys = BTreeSet::new();
     for org in store.list(Path::new(layout::ORDERER_ORGS))? {
         let orderers_dir = Path::new(layout::ORDERER_ORGS)

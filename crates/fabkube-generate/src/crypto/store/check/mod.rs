@@ -327,7 +327,7 @@ impl<'a> OrgCheck<'a> {
         }
 
         let mut problems = self.member_msp_problems(member, stored_member, planned_files);
-        problems.extend(self.named_user_problem(member, &stored_member.identity));
+        problems.extend(self.named_user_mismatch_problem(member, &stored_member.identity));
         for &usage in member.usages() {
             problems.extend(self.pair_problems(member, stored_member, usage, planned_files));
         }
@@ -357,7 +357,7 @@ impl<'a> OrgCheck<'a> {
         };
         let mut issuer_problem = self.unknown_issuer_problem(pair, usage);
         // Flows sign as the administrator, so its problem keeps its severity.
-        if !member.is_admin() {
+        if !member.is_org_admin() {
             issuer_problem =
                 issuer_problem.map(|problem| with_severity_for_member(member, problem));
         }
@@ -384,7 +384,7 @@ impl<'a> OrgCheck<'a> {
         if usage == Usage::Identity {
             problems.push(self.key_kind_problem(member, pair));
             if is_issuer_known {
-                problems.push(self.identity_problem(member, pair));
+                problems.push(self.chain_or_role_problem(member, pair));
             }
         }
         problems.into_iter().flatten().collect()

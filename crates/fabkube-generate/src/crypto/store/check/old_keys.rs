@@ -3,7 +3,9 @@
 
 use super::with_severity_for_member;
 use crate::crypto::msp::revocations::Revocations;
-use crate::crypto::store::own_ca::{RevocationTarget, record_holder, revocation_steps};
+use crate::crypto::store::own_ca::{
+    RevocationTarget, record_current_certificates, revocation_steps,
+};
 use crate::crypto::store::reader::StoredOrg;
 use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::Usage;
@@ -79,7 +81,7 @@ pub(crate) fn unrevoked_cert_problems(
         if let Some(stored_member) = members_by_name.get(name.as_str())
             && let Some(current_cert) = stored_member.identity.certificate()
         {
-            record_holder(
+            record_current_certificates(
                 &mut holder_lock,
                 current_cert,
                 stored_member.tls.certificate(),

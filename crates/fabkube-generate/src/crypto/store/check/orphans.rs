@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 /// Adds a note with the folders of orgs, nodes and users that the user's files do not name, if
 /// there are any.
-pub(crate) fn note_orphans(
+pub(crate) fn note_orphaned_folders(
     network: &Network,
     store: &Store,
     problems: &mut Problems,
@@ -37,7 +37,7 @@ pub(crate) fn note_orphans(
         count(orphans.len(), "folder")
     );
     let places = orphans.iter().map(|dir| store.place(dir));
-    let problem = Problem::new(Code::OrphanedKeys, message).at_all(places);
+    let problem = Problem::new(Code::OrphanedKeys, message).at_places(places);
     problems.push(problem.help(advice!(
         "their keys stay valid until you run {}, or {} if the network has never run; if you \
          have forgotten a `-f` or `--set`, add it instead",

@@ -62,7 +62,7 @@ pub fn check_external_msp(
 
     let msp_check = MspCheck {
         msp: &msp,
-        ou_config: &read_config(&msp, &identity_cas)?,
+        ou_config: &read_ou_config(&msp, &identity_cas)?,
         will_get_admins: false,
         fabric_version,
     };
@@ -77,7 +77,7 @@ pub fn check_external_msp(
 }
 
 /// Reads `config.yaml`, and checks that its OUs name only CAs of the MSP.
-fn read_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfig, String> {
+fn read_ou_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfig, String> {
     let mut problems = Problems::new();
     let file = Path::new("msp/config.yaml");
     let config = OuConfig::read(file, msp.config.as_ref(), &mut problems);

@@ -232,7 +232,7 @@ pub(crate) fn merge_missing_key_problems(problems: &mut Problems) {
         let places = key_problems
             .iter()
             .flat_map(|problem| problem.places.clone());
-        let mut merged_problem = key_problems[0].clone().at_all(places);
+        let mut merged_problem = key_problems[0].clone().at_places(places);
         merged_problem.message = format!(
             "no private keys were found for {} {noun}",
             key_problems.len()

@@ -57,7 +57,7 @@ impl OrgCheck<'_> {
         let message = format!("the certificate of `{name}` is revoked");
         let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
         // Nodes run with a revoked administrator unless their MSP lists it. Only `apply` needs one.
-        if !member.is_server() && !self.org.node_ous.lists_admins() {
+        if !member.is_server() && !self.org.node_ous.uses_admincerts() {
             problem.severity = Severity::Warning;
         }
         Some(vec![problem.help(new_key_help(name))])
@@ -121,7 +121,7 @@ impl OrgCheck<'_> {
 
     /// The problem of a named user whose certificate has another role or other attributes than
     /// values.yaml. A certificate keeps both until it is revoked.
-    pub(super) fn named_user_problem(
+    pub(super) fn named_user_mismatch_problem(
         &self,
         member: Member<'_>,
         pair: &StoredPair,

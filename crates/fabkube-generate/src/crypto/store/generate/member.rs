@@ -1,6 +1,6 @@
 //! Generates what a member lacks: a whole new folder, or the missing files of an existing one.
 
-use super::{CertsToCopy, NewMember, NewPairs, OrgGenerator, PendingFile};
+use super::{CertsToCopy, NewMemberFolder, NewPairs, OrgGenerator, PendingFile};
 use crate::crypto::msp::folder::MspFolder;
 use crate::crypto::store::missing::{FileSource, PublicFile};
 use crate::crypto::store::reader::{self, PairState, StoredMember, StoredPair};
@@ -17,7 +17,7 @@ impl OrgGenerator<'_> {
         &self,
         new_pairs: &NewPairs<'_>,
         certs_to_copy: CertsToCopy<'_>,
-    ) -> Result<Option<NewMember>, Stop> {
+    ) -> Result<Option<NewMemberFolder>, Stop> {
         let member_index = new_pairs.incomplete_member.index;
         let member = self.members[member_index];
         let dir = layout::member_dir(self.org, member);
@@ -34,7 +34,7 @@ impl OrgGenerator<'_> {
         }
         files.extend(self.public_files(&new_pairs.incomplete_member.missing_files, certs_to_copy)?);
 
-        let is_new_folder = self.add_files(&dir, &files)? == Added::Folder;
+        let is_new_folder = self.add_files(&dir, &files)? == Added::NewFolder;
         if !new_pairs.pairs.is_empty() {
             self.progress.step();
         }
@@ -49,7 +49,7 @@ impl OrgGenerator<'_> {
         });
         let tls_ca_path = layout::tls_ca_path(self.org, member);
         let tls_ca = files.iter().find(|file| file.path == tls_ca_path);
-        Ok(Some(NewMember {
+        Ok(Some(NewMemberFolder {
             msp: MspFolder::from_files(relative_files),
             tls_ca_pem: tls_ca.map(|file| file.bytes.to_vec()),
         }))
@@ -60,7 +60,7 @@ impl OrgGenerator<'_> {
     pub(super) fn member_after_generation(
         &self,
         mut new_pairs: NewPairs<'_>,
-        new_folder: Option<NewMember>,
+        new_folder: Option<NewMemberFolder>,
     ) -> Result<(usize, StoredMember), Stop> {
         let index = new_pairs.incomplete_member.index;
         let member = self.members[index];

@@ -85,7 +85,7 @@ pub(crate) fn generate_missing(
 fn dirs_to_generate(org: &Org, missing: &MissingMaterial) -> Vec<String> {
     let members: Vec<Member<'_>> = Member::all(org).collect();
     let ca_dirs = missing
-        .ca_usages
+        .usages_without_ca
         .iter()
         .map(|usage| layout::authority_dir(org, *usage));
     let member_dirs = missing
@@ -172,7 +172,7 @@ struct CertsToCopy<'a> {
 }
 
 /// The public part of a new folder.
-struct NewMember {
+struct NewMemberFolder {
     msp: MspFolder,
     tls_ca_pem: Option<Vec<u8>>,
 }
@@ -204,7 +204,7 @@ impl OrgGenerator<'_> {
         // have saved its key first.
         pairs_by_member.sort_by_key(|new_pairs| {
             let member = self.members[new_pairs.incomplete_member.index];
-            std::cmp::Reverse(member.is_admin())
+            std::cmp::Reverse(member.is_org_admin())
         });
         let certs_to_copy = CertsToCopy {
             authorities: &authorities,
@@ -304,13 +304,13 @@ impl OrgGenerator<'_> {
             if has_access_to_keys {
                 return Err(Stop::Internal("the key of a CA is missing".to_owned()));
             }
-            return issue::plan(&ca.certificate, profile, key, self.now);
+            return issue::preview_certificate(&ca.certificate, profile, key, self.now);
         };
 
         let certificate = issuer.issue(profile, key, self.now)?;
         // The signature was made just now, so later checks need not verify it.
         if let Some(signature) = certificate.signature() {
-            signature.mark_valid(&ca.certificate);
+            signature.remember_verified_signer(&ca.certificate);
         }
         Ok(certificate)
     }
@@ -318,7 +318,7 @@ impl OrgGenerator<'_> {
     /// Adds files to the store, all of which must be below `dir`.
     fn add_files(&self, dir: &Path, files: &[PendingFile<'_>]) -> Result<Added, Stop> {
         if files.is_empty() {
-            return Ok(Added::Files);
+            return Ok(Added::ToExistingFolder);
         }
         let files: Vec<NewFile<'_>> = files
             .iter()

@@ -81,7 +81,7 @@ fn org_material(
         members.map(server_material).collect::<Result<_, Stop>>()?;
 
     for (node, keys) in org.nodes.iter().zip(&mut node_keys) {
-        if node.hsm {
+        if node.uses_hsm {
             keys.identity = None;
         }
     }
@@ -94,7 +94,7 @@ fn org_material(
     let (ca, ca_key) = certificate_and_key(stored_org.ca.pair, "ca")?;
     let (tlsca, tlsca_key) = certificate_and_key(stored_org.tlsca.pair, "tlsca")?;
     let (mut fabric_ca_certs, fabric_ca_tls_key) = fabric_ca_tls_pair.unzip();
-    let cross_certs_pem = successor_chain(&stored_org.retired_cas);
+    let cross_certs_pem = cross_certificates_pem(&stored_org.retired_cas);
     for node in &mut node_certs {
         node.tls.chain.clone_from(&cross_certs_pem);
     }
@@ -140,7 +140,7 @@ fn add_org_crls(node_crls: &mut Vec<PemFile>, org_crls: &[PemFile]) {
 }
 
 /// The certificates in which replaced TLS CAs certify their successors, as PEM.
-fn successor_chain(retired_cas: &[RetiredCa]) -> String {
+fn cross_certificates_pem(retired_cas: &[RetiredCa]) -> String {
     retired_cas
         .iter()
         .filter(|ca| ca.usage == Usage::Tls)

@@ -5,7 +5,7 @@ pub(crate) mod assemble;
 pub(crate) mod tls_chains;
 
 use super::layout;
-use super::own_ca::{record_holder, should_record_holders};
+use super::own_ca::{record_current_certificates, should_record_holders};
 use super::reader::retired::RetiredCa;
 use super::sealed::backup_key::BackupSecret;
 use crate::crypto::msp::chains::chain_towards_root;
@@ -214,7 +214,7 @@ impl OrgCerts {
             add_certificate(&node.common_name, Usage::Identity, &certs.certificate);
             add_certificate(&node.common_name, Usage::Tls, &certs.tls.certificate);
         }
-        for (user, certs) in self.certified_users(org) {
+        for (user, certs) in self.users_with_certificates(org) {
             let is_deployed = Member::User(user).needs_certificate(Usage::Identity);
             if is_deployed && !self.revocations.is_revoked(&certs.certificate) {
                 add_certificate(&user.common_name, Usage::Identity, &certs.certificate);
@@ -269,7 +269,7 @@ impl OrgCerts {
     }
 
     /// The users of the org who have a certificate, with their public material.
-    pub fn certified_users<'a>(
+    pub fn users_with_certificates<'a>(
         &'a self,
         org: &'a Org,
     ) -> impl Iterator<Item = (&'a User, &'a UserCerts)> {
@@ -301,9 +301,9 @@ impl OrgCerts {
     /// org's TLS CA, any leaked key could remove channels.
     pub fn admin_tls_pem_bundle(&self, org: &Org) -> Vec<u8> {
         let admin_tls_certs = self
-            .certified_users(org)
+            .users_with_certificates(org)
             .filter(|(user, certs)| {
-                let is_org_admin = user.admin;
+                let is_org_admin = user.is_default_admin;
                 is_org_admin
                     || (user.has_admin_rights() && !self.revocations.is_revoked(&certs.certificate))
             })
@@ -332,7 +332,7 @@ impl OrgCerts {
 
     /// The certificates of the org's `Admin`; `None` if it has no such user.
     pub fn admin(&self, org: &Org) -> Option<&UserCerts> {
-        let index = org.users.iter().position(|user| user.admin)?;
+        let index = org.users.iter().position(|user| user.is_default_admin)?;
         self.users.get(index)?.as_ref()
     }
 
@@ -384,7 +384,7 @@ impl OrgCerts {
             (&node.common_name, &certs.certificate, tls_cert)
         });
         let users = self
-            .certified_users(org)
+            .users_with_certificates(org)
             .map(|(user, certs)| (&user.common_name, &certs.certificate, certs.tls.as_ref()));
 
         for (name, signing_cert, tls_cert) in nodes.chain(users) {
@@ -396,7 +396,7 @@ impl OrgCerts {
                 continue;
             }
             let holder_lock = org_lock.holders.entry(name.clone()).or_default();
-            record_holder(holder_lock, signing_cert, tls_cert);
+            record_current_certificates(holder_lock, signing_cert, tls_cert);
             let revoked_keys: Vec<_> = holder_lock
                 .old_certificates()
                 .filter(|old_cert| self.revocations.is_serial_revoked(&old_cert.serial))
@@ -446,7 +446,10 @@ impl Material {
 
     /// The certificates and private keys of an org's `Admin`; `None` if it has no such user.
     pub fn admin(&self, org: &Org) -> Option<(&UserCerts, &UserKeys)> {
-        self.user(org.id, org.users.iter().position(|user| user.admin)?)
+        self.user(
+            org.id,
+            org.users.iter().position(|user| user.is_default_admin)?,
+        )
     }
 
     /// The keys of an org's chaincode servers, in the order of [`OrgCerts::chaincodes`].

@@ -8,7 +8,7 @@ use super::reader::{self, PairState, StoredMember, StoredOrg};
 use super::request::{KeyRequest, PrivateKeys};
 use crate::crypto::x509::issue::{self, Issuer};
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
-use crate::crypto::x509::reissue::OldSanPolicy;
+use crate::crypto::x509::reissue::SanRetention;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, help_start_again_or};
 use fabkube_model::network::Org;
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, Default)]
 pub(crate) struct MissingMaterial {
     /// The usages for which the org has no CA yet.
-    pub ca_usages: Vec<Usage>,
+    pub usages_without_ca: Vec<Usage>,
     /// Members that lack something.
     pub incomplete_members: Vec<IncompleteMember>,
     /// The files that the org's own MSP folder lacks.
@@ -117,14 +117,14 @@ impl MissingMaterial {
         }
 
         Self {
-            ca_usages,
+            usages_without_ca: ca_usages,
             incomplete_members,
             org_msp_files: msp_files.missing_files,
         }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.ca_usages.is_empty()
+        self.usages_without_ca.is_empty()
             && self.incomplete_members.is_empty()
             && self.org_msp_files.is_empty()
     }
@@ -153,14 +153,14 @@ impl MissingMaterial {
             .iter()
             .filter(lacks_all_keys)
             .count();
-        let lacks_both_cas = self.ca_usages.len() == Usage::BOTH.len();
+        let lacks_both_cas = self.usages_without_ca.len() == Usage::BOTH.len();
         if lacks_both_cas && keyless_member_count == members.len() {
             let subject = format!("the crypto material of `{}`", org.domain);
             report_missing(&org.dir(), &subject);
             return;
         }
 
-        for usage in &self.ca_usages {
+        for usage in &self.usages_without_ca {
             let path = layout::authority_cert_path(org, *usage);
             report_missing(&path, "the certificate of the CA");
         }
@@ -230,7 +230,7 @@ impl MissingMaterial {
                 stored_org,
                 usage,
                 keys: KeysToCertify::New,
-                old_san_policy: OldSanPolicy::Kept,
+                old_san_policy: SanRetention::Kept,
             };
             let help = help.unwrap_or_else(|| order.help(uncertified_members.iter().copied()));
             let shown_count = 1;
@@ -247,7 +247,7 @@ impl MissingMaterial {
             problems.push(
                 Problem::new(Code::CaCannotIssue, message)
                     .at(&request.store.place(&stored_ca.path))
-                    .at_all(certificate_places)
+                    .at_places(certificate_places)
                     .help(help),
             );
         }
@@ -282,7 +282,7 @@ impl MissingMaterial {
             }
         };
 
-        for &usage in &self.ca_usages {
+        for &usage in &self.usages_without_ca {
             let profile = CertProfile::for_authority(org, usage);
             report_if_invalid(layout::check_name(&org.domain), &org.place);
             report_if_invalid(layout::check_name(&usage.ca_name(org)), &org.place);

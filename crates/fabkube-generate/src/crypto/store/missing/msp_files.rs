@@ -94,8 +94,8 @@ impl MspFiles {
                 add_missing(PathBuf::from("config.yaml"), &content);
                 msp_files.config = Some(content);
             }
-            if org.node_ous.lists_admins()
-                && let Some(admin_index) = Member::all(org).position(Member::is_admin)
+            if org.node_ous.uses_admincerts()
+                && let Some(admin_index) = Member::all(org).position(Member::is_org_admin)
                 && let Some(admin) = org.admin()
             {
                 let name = layout::certificate_file_name(&admin.common_name);

@@ -311,7 +311,7 @@ impl<'a> Reader<'a> {
         let files = folder::read_secret_files(self.store, dir)?;
         Ok(files
             .iter()
-            .map(|SecretFile { name, bytes }| KeyFile::read(dir.join(name), bytes))
+            .map(|SecretFile { name, bytes }| KeyFile::parse(dir.join(name), bytes))
             .collect())
     }
 
@@ -360,7 +360,7 @@ impl<'a> Reader<'a> {
                 };
                 candidates.push((path, parse_result));
             } else {
-                keys.push(KeyFile::read(path, &bytes));
+                keys.push(KeyFile::parse(path, &bytes));
             }
         }
 
@@ -370,7 +370,7 @@ impl<'a> Reader<'a> {
         for file in msp_roots {
             candidates.push((roots_dir.join(&file.name), parse_certificate(file)));
         }
-        let issuing_ca = take_issuer(&mut candidates, &keys, &default_cert_path);
+        let issuing_ca = take_issuing_ca(&mut candidates, &keys, &default_cert_path);
         // A folder may hold several CAs. The keys of the others must not count as mismatched.
         keys.retain(|key| {
             let is_issuing_ca_key = issuing_ca
@@ -421,7 +421,7 @@ impl<'a> Reader<'a> {
             .map(|bytes| (tls_cert_path.clone(), Certificate::parse(&bytes)));
         let tls_key_file = match self.store.read_secret(&tls_key_path) {
             Err(error) if error.is_permission_denied() => None,
-            result => result?.map(|bytes| KeyFile::read(tls_key_path.clone(), &bytes)),
+            result => result?.map(|bytes| KeyFile::parse(tls_key_path.clone(), &bytes)),
         };
         let tls_files = PairFiles {
             certificate: tls_cert,
@@ -454,7 +454,7 @@ impl<'a> Reader<'a> {
 /// Takes the certificate of the CA that issues: the first one that has its key here, or else the
 /// first one with no CA below it. A damaged file at `default_path` always counts,
 /// so that it is reported.
-fn take_issuer(
+fn take_issuing_ca(
     certificates: &mut Vec<CertificateFile>,
     keys: &[KeyFile],
     default_path: &Path,

@@ -88,7 +88,7 @@ pub(super) struct KeyFile {
 }
 
 impl KeyFile {
-    pub(super) fn read(path: PathBuf, bytes: &SecretBytes) -> Self {
+    pub(super) fn parse(path: PathBuf, bytes: &SecretBytes) -> Self {
         let key = PrivateKey::parse(bytes.expose());
         Self {
             path,

@@ -142,21 +142,21 @@ pub(crate) struct BackupPublicFile {
     /// The public key for backups: `age1…`.
     pub recipient: String,
     /// The [`digest`] of the administrator's key that has derived a proof, by proof.
-    proofs: BTreeMap<String, String>,
+    key_digests_by_proof: BTreeMap<String, String>,
 }
 
 impl BackupPublicFile {
     fn new(recipient: String) -> Self {
         Self {
             recipient,
-            proofs: BTreeMap::new(),
+            key_digests_by_proof: BTreeMap::new(),
         }
     }
 
     /// Reads `backup.pub`; `None` if it is missing, or has no public key. Fails if it has two
     /// different keys, as after a merge conflict.
     pub(crate) fn read(store: &Store) -> Result<Option<Self>, Stop> {
-        let bytes = store.read(layout::BACKUP_PUBLIC.as_ref())?;
+        let bytes = store.read(layout::BACKUP_PUBLIC_KEY.as_ref())?;
         let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
         let recipients: Vec<x25519::Recipient> = encryption::non_comment_lines(&text)
             .filter_map(|line| line.parse().ok())
@@ -170,7 +170,7 @@ impl BackupPublicFile {
         if has_merge_conflict {
             return Err(backup_key_error(
                 store,
-                layout::BACKUP_PUBLIC,
+                layout::BACKUP_PUBLIC_KEY,
                 "this file has a merge conflict between two keys for backups",
                 "take the whole file from the branch whose key has encrypted your backups",
             ));
@@ -184,7 +184,7 @@ impl BackupPublicFile {
             .collect();
         Ok(Some(Self {
             recipient: first_recipient.to_string(),
-            proofs,
+            key_digests_by_proof: proofs,
         }))
     }
 
@@ -215,10 +215,10 @@ impl BackupPublicFile {
     ) -> Option<Problem> {
         let (admin, stored_admin) = stored_org
             .members_of(org)
-            .find(|(member, _)| member.is_admin())?;
+            .find(|(member, _)| member.is_org_admin())?;
         let admin_key_digest = short_digest(&stored_admin.identity.fingerprint()?);
         let has_proof = self
-            .proofs
+            .key_digests_by_proof
             .values()
             .any(|key_digest| *key_digest == admin_key_digest);
         if has_proof {
@@ -234,7 +234,7 @@ impl BackupPublicFile {
              commit that you trust, and commit",
             command::fabkube("backup trust KEY")
         );
-        let place = store.place(layout::BACKUP_PUBLIC.as_ref());
+        let place = store.place(layout::BACKUP_PUBLIC_KEY.as_ref());
         Some(
             Problem::new(Code::MissingBackupProof, message)
                 .at(&place)
@@ -244,7 +244,7 @@ impl BackupPublicFile {
 
     /// Whether an administrator's key is here, and every key in their folders has a proof. A pull
     /// request can add keys with proofs, so one of them must also fit the certificate.
-    fn is_proven(&self, network: &Network, store: &Store) -> Result<bool, Stop> {
+    fn is_confirmed_by_admins(&self, network: &Network, store: &Store) -> Result<bool, Stop> {
         let mut has_confirming_admin = false;
         for org in &network.orgs {
             let Some(admin) = org.admin() else { continue };
@@ -257,7 +257,7 @@ impl BackupPublicFile {
             let stored_admin = reader::read_member(org, Member::User(admin), store)?.value;
             let has_all_proofs = expected_proofs
                 .keys()
-                .all(|proof| self.proofs.contains_key(proof));
+                .all(|proof| self.key_digests_by_proof.contains_key(proof));
             let key_matches_certificate = stored_admin.identity.key().is_some();
             if !key_matches_certificate || !has_all_proofs {
                 return Ok(false);
@@ -269,8 +269,12 @@ impl BackupPublicFile {
 
     /// Fails unless the store has an administrator's private key, and all such keys confirm this
     /// public key.
-    pub(crate) fn check_proven(&self, network: &Network, store: &Store) -> Result<(), Stop> {
-        if !self.is_proven(network, store)? {
+    pub(crate) fn check_confirmed_by_admins(
+        &self,
+        network: &Network,
+        store: &Store,
+    ) -> Result<(), Stop> {
+        if !self.is_confirmed_by_admins(network, store)? {
             return Err(untrusted_key_error(store));
         }
         Ok(())
@@ -281,9 +285,9 @@ impl BackupPublicFile {
     fn write_with_proofs(mut self, network: &Network, store: &Store) -> Result<(), Stop> {
         for org in &network.orgs {
             let proofs = self.derive_proofs(org, store)?;
-            self.proofs.extend(proofs);
+            self.key_digests_by_proof.extend(proofs);
         }
-        if self.proofs.is_empty() {
+        if self.key_digests_by_proof.is_empty() {
             let message = "the key for backups needs the private key of an administrator";
             let help = advice!(
                 "in a clone, run {} first; for a new network, run {}",
@@ -296,11 +300,11 @@ impl BackupPublicFile {
         }
 
         let mut text = HEADER.to_owned();
-        for (proof, key_digest) in &self.proofs {
+        for (proof, key_digest) in &self.key_digests_by_proof {
             text += &format!("{PROOF_PREFIX}{proof} {key_digest}\n");
         }
         text += &format!("{}\n", self.recipient);
-        store.replace(layout::BACKUP_PUBLIC.as_ref(), text.as_bytes())?;
+        store.replace(layout::BACKUP_PUBLIC_KEY.as_ref(), text.as_bytes())?;
         Ok(store.sync_to_disk()?)
     }
 }
@@ -316,7 +320,7 @@ fn backup_key_error(store: &Store, file: &str, message: &str, help: impl Into<Ad
 fn untrusted_key_error(store: &Store) -> Stop {
     backup_key_error(
         store,
-        layout::BACKUP_PUBLIC,
+        layout::BACKUP_PUBLIC_KEY,
         "the keys of your administrators do not confirm the key for backups",
         advice!(
             "if their keys are missing, run {}. Otherwise, somebody may have replaced \
@@ -354,7 +358,7 @@ fn read_identity(network: &Network, store: &Store) -> Result<Option<x25519::Iden
             if !is_key_pair {
                 return Err(untrusted_key_error(store));
             }
-            public_file.check_proven(network, store)?;
+            public_file.check_confirmed_by_admins(network, store)?;
             Ok(parse_identity(key_file.expose()))
         }
     }
@@ -489,7 +493,9 @@ pub(crate) fn with_backup_proofs_updated<T>(
     change: impl FnOnce() -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let proven_file = match BackupPublicFile::read(store)? {
-        Some(public_file) if public_file.is_proven(network, store)? => Some(public_file),
+        Some(public_file) if public_file.is_confirmed_by_admins(network, store)? => {
+            Some(public_file)
+        }
         _ => None,
     };
     let outcome = change()?;

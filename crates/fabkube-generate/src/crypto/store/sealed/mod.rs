@@ -9,7 +9,7 @@ pub(crate) mod backup_key;
 mod review;
 mod unseal;
 
-pub(crate) use review::warn_of_undeployable;
+pub(crate) use review::warn_if_undeployable;
 pub use unseal::UnsealCounts;
 pub(crate) use unseal::unseal;
 
@@ -44,13 +44,13 @@ pub struct Audience<'a> {
 pub struct SealCounts {
     /// The number of keys that were sealed for the first time, or again for the same recipients, as
     /// after a move to an environment.
-    pub added: usize,
+    pub added_keys: usize,
     /// The number of keys that were sealed again, because the recipients have changed.
-    pub changed: usize,
+    pub resealed_keys: usize,
     /// The number of keys that were already sealed for these recipients.
-    pub unchanged: usize,
+    pub unchanged_keys: usize,
     /// The number of sealed keys whose private key is not in the store. They keep their recipients.
-    pub without_local_key: usize,
+    pub absent_keys: usize,
 }
 
 /// A private key in the store, which belongs to a certificate.
@@ -67,7 +67,7 @@ struct SealedName {
     /// The path of the unencrypted key.
     key_path: PathBuf,
     /// The [`digest`] of the public key.
-    id: String,
+    key_id: String,
     /// The [`digest`] of the recipients, and the [`environment_suffix`].
     audience: String,
 }
@@ -79,7 +79,7 @@ impl SealedName {
         let (id, audience) = digests.split_once('-')?;
         Some(Self {
             key_path: path.into(),
-            id: id.to_owned(),
+            key_id: id.to_owned(),
             audience: audience.to_owned(),
         })
     }
@@ -87,7 +87,7 @@ impl SealedName {
     fn sealed_path(&self) -> PathBuf {
         let Self {
             key_path: path,
-            id,
+            key_id: id,
             audience,
         } = self;
         Path::new(layout::SEALED_DIR)
@@ -97,7 +97,7 @@ impl SealedName {
     /// Whether this file seals that key. Only the folders of their paths are compared, because a
     /// key that was set aside comes back under another file name.
     fn seals_key(&self, key: &StoredKey) -> bool {
-        self.id == key.id && self.key_path.parent() == key.path.parent()
+        self.key_id == key.id && self.key_path.parent() == key.path.parent()
     }
 
     /// Whether it was sealed before its folder was moved to this environment.
@@ -117,13 +117,13 @@ impl SealedName {
         if self.key_path == Path::new(layout::BACKUP_KEY) {
             let public_file = BackupPublicFile::read(store)?;
             return Ok(public_file
-                .is_some_and(|public_file| short_digest(&public_file.recipient) == self.id));
+                .is_some_and(|public_file| short_digest(&public_file.recipient) == self.key_id));
         }
         let certificates = candidate_certificates(store, &self.key_path)?;
         Ok(certificates
             .iter()
             .map(|certificate| &certificate.key_fingerprint)
-            .any(|key| short_digest(key) == self.id))
+            .any(|key| short_digest(key) == self.key_id))
     }
 }
 
@@ -164,7 +164,7 @@ pub(crate) fn is_backup_key_sealed(store: &Store, key: &[u8]) -> Result<bool, St
     let id = key_id(store, layout::BACKUP_KEY.as_ref(), key)?;
     Ok(list_sealed_names(store)?
         .into_iter()
-        .any(|name| Some(name.id) == id))
+        .any(|name| Some(name.key_id) == id))
 }
 
 /// Whether the store has sealed keys.
@@ -191,7 +191,7 @@ pub(crate) fn candidate_certificates(
     Ok(Vec::new())
 }
 
-/// The [`StoredKey::id`] of a file at this path; `None` unless it is the key of a certificate
+/// The [`StoredKey::key_id`] of a file at this path; `None` unless it is the key of a certificate
 /// there.
 fn key_id(store: &Store, path: &Path, file: &[u8]) -> Result<Option<String>, Stop> {
     if path == Path::new(layout::BACKUP_KEY) {
@@ -269,11 +269,11 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         };
         let name = SealedName {
             key_path: key.path.clone(),
-            id: key.id.clone(),
+            key_id: key.id.clone(),
             audience: format!("{audience_digest}{}", environment_suffix(store)),
         };
         if name.has_usable_file(store)? {
-            counts.unchanged += 1;
+            counts.unchanged_keys += 1;
         } else {
             store.replace(&name.sealed_path(), &encrypt_key(store, key, recipients)?)?;
             // An audience is the digest of its recipients, followed by the environment's suffix.
@@ -282,9 +282,9 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
                 .filter(|old_name| old_name.seals_key(key))
                 .any(|old_name| !old_name.audience.starts_with(audience_digest));
             if had_other_audience {
-                counts.changed += 1;
+                counts.resealed_keys += 1;
             } else {
-                counts.added += 1;
+                counts.added_keys += 1;
             }
         }
         new_names.insert(name);
@@ -295,13 +295,13 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         .iter()
         .filter(|old_name| !new_names.contains(old_name))
     {
-        let is_key_in_store = keys.iter().any(|key| key.id == old_name.id);
+        let is_key_in_store = keys.iter().any(|key| key.id == old_name.key_id);
         let has_moved = is_key_in_store && !old_name.seals_current_key(store)?;
         let is_resealed = keys.iter().any(|key| old_name.seals_key(key));
         if has_moved || is_resealed {
             store.remove(&old_name.sealed_path())?;
         } else {
-            counts.without_local_key += 1;
+            counts.absent_keys += 1;
         }
     }
     store.sync_to_disk()?;
@@ -330,7 +330,7 @@ fn warn_of_ignored_sealed_files(store: &Store, problems: &mut Problems) {
         let places = ignored_paths.iter().map(|path| store.place(path));
         let help = "find the rule with `git check-ignore -v FILE`, and remove it; the `.gitignore` \
                     in `crypto-config` excludes the private keys";
-        let problem = Problem::new(Code::UnsealedKeys, message).at_all(places);
+        let problem = Problem::new(Code::UnsealedKeys, message).at_places(places);
         problems.push(problem.help(help));
     }
 }
@@ -359,7 +359,7 @@ fn warn_of_unreadable_keys(
             count(unreadable_paths.len(), "private key")
         );
         let places = unreadable_paths.iter().map(|path| store.place(path));
-        let problem = Problem::new(Code::UnsealedKeys, message).at_all(places);
+        let problem = Problem::new(Code::UnsealedKeys, message).at_places(places);
         problems.push(problem.help(advice!(
             "run {} as the owner of these files",
             command::fabkube("crypto seal")
@@ -369,7 +369,7 @@ fn warn_of_unreadable_keys(
 }
 
 /// Warns of keys that a clone could not restore, if any others are sealed.
-pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), Stop> {
+pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(), Stop> {
     let sealed_names = list_sealed_names(store)?;
     if sealed_names.is_empty() {
         return Ok(());
@@ -381,7 +381,7 @@ pub fn warn_of_unsealed(store: &Store, problems: &mut Problems) -> Result<(), St
     let mut sealed_dirs_and_ids = BTreeSet::new();
     for name in &sealed_names {
         if name.has_usable_file(store)? {
-            sealed_dirs_and_ids.insert((name.key_path.parent(), &name.id));
+            sealed_dirs_and_ids.insert((name.key_path.parent(), &name.key_id));
         }
     }
     let unsealed_paths = read_stored_keys(store)?
@@ -413,7 +413,7 @@ fn unsealed_keys_problem(store: &Store, key_paths: &BTreeSet<PathBuf>) -> Option
     );
     Some(
         Problem::new(Code::UnsealedKeys, message)
-            .at_all(places)
+            .at_places(places)
             .help(help),
     )
 }

@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 
 /// Warns of what would stop a deployer, if the project seals its keys. `ungenerated_items` names
 /// the keys, blocks and ports that the project still lacks.
-pub(crate) fn warn_of_undeployable(
+pub(crate) fn warn_if_undeployable(
     network: &Network,
     store: &Store,
     ungenerated_items: &[String],
@@ -44,7 +44,7 @@ pub(crate) fn warn_of_undeployable(
     let mut unsealed_paths = BTreeSet::new();
     let mut sealed_dirs_and_ids = BTreeSet::new();
     for name in &current_names {
-        sealed_dirs_and_ids.insert((fs::parent(&name.key_path), &name.id));
+        sealed_dirs_and_ids.insert((fs::parent(&name.key_path), &name.key_id));
         if !name.has_usable_file(store)? {
             unsealed_paths.insert(name.key_path.clone());
         }
@@ -183,7 +183,7 @@ pub(super) fn mixed_recipients_problem(
     let places = outliers.iter().map(|name| store.place(&name.sealed_path()));
     Some(
         Problem::new(Code::RecipientsDiffer, message)
-            .at_all(places)
+            .at_places(places)
             .help(help),
     )
 }

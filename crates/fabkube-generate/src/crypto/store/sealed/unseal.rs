@@ -16,11 +16,11 @@ use std::path::Path;
 #[derive(Debug, Default)]
 pub struct UnsealCounts {
     /// The number of missing keys that were restored.
-    pub restored: usize,
+    pub restored_keys: usize,
     /// The number of keys that could be opened, but were already in the store.
-    pub present: usize,
+    pub existing_keys: usize,
     /// The number of keys that are sealed only for other recipients.
-    pub for_other_recipients: usize,
+    pub skipped_keys: usize,
 }
 
 /// Restores the keys that are missing, and that these identities can open. Checks all against
@@ -69,9 +69,9 @@ pub(crate) fn unseal(
 
     restore_keys(network, store, &missing_keys)?;
     Ok(UnsealCounts {
-        restored: missing_keys.len(),
-        present: present_keys.len(),
-        for_other_recipients: undecryptable_paths.len(),
+        restored_keys: missing_keys.len(),
+        existing_keys: present_keys.len(),
+        skipped_keys: undecryptable_paths.len(),
     })
 }
 
@@ -103,7 +103,7 @@ fn restore_keys(network: &Network, store: &Store, missing_keys: &[&StoredKey]) -
     if let Some(public_file) = BackupPublicFile::read(store)?
         && let Some(key) = missing_keys.iter().find(|key| is_backup_key(key))
     {
-        public_file.check_proven(network, store)?;
+        public_file.check_confirmed_by_admins(network, store)?;
         spare_keys::write_key(store, &key.path, key.contents.expose())?;
         store.sync_to_disk()?;
     }
@@ -128,7 +128,7 @@ fn decrypt_key(
         .strip_prefix(header.as_bytes())
         .unwrap_or_default();
     match key_id(store, &name.key_path, key_bytes)? {
-        Some(id) if id == name.id => Ok(Ok(StoredKey {
+        Some(id) if id == name.key_id => Ok(Ok(StoredKey {
             path: name.key_path.clone(),
             id,
             contents: SecretBytes::copy_of(key_bytes),

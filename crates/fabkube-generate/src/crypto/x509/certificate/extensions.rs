@@ -113,12 +113,12 @@ pub(super) fn read_into(
 ) -> Option<()> {
     let value = extension.value;
     match extension.parsed_extension() {
-        ParsedExtension::KeyUsage(usage) => fields.signs_certificates = usage.key_cert_sign(),
+        ParsedExtension::KeyUsage(usage) => fields.may_sign_certificates = usage.key_cert_sign(),
         ParsedExtension::ExtendedKeyUsage(usage) => {
             let allows_any_usage = usage.any || der::child_tags(value).is_empty();
             fields.extended_usage = Some(ExtendedUsage {
-                server: allows_any_usage || usage.server_auth,
-                client: allows_any_usage || usage.client_auth,
+                has_server_auth: allows_any_usage || usage.server_auth,
+                has_client_auth: allows_any_usage || usage.client_auth,
             });
         }
         ParsedExtension::SubjectAlternativeName(names) => {
@@ -203,7 +203,7 @@ fn is_valid_uri(uri: &str) -> bool {
 
     scheme.starts_with(|c: char| c.is_ascii_alphabetic())
         && is_alphanumeric_or(scheme, "+-.")
-        && (authority.is_empty() || is_dot_separated(host))
+        && (authority.is_empty() || is_dotted_name(host))
         && port.bytes().all(|byte| byte.is_ascii_digit())
         && after_scheme.bytes().all(|byte| byte.is_ascii_graphic())
         && has_valid_escapes
@@ -234,7 +234,7 @@ fn is_valid_constraint(name: &GeneralName<'_>) -> bool {
     match *name {
         GeneralName::DNSName(domain) => is_domain(domain),
         GeneralName::RFC822Name(text) => match text.split_once('@') {
-            Some((user, domain)) => is_dot_separated(user) && is_dot_separated(domain),
+            Some((user, domain)) => is_dotted_name(user) && is_dotted_name(domain),
             None => is_domain(text),
         },
         GeneralName::URI(domain) => is_domain(domain) && domain.parse::<IpAddr>().is_err(),
@@ -264,11 +264,11 @@ fn ip_address(octets: &[u8]) -> Option<IpAddr> {
 
 /// Whether a constraint is a domain. It may be empty, or start with a dot.
 fn is_domain(text: &str) -> bool {
-    text.is_empty() || is_dot_separated(text.strip_prefix('.').unwrap_or(text))
+    text.is_empty() || is_dotted_name(text.strip_prefix('.').unwrap_or(text))
 }
 
 /// Whether a text consists of words with single dots between them.
-fn is_dot_separated(text: &str) -> bool {
+fn is_dotted_name(text: &str) -> bool {
     text.split('.')
         .all(|word| !word.is_empty() && is_alphanumeric_or(word, "-_*+"))
 }

@@ -69,7 +69,7 @@ pub struct CertificateFields {
     pub(crate) extended_usage: Option<ExtendedUsage>,
     /// Whether the key may sign certificates: true with `keyCertSign`, or without a key usage
     /// extension.
-    pub(crate) signs_certificates: bool,
+    pub(crate) may_sign_certificates: bool,
     /// Whether fabkube issued this certificate for a signing key whose older certificate stays
     /// valid.
     pub(crate) is_renewal: bool,
@@ -129,8 +129,8 @@ impl fmt::Display for KeyKind {
 /// The extended key usages that Go's TLS and Fabric's MSP check; `any` counts as both.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ExtendedUsage {
-    pub server: bool,
-    pub client: bool,
+    pub has_server_auth: bool,
+    pub has_client_auth: bool,
 }
 
 impl fmt::Debug for Certificate {

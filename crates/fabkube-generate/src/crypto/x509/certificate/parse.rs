@@ -60,7 +60,7 @@ pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, Stri
         attributes: BTreeMap::new(),
         extended_usage: None,
         // A certificate without a key usage extension has no limits.
-        signs_certificates: true,
+        may_sign_certificates: true,
         is_renewal: false,
         serial: serial.to_vec(),
         public_key: key_info.subject_public_key.data.to_vec(),

@@ -28,7 +28,7 @@ pub(crate) enum SignatureStatus {
 pub(crate) struct Signature {
     message: Vec<u8>,
     /// The algorithm's object identifier.
-    algorithm: String,
+    algorithm_oid: String,
     bytes: Vec<u8>,
     /// The fingerprint of the key that is known to have signed. Several checks need it, and
     /// verifying is slow.
@@ -73,7 +73,7 @@ impl Signature {
         let signature = der::content(signature_bits)?.strip_prefix(&[0])?;
         Some(Self {
             message: message.to_vec(),
-            algorithm: oid,
+            algorithm_oid: oid,
             bytes: signature.to_vec(),
             verified_signer: OnceLock::new(),
         })
@@ -97,7 +97,7 @@ impl Signature {
         };
         Self {
             message: message.to_vec(),
-            algorithm: algorithm.to_owned(),
+            algorithm_oid: algorithm.to_owned(),
             bytes: bytes.to_vec(),
             verified_signer: OnceLock::new(),
         }
@@ -105,7 +105,7 @@ impl Signature {
 
     /// Whether the signature's algorithm is ECDSA.
     pub(crate) fn is_ecdsa(&self) -> bool {
-        self.algorithm.starts_with(ECDSA_OID_PREFIX)
+        self.algorithm_oid.starts_with(ECDSA_OID_PREFIX)
     }
 
     /// Whether the key of `signer` made this signature.
@@ -117,8 +117,8 @@ impl Signature {
 
         let algorithm_matches_key = match &signer.key_kind {
             KeyKind::Ecdsa(_) => self.is_ecdsa(),
-            KeyKind::Rsa(_) => self.algorithm.starts_with(RSA_OID_PREFIX),
-            KeyKind::Ed25519 => self.algorithm == OID_ED25519,
+            KeyKind::Rsa(_) => self.algorithm_oid.starts_with(RSA_OID_PREFIX),
+            KeyKind::Ed25519 => self.algorithm_oid == OID_ED25519,
             KeyKind::Other(_) => false,
         };
         if !algorithm_matches_key {
@@ -127,7 +127,7 @@ impl Signature {
 
         match self.verify_if_supported(signer) {
             Some(true) => {
-                self.mark_valid(signer);
+                self.remember_verified_signer(signer);
                 SignatureStatus::Valid
             }
             Some(false) => SignatureStatus::Invalid,
@@ -145,7 +145,7 @@ impl Signature {
         }
 
         // Some CAs use ECDSA with SHA-512, which ring lacks.
-        if self.algorithm != OID_ECDSA_SHA512 {
+        if self.algorithm_oid != OID_ECDSA_SHA512 {
             return None;
         }
         let KeyKind::Ecdsa(curve) = &signer.key_kind else {
@@ -166,7 +166,7 @@ impl Signature {
 
     /// Records that the key of this certificate signed, so that [`Signature::verify`] does not
     /// verify it. The caller must be sure.
-    pub(crate) fn mark_valid(&self, signer: &Certificate) {
+    pub(crate) fn remember_verified_signer(&self, signer: &Certificate) {
         self.verified_signer
             .get_or_init(|| signer.key_fingerprint.clone());
     }
@@ -176,7 +176,7 @@ impl Signature {
             KeyKind::Ecdsa(curve) => Some(curve.as_str()),
             _ => None,
         };
-        Some(match (self.algorithm.as_str(), curve) {
+        Some(match (self.algorithm_oid.as_str(), curve) {
             (OID_ECDSA_SHA256, Some("P-256")) => &ECDSA_P256_SHA256_ASN1,
             (OID_ECDSA_SHA384, Some("P-256")) => &ECDSA_P256_SHA384_ASN1,
             (OID_ECDSA_SHA256, Some("P-384")) => &ECDSA_P384_SHA256_ASN1,

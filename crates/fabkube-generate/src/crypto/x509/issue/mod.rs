@@ -41,7 +41,7 @@ pub(crate) fn root_ca(
     key: &PrivateKey,
     now: OffsetDateTime,
 ) -> Result<Certificate, Stop> {
-    let (signer, public_key) = CaSigner::open(key)
+    let (signer, public_key) = CaSigner::from_key(key)
         .zip(key.public_key())
         .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
     let params =
@@ -70,7 +70,7 @@ pub(crate) struct Issuer {
 impl Issuer {
     /// Opens a CA, or returns the reason why it cannot issue.
     pub(crate) fn open(certificate: &Certificate, key: &PrivateKey) -> Result<Self, String> {
-        let (signer, public_key) = CaSigner::open(key).zip(key.public_key()).ok_or(
+        let (signer, public_key) = CaSigner::from_key(key).zip(key.public_key()).ok_or(
             "the CA's key is not ECDSA (P-256, P-384), Ed25519 or RSA (2048 to 4096 bits)",
         )?;
 
@@ -147,7 +147,7 @@ impl Issuer {
 }
 
 /// The certificate that a CA would issue for this key, without opening the CA's key.
-pub(crate) fn plan(
+pub(crate) fn preview_certificate(
     ca: &Certificate,
     profile: &CertProfile,
     key: &PublicKey,

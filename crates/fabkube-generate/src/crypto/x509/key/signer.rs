@@ -60,7 +60,7 @@ pub(crate) enum CaSigner {
 impl CaSigner {
     /// Prepares a private key for signing certificates; `None` if fabkube cannot sign with its
     /// type.
-    pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
+    pub(crate) fn from_key(key: &PrivateKey) -> Option<Self> {
         let (der, encoding) = key.der();
         Self::from_der(der, encoding)
     }
@@ -140,9 +140,9 @@ pub(crate) enum MessageSigner {
 impl MessageSigner {
     /// Prepares a private key for signing messages; `None` if Fabric does not accept signatures
     /// with keys of its type.
-    pub(crate) fn open(key: &PrivateKey) -> Option<Self> {
+    pub(crate) fn from_key(key: &PrivateKey) -> Option<Self> {
         match key.public_key()?.algorithm {
-            Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(CaSigner::open(key)?)),
+            Algorithm::EcdsaP256 | Algorithm::Ed25519 => Some(Self::Ring(CaSigner::from_key(key)?)),
             Algorithm::EcdsaP384 => {
                 let (der, encoding) = key.der();
                 let secret = match encoding {

@@ -30,7 +30,7 @@ const OID_KEY_USAGE_PERIOD: [u8; 3] = [0x55, 0x1d, 16];
 /// The OIDs of the extensions that are never copied from the old certificate: private key usage
 /// period, subject key identifier, key usage, basic constraints, authority key identifier, extended
 /// key usage.
-const NEVER_COPIED: [[u8; 3]; 6] = [
+const NEVER_COPIED_OIDS: [[u8; 3]; 6] = [
     OID_KEY_USAGE_PERIOD,
     [0x55, 0x1d, 14],
     [0x55, 0x1d, 15],
@@ -45,7 +45,7 @@ const HOST_NAME_TAGS: [u8; 2] = [0x82, 0x87];
 
 /// What a reissued certificate does with the DNS names and IP addresses that only the old one has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OldSanPolicy {
+pub enum SanRetention {
     Kept,
     Dropped,
 }
@@ -62,7 +62,7 @@ impl Issuer {
         old: &Certificate,
         profile: &CertProfile,
         added_role: Option<&str>,
-        san_retention: OldSanPolicy,
+        san_retention: SanRetention,
         now: OffsetDateTime,
     ) -> Result<Certificate, Stop> {
         let name = &old.common_name;
@@ -93,7 +93,7 @@ impl Issuer {
             merged_extensions(&old_fields, &fields, san_retention).ok_or_else(parse_error)?;
         // Once an org has NodeOUs, the older certificates without a role are invalid.
         if keeps_serial && added_role.is_none() {
-            extensions.extend(renewal_mark(old));
+            extensions.extend(renewal_extension(old));
         }
         let extensions_field =
             der::tagged(EXTENSIONS_TAG, &der::tagged(der::SEQUENCE, &extensions));
@@ -253,7 +253,7 @@ fn sign_fields(fields: &[&[u8]], algorithm: &[u8], signer: &CaSigner) -> Result<
 
 /// The extension by which a certificate shows that its key has an older one: a private key usage
 /// period that starts on the day of the older one, and has no end. Fabric ignores it.
-fn renewal_mark(old: &Certificate) -> Vec<u8> {
+fn renewal_extension(old: &Certificate) -> Vec<u8> {
     let start = old.not_before.date().to_string().replace('-', "") + "000000Z";
     let period = der::sequence(&[&der::tagged(der::PRIMITIVE_0, start.as_bytes())]);
     let identifier = der::tagged(der::OID, &OID_KEY_USAGE_PERIOD);
@@ -265,7 +265,7 @@ fn renewal_mark(old: &Certificate) -> Vec<u8> {
 fn merged_extensions(
     old_fields: &[&[u8]],
     new_fields: &[&[u8]],
-    san_retention: OldSanPolicy,
+    san_retention: SanRetention,
 ) -> Option<Vec<u8>> {
     let old_extensions = extension_list(old_fields).unwrap_or_default();
     let mut extensions = extension_list(new_fields)?;
@@ -289,7 +289,9 @@ fn merged_extensions(
         let is_duplicate = extensions
             .iter()
             .any(|existing| extension_oid(existing) == Some(oid));
-        let is_excluded = NEVER_COPIED.iter().any(|excluded_oid| excluded_oid == oid);
+        let is_excluded = NEVER_COPIED_OIDS
+            .iter()
+            .any(|excluded_oid| excluded_oid == oid);
         if !is_duplicate && !is_excluded {
             extensions.push(extension);
         }
@@ -302,13 +304,13 @@ fn merged_extensions(
 fn merge_san_extensions(
     old_extension: &[u8],
     new_extension: &[u8],
-    san_retention: OldSanPolicy,
+    san_retention: SanRetention,
 ) -> Option<Vec<u8>> {
     let old_names = general_names(old_extension)?;
     let new_names = general_names(new_extension)?;
     let kept_names = old_names.iter().filter(|name| {
         let is_host = name.first().is_some_and(|tag| HOST_NAME_TAGS.contains(tag));
-        san_retention == OldSanPolicy::Kept || !is_host || new_names.contains(name)
+        san_retention == SanRetention::Kept || !is_host || new_names.contains(name)
     });
     let added_names = new_names.iter().filter(|name| !old_names.contains(name));
     let names: Vec<&[u8]> = kept_names.chain(added_names).copied().collect();

@@ -32,7 +32,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
     org.ca.subject.country = "NL".into();
     let profile = CertProfile::for_member(&org, Member::Node(&org.nodes[0]), Usage::Tls);
     let made = issuer
-        .reissue(&old, &profile, None, OldSanPolicy::Dropped, issue::now())
+        .reissue(&old, &profile, None, SanRetention::Dropped, issue::now())
         .unwrap();
     assert_eq!(made.sans(), ["peer.example.net", "10.0.0.1"]);
     let made = issuer
@@ -43,7 +43,7 @@ fn renewal_keeps_key_subject_and_sans_and_adds_new_sans() {
                 ..profile
             },
             None,
-            OldSanPolicy::Kept,
+            SanRetention::Kept,
             issue::now(),
         )
         .unwrap();
@@ -93,7 +93,7 @@ fn adding_a_role_keeps_fabric_ca_attributes_and_names() {
             &old,
             &profile,
             Some("client"),
-            OldSanPolicy::Kept,
+            SanRetention::Kept,
             issue::now(),
         )
         .unwrap();

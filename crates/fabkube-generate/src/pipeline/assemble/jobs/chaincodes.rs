@@ -57,13 +57,13 @@ pub(super) struct JobChaincode<'a> {
     is_committed_here: bool,
     /// Groups of peers that can endorse the commit.
     #[serde(rename = "committers")]
-    committers: Vec<Vec<JobEndpoint>>,
+    commit_endorsers: Vec<Vec<JobEndpoint>>,
     /// The first org of this namespace whose peers run the chaincode, if any.
     #[serde(rename = "runner")]
     local_running_org: Option<&'a str>,
     /// Groups of peers that can endorse the first call, if this Job makes it.
     #[serde(rename = "initializers")]
-    initializers: Vec<Vec<JobEndpoint>>,
+    init_endorsers: Vec<Vec<JobEndpoint>>,
 }
 
 /// A channel in the files, with the facts that name the packages of its chaincodes.
@@ -98,7 +98,7 @@ fn job_chaincode<'a>(
     namespace: &str,
 ) -> Option<JobChaincode<'a>> {
     let chaincode = chaincode_in_channel.chaincode;
-    let channel_settings = chaincode_in_channel.channel;
+    let channel_settings = chaincode_in_channel.channel_settings;
     let desired_channel = wanted.desired;
     let desired_chaincode = desired_channel
         .chaincodes
@@ -152,7 +152,7 @@ fn job_chaincode<'a>(
         version_subject: version_subject(&chaincode.name, &chaincode.version),
         refusal_reason: is_shared.then_some(SHARED_CHANNEL_REASON),
         needs_new_version: !network.fabric_version.features().can_query_approved,
-        options: peer_options(chaincode_in_channel, desired_chaincode),
+        options: peer_cli_options(chaincode_in_channel, desired_chaincode),
         collections_file: (!chaincode.collections.is_empty()).then(|| collections_file(chaincode)),
         init_args: args_json(&chaincode.init_arguments),
         upgrade_args: chaincode.upgrade_arguments.as_deref().map(args_json),
@@ -164,13 +164,13 @@ fn job_chaincode<'a>(
         servers: server_addresses(network, chaincode, &local_approving_orgs),
         approvers: approving_orgs.iter().map(|org| &*org.msp_id).collect(),
         is_committed_here: approving_orgs.first().is_some_and(is_in_namespace),
-        committers: commit_endorsers,
+        commit_endorsers,
         local_running_org: running_orgs
             .iter()
             .copied()
             .find(is_in_namespace)
             .map(|org| &*org.name),
-        initializers: init_endorsers,
+        init_endorsers,
     })
 }
 
@@ -179,8 +179,11 @@ fn args_json(arguments: &[String]) -> String {
     json!({"Args": arguments}).to_string()
 }
 
-fn peer_options(
-    ChaincodeInChannel { chaincode, channel }: ChaincodeInChannel<'_>,
+fn peer_cli_options(
+    ChaincodeInChannel {
+        chaincode,
+        channel_settings: channel,
+    }: ChaincodeInChannel<'_>,
     desired_chaincode: &desired::DesiredChaincode,
 ) -> Vec<String> {
     let definition = &desired_chaincode.definition;

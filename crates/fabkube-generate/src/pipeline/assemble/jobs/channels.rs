@@ -115,11 +115,11 @@ pub(in crate::pipeline::assemble) struct PreparedChannel<'a> {
     genesis_header: Option<String>,
     initial_state: ChannelStart,
     /// Our members of a followed channel, in JSON.
-    definitions: BTreeMap<String, Value>,
+    own_org_definitions: BTreeMap<String, Value>,
     /// The orderers of a followed channel.
     imported_orderers: Vec<JobEndpoint>,
     /// The project's orgs that are in the channel's configuration, or whose nodes join it.
-    members: Vec<&'a Org>,
+    own_orgs: Vec<&'a Org>,
     /// For each of the editable parts in `initial_state`, the first namespace that has all keys for
     /// a change; `None` if no namespace has them.
     signing_namespaces: Vec<Option<&'a str>>,
@@ -127,7 +127,7 @@ pub(in crate::pipeline::assemble) struct PreparedChannel<'a> {
 
 /// The number of a channel's consenters, and how many of them must agree.
 struct Quorum {
-    consenters: usize,
+    consenter_count: usize,
     required_votes: usize,
 }
 
@@ -223,8 +223,8 @@ impl<'a> PreparedChannel<'a> {
                 &initial_state.editable_parts,
             ),
             initial_state,
-            definitions: configs[name].own_definitions(),
-            members,
+            own_org_definitions: configs[name].own_org_definitions(),
+            own_orgs: members,
         })
     }
 
@@ -237,7 +237,7 @@ impl<'a> PreparedChannel<'a> {
             ..
         } = *self;
         let local_orgs_where = |predicate: &dyn Fn(&Org) -> bool| -> Vec<&str> {
-            self.members
+            self.own_orgs
                 .iter()
                 .filter(|org| org.namespace == namespace && predicate(org))
                 .map(|org| &*org.name)
@@ -255,7 +255,7 @@ impl<'a> PreparedChannel<'a> {
         let orderers = self.orderers(namespace);
         // Without known consenters, one orderer is enough.
         let quorum = self.quorum().unwrap_or(Quorum {
-            consenters: orderers.len(),
+            consenter_count: orderers.len(),
             required_votes: 1,
         });
 
@@ -269,7 +269,7 @@ impl<'a> PreparedChannel<'a> {
             is_bft: desired.is_bft,
             is_shared: !desired.external_msp_ids.is_empty(),
             is_followed: channel.followed.is_some(),
-            definitions: &self.definitions,
+            definitions: &self.own_org_definitions,
             orgs: orgs_with_ledger,
             ordering_orgs: local_orgs_where(&|org| {
                 has_ledger(org)
@@ -283,7 +283,7 @@ impl<'a> PreparedChannel<'a> {
                 self.files.contains_key(&anchors_file(org, channel))
             }),
             orderers,
-            consenters: quorum.consenters,
+            consenters: quorum.consenter_count,
             quorum: quorum.required_votes,
             parts: self
                 .parts_with_signing_namespace()
@@ -324,7 +324,7 @@ impl<'a> PreparedChannel<'a> {
         let mut edits = BTreeMap::new();
         for subject in self.initial_state.differences.keys() {
             let identity_subject = format!("identity of {subject}");
-            let genesis_identity = self.initial_state.consenters.get(subject);
+            let genesis_identity = self.initial_state.consenter_identities.get(subject);
             let is_only_renewed = genesis_identity
                 .is_some_and(|identity| self.digests.has_value(&identity_subject, Some(identity)));
             let is_deployable = is_only_renewed
@@ -379,7 +379,7 @@ impl<'a> PreparedChannel<'a> {
         let is_in_own_org = self.channel.config.application_orgs().iter().any(|member| {
             member.local_org_id().is_some() && part.key.group.last() == Some(&member.name)
         });
-        is_in_own_org && part.key.is_value("AnchorPeers")
+        is_in_own_org && part.key.is_value_named("AnchorPeers")
     }
 
     /// The reason why a Job must not edit a part; `None` if it may.
@@ -419,7 +419,7 @@ impl<'a> PreparedChannel<'a> {
             Consensus::Bft { .. } => channel::bft_quorum(consenter_count),
         };
         Some(Quorum {
-            consenters: consenter_count,
+            consenter_count,
             required_votes,
         })
     }
@@ -438,7 +438,7 @@ impl<'a> PreparedChannel<'a> {
         }
 
         let mut orderers = Vec::new();
-        for org in &self.members {
+        for org in &self.own_orgs {
             if org.kind != OrgKind::Orderer {
                 continue;
             }

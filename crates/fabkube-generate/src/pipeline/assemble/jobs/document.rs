@@ -35,7 +35,7 @@ pub(super) struct Document<'a> {
     certificates_checksum: String,
     /// Whether chaincodes have the lifecycle of Fabric 1.4.
     #[serde(rename = "instantiates")]
-    instantiates: bool,
+    uses_legacy_lifecycle: bool,
     /// Whether peers can still show the chaincodes that Fabric 1.4 has instantiated.
     lists_instantiated: bool,
     /// URLs that show whether a channel is in use: the metrics of each org's first node.
@@ -48,7 +48,7 @@ pub(super) struct Document<'a> {
     /// volumes.
     #[serde(rename = "first_blocks")]
     genesis_fingerprints: &'a BTreeSet<String>,
-    /// The [`crate::desired::Mark::authorities`] of each node in this namespace, by the name of its
+    /// The [`crate::desired::Mark::ca_fingerprints`] of each node in this namespace, by the name of its
     /// volume claim.
     #[serde(rename = "claims")]
     authorities_by_claim: BTreeMap<String, BTreeSet<String>>,
@@ -134,7 +134,7 @@ impl<'a> Document<'a> {
             record_labels: names::labels(&network.name, "fabkube", names::RECORD, no_org),
             record_annotations: names::KEEP_ANNOTATIONS.into(),
             certificates_checksum,
-            instantiates: network
+            uses_legacy_lifecycle: network
                 .installed_chaincodes()
                 .any(|chaincode| chaincode.lifecycle == Lifecycle::Instantiation),
             lists_instantiated: network.fabric_version.features().lists_instantiated,
@@ -142,10 +142,13 @@ impl<'a> Document<'a> {
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: node_entries(network, namespace, objects),
             genesis_fingerprints: &content.public_bundle.desired.genesis_fingerprints,
-            authorities_by_claim: authorities_by_claim(&content.public_bundle.desired, namespace),
+            authorities_by_claim: ca_fingerprints_by_claim(
+                &content.public_bundle.desired,
+                namespace,
+            ),
             consenter_keys: consenter_keys(&content.public_bundle.desired, namespace),
             orgs: job
-                .admins
+                .admin_orgs
                 .iter()
                 .map(|org| network.org(*org))
                 .map(|org| (&*org.name, org_entry(generated, org, content)))
@@ -162,15 +165,18 @@ fn ca_rotation_obstacle(generated: &Generated) -> Option<String> {
     ))
 }
 
-fn authorities_by_claim(desired: &Desired, namespace: &str) -> BTreeMap<String, BTreeSet<String>> {
+fn ca_fingerprints_by_claim(
+    desired: &Desired,
+    namespace: &str,
+) -> BTreeMap<String, BTreeSet<String>> {
     desired
         .nodes
         .iter()
         .filter(|node| node.key.namespace == namespace)
         .filter_map(|node| {
-            let claim = node.key.claim("data");
+            let claim = node.key.claim_for_template("data");
             let mark = desired.volume_mark(node)?;
-            Some((claim.name, mark.authorities))
+            Some((claim.name, mark.ca_fingerprints))
         })
         .collect()
 }

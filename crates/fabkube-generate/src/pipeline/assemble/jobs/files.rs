@@ -60,7 +60,7 @@ impl<'a> ScriptFiles<'a> {
             if guard::contains_private_key(bytes) {
                 let problem =
                     Problem::key_in_public_text(&format!("the file `{name}` of the Jobs"));
-                problems.push(problem.at(&Place::option(name)));
+                problems.push(problem.at(&Place::cli_option(name)));
                 return Err(Stop::Reported);
             }
         }
@@ -78,7 +78,8 @@ impl<'a> ScriptFiles<'a> {
     pub(super) fn for_job(&self, job: &Agent, objects: &[Object]) -> Scripts {
         let network = &self.generated.network;
         let namespace = &job.workload.namespace;
-        let (certificates, certificates_checksum) = self.certificates(namespace);
+        let (certificates, certificates_checksum) =
+            self.certificate_secrets_and_checksum(namespace);
         let mut document = document::Document::new(
             self.generated,
             self.content,
@@ -138,7 +139,7 @@ impl<'a> ScriptFiles<'a> {
     fn package_config_maps(&self, job: &Agent) -> BTreeMap<String, Files> {
         let mut config_maps = BTreeMap::new();
         for org_package in &self.content.packages {
-            if !job.admins.contains(&org_package.org) {
+            if !job.admin_orgs.contains(&org_package.org) {
                 continue;
             }
             let org = self.generated.network.org(org_package.org);
@@ -154,7 +155,7 @@ impl<'a> ScriptFiles<'a> {
     /// Whether a user or the CA of one of the Job's orgs has an Ed25519 key. The `peer` of Fabric
     /// 2.5 cannot load an MSP with such a key.
     fn has_ed25519_keys(&self, job: &Agent) -> bool {
-        job.admins.iter().any(|org| {
+        job.admin_orgs.iter().any(|org| {
             let org_certs = self.generated.material.public().org(*org);
             org_certs
                 .users
@@ -168,7 +169,10 @@ impl<'a> ScriptFiles<'a> {
 
     /// The [`Scripts::certificates`] of a namespace's nodes, and the checksum of the folder in
     /// which a Job mounts them.
-    fn certificates(&self, namespace: &str) -> (BTreeMap<String, &'static str>, String) {
+    fn certificate_secrets_and_checksum(
+        &self,
+        namespace: &str,
+    ) -> (BTreeMap<String, &'static str>, String) {
         let Generated {
             network, material, ..
         } = self.generated;

@@ -55,10 +55,10 @@ impl JobRenderer<'_> {
             let scripts = script_files
                 .as_ref()
                 .map(|script_files| script_files.for_job(&job, self.objects));
-            let scope = self
-                .renderer
-                .scopes
-                .agent_scope(&job, bundle_text, &bundle_checksum);
+            let scope =
+                self.renderer
+                    .scope_builder
+                    .agent_scope(&job, bundle_text, &bundle_checksum);
             objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
         }
 
@@ -89,7 +89,7 @@ impl JobRenderer<'_> {
         job.workload.name = names::job(&network.name, "job", &draft_digest);
         let draft_scope =
             renderer
-                .scopes
+                .scope_builder
                 .job_scope(&job, agent_scope, &scripts.with_contents_cleared());
         let draft_objects = renderer.render_scope(&draft_scope, &mut Problems::new());
 
@@ -106,7 +106,7 @@ impl JobRenderer<'_> {
         let digest = hex::encode(hasher.finalize());
         job.workload.name = names::job(&network.name, "job", &digest[..NAME_DIGEST_LENGTH]);
 
-        let job_scope = renderer.scopes.job_scope(&job, agent_scope, scripts);
+        let job_scope = renderer.scope_builder.job_scope(&job, agent_scope, scripts);
         objects.extend(renderer.render_scope(&job_scope, problems));
         objects
     }

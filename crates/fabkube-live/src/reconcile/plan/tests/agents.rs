@@ -33,7 +33,7 @@ fn with_partners(change: impl FnOnce(&mut World)) -> Case {
         .orgs
         .extend(["b", "o"].map(|name| DesiredOrg {
             msp_id: name.into(),
-            secret: Key::new(name, "msp"),
+            msp_secret: Key::new(name, "msp"),
             ..DesiredOrg::default()
         }));
     case
@@ -140,7 +140,7 @@ fn an_operator_removes_nothing_even_with_consent() {
 #[test]
 fn an_operator_with_older_files_does_nothing() {
     let mut case = operated(outdate);
-    case.input.limits.checksum = "old".into();
+    case.input.limits.bundle_checksum = "old".into();
     assert_eq!(case.refusals(), [Code::OperatorDiffers]);
 }
 

@@ -233,7 +233,7 @@ fn a_follower_is_added_when_it_works_and_the_others_are_the_new_quorum() {
     assert!(is_ready(&mut case) && !case.step("add").unwrap().interrupts);
     assert!(
         case.observed.inventory.records["one"]
-            .goals
+            .goal_heights
             .keys()
             .eq(["o3"])
     );

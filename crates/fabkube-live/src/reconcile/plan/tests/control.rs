@@ -13,12 +13,14 @@ impl Case {
     /// Changes the running channel's batch size, as if that gave a right to others.
     fn change_to_right(&mut self) {
         let mut running = self.comparison().running.iter_mut();
-        let (key, setting) = running.find(|(key, _)| key.is_value("BatchSize")).unwrap();
+        let (key, setting) = running
+            .find(|(key, _)| key.is_value_named("BatchSize"))
+            .unwrap();
         setting.digest = "theirs".into();
         setting.content = SettingContent::Unreadable(b"theirs".into());
         let setting = Some((key.clone(), setting.digest.clone()));
         self.add_right(ForeignRight {
-            setting,
+            fixable_setting: setting,
             ..ForeignRight::default()
         });
     }
@@ -50,10 +52,12 @@ fn a_right_is_taken_back_with_consent() {
 fn a_right_that_our_earlier_files_granted_is_not_reported() {
     let mut case = Case::new(|world| world.files.batch_size = 1);
     let mut running = case.comparison().running.iter();
-    let (key, setting) = running.find(|(key, _)| key.is_value("BatchSize")).unwrap();
+    let (key, setting) = running
+        .find(|(key, _)| key.is_value_named("BatchSize"))
+        .unwrap();
     let setting = Some((key.clone(), setting.digest.clone()));
     case.add_right(ForeignRight {
-        setting,
+        fixable_setting: setting,
         ..ForeignRight::default()
     });
     assert_eq!(case.plan().foreign_rights, []);

@@ -33,7 +33,7 @@ impl Case {
 
 #[test]
 fn digests_are_replaced_when_nothing_else_is_left() {
-    for found in [digests("old"), digests("new").marked_unfinished()] {
+    for found in [digests("old"), digests("new").with_unfinished_mark()] {
         let mut case = Case::running().with_digests(found);
         assert_eq!(case.written_digests(), [digests("new")]);
     }
@@ -54,7 +54,7 @@ fn a_run_that_skips_chaincodes_keeps_the_old_digests() {
 
 #[test]
 fn old_digests_are_marked_before_the_network_changes() {
-    let marked = digests("old").marked_unfinished();
+    let marked = digests("old").with_unfinished_mark();
     let mut case = Case::new(outdate).with_digests(digests("old"));
     assert_eq!(case.written_digests(), std::slice::from_ref(&marked));
     assert_eq!(case.ready().len(), 1);
@@ -130,7 +130,7 @@ fn an_edit_of_scripts_that_somebody_has_undone_stays_undone() {
 #[test]
 fn only_the_versions_of_chaincodes_outlast_their_digests() {
     let found = Digests::parse("old a setting\nold another\nran version abc of assets");
-    let mut case = Case::running().with_digests(found.marked_unfinished());
+    let mut case = Case::running().with_digests(found.with_unfinished_mark());
     let expected = Digests::parse("new a setting\nran version abc of assets");
     assert_eq!(case.written_digests(), [expected]);
 }

@@ -171,7 +171,7 @@ fn a_revocation_waits_for_a_node_with_only_a_new_signing_key() {
 fn a_peer_with_a_revoked_key_restarts_first_and_waits_for_no_endorsers() {
     let mut case = Case::new(|_| ());
     let records = case.observed.inventory.records.values_mut();
-    records.for_each(|record| record.keys.clear());
+    records.for_each(|record| record.key_digests.clear());
     let mut ready = |outdated: &[&str], revoked: &str| {
         case.input.facts.nodes_with_revoked_key = [key(revoked)].into();
         for node in &case.input.desired.nodes {
@@ -193,7 +193,7 @@ fn without_recorded_keys_only_the_revocation_of_a_node_waits() {
     let mut case = Case::new(outdate);
     case.revoke("a");
     let records = case.observed.inventory.records.values_mut();
-    records.for_each(|record| record.keys.clear());
+    records.for_each(|record| record.key_digests.clear());
     assert_eq!(case.ready(), ["update channel: one"]);
     case.input.facts.nodes_with_revoked_key.insert(key("a1"));
     assert_eq!(case.ready(), ["restart: o1"]);
@@ -291,7 +291,7 @@ fn a_dropped_ca_never_comes_back() {
     let org = &mut case.input.desired.orgs[0];
     org.retired_cas
         .insert("ca".into(), RetiredCaFacts::default());
-    org.authorities.insert("new".into());
+    org.ca_fingerprints.insert("new".into());
     let in_old_secret = CaRotation {
         former_ca_keys: ["ca".into()].into(),
         unfinished_ca_keys: BTreeSet::new(),
@@ -308,7 +308,7 @@ fn a_dropped_ca_never_comes_back() {
     assert_eq!(stage(&case), Some(RotationStage::Trust));
     case.plan();
     assert_eq!(stage(&case), Some(RotationStage::Switch));
-    case.input.desired.orgs[0].authorities.remove("ca");
+    case.input.desired.orgs[0].ca_fingerprints.remove("ca");
     case.plan();
     assert_eq!(stage(&case), None);
 

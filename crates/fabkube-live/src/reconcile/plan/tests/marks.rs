@@ -45,7 +45,7 @@ fn new_blocks_or_keys_are_another_network_whatever_its_nodes_are_called() {
         node.key.name += "x";
     }
     for org in &mut keys.input.desired.orgs {
-        org.authorities = ["new".into()].into();
+        org.ca_fingerprints = ["new".into()].into();
     }
     for mut case in [blocks, names, keys] {
         assert_eq!(case.refusals(), [Code::OtherNetwork]);
@@ -65,10 +65,12 @@ fn only_destroy_accepts_an_org_without_a_ca() {
         crate::reconcile::other_network_problem(&completed, &case.observed).is_some()
     };
     let mut case = marked();
-    case.input.desired.orgs[0].authorities.clear();
+    case.input.desired.orgs[0].ca_fingerprints.clear();
     assert!(!is_other(&case));
     assert!(!case.refusals().is_empty());
-    case.input.desired.orgs[0].authorities.insert("new".into());
+    case.input.desired.orgs[0]
+        .ca_fingerprints
+        .insert("new".into());
     assert!(is_other(&case));
 }
 
@@ -122,7 +124,7 @@ fn a_ledger_corrects_the_blocks_of_its_mark_but_not_the_cas() {
     case.ledger("o0").genesis_data_hash = Some(Vec::new());
     let desired = &case.input.desired;
     let correction = Action::MarkVolume {
-        claim: key("o0").claim("data"),
+        claim: key("o0").claim_for_template("data"),
         mark: desired.volume_mark(&desired.nodes[0]).unwrap(),
         wrong_blocks: ["one".into()].into(),
     };
@@ -134,7 +136,7 @@ fn a_ledger_corrects_the_blocks_of_its_mark_but_not_the_cas() {
             .any(|step| step.action == correction)
     );
 
-    case.input.desired.orgs[1].authorities = ["new".into()].into();
+    case.input.desired.orgs[1].ca_fingerprints = ["new".into()].into();
     assert_eq!(case.refusals(), [Code::OtherNetwork]);
 }
 
@@ -174,7 +176,7 @@ fn empty_volumes_and_other_channels_correct_no_mark() {
 #[test]
 fn a_new_volume_does_not_speak_for_the_others() {
     let mut case = wrongly_marked();
-    let claim = key("o0").claim("data");
+    let claim = key("o0").claim_for_template("data");
     case.observed.inventory.claims.get_mut(&claim).unwrap().mark = None;
     case.ledger("o0").genesis_data_hash = Some(Vec::new());
     case.ledger("o0").height = 1;

@@ -152,7 +152,7 @@ fn another_network_is_refused() {
         .ca_fingerprints
         .insert(key("msp"), ["other".into()].into());
     let mut volumes = Case::new(|world| world.workloads.clear());
-    volumes.input.desired.orgs[0].authorities = ["other".into()].into();
+    volumes.input.desired.orgs[0].ca_fingerprints = ["other".into()].into();
     let mut blocks = Case::running();
     let ledgers = blocks
         .observed
@@ -195,7 +195,7 @@ fn volumes_only_grow() {
         case.observed
             .inventory
             .claims
-            .insert(key("a0").claim("data"), claim);
+            .insert(key("a0").claim_for_template("data"), claim);
         case
     };
     assert_eq!(resized("2Gi", None).ready(), ["enlarge volume: data-a0-0"]);

@@ -25,7 +25,7 @@ fn with_manifest(found: ObjectState) -> Case {
 #[test]
 fn a_redirection_never_replaces_another_service() {
     assert_eq!(
-        with_manifest(ObjectState::Occupied).refusals(),
+        with_manifest(ObjectState::NameTaken).refusals(),
         [Code::ForbiddenRedirect]
     );
 }

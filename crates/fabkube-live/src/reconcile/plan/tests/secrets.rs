@@ -86,7 +86,7 @@ fn a_stale_secret_does_not_delay_the_revocation_of_a_user() {
     };
     case.revoke("a");
     case.make_stale("a1", "ExternalSecret");
-    let users = &mut case.input.project.revoked_users;
+    let users = &mut case.input.project.revoked_user_serials;
     users.insert("a".into(), ["1".into()].into());
     assert_eq!(case.ready(), ["revoke users of a: one"]);
 

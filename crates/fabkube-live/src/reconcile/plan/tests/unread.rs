@@ -185,7 +185,7 @@ fn a_chaincode_that_fabkube_never_approved_does_not_count_as_removed() {
     case.input.desired.channels[0].chaincodes.clear();
     let record = case.observed.inventory.records.get_mut("one").unwrap();
     for own in record.approvals.get_mut("cc").unwrap().values_mut() {
-        own.is_adopted = false;
+        own.has_ever_matched_files = false;
     }
     case.plan();
     let record = &case.observed.inventory.records["one"];

@@ -58,5 +58,5 @@ fn a_suspended_missing_or_hidden_cron_job_is_reported_at_once() {
     };
     deployed(suspended).expect("Healthy; BackupOverdue backup");
     with_backups(ScheduledBackups::Missing).expect("Healthy; BackupOverdue backup");
-    with_backups(ScheduledBackups::Hidden).expect("Healthy; NoAccess backup");
+    with_backups(ScheduledBackups::Forbidden).expect("Healthy; NoAccess backup");
 }

@@ -92,7 +92,7 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
         .channels
         .digests
         .insert("trade".into(), desired::Digests::parse("2 BatchTimeout"));
-    let found = desired::Digests::parse("1 BatchTimeout").marked_unfinished();
+    let found = desired::Digests::parse("1 BatchTimeout").with_unfinished_mark();
     let name = fabkube_model::network::names::digests_config_map(&case.input.desired.name, "trade");
     case.observed.inventory.digests = [(key(&name), found)].into();
     let mut status = Status::new(case.input.scope(), &case.input.project, &case.observed, NOW);
@@ -108,7 +108,7 @@ fn an_unfinished_change_ends_the_wait_and_needs_apply() {
 fn a_removed_channel_is_not_an_unfinished_change() {
     let mut case = healthy();
     let name = fabkube_model::network::names::digests_config_map("sample", "removed");
-    let digests = desired::Digests::default().marked_unfinished();
+    let digests = desired::Digests::default().with_unfinished_mark();
     case.observed.inventory.digests = [(key(&name), digests)].into();
     case.expect("Healthy");
 }

@@ -10,7 +10,7 @@ pub const MAX_STATEFUL_SET_NAME_LENGTH: usize = 52;
 pub const MAX_LABEL_LENGTH: usize = 63;
 
 /// Checks that a name is a DNS-1035 label of at most `limit` characters.
-pub fn check_label(name: &str, limit: usize) -> Result<(), String> {
+pub fn check_dns_1035_label(name: &str, limit: usize) -> Result<(), String> {
     if !name.is_empty()
         && name.len() <= limit
         && !name.starts_with(|c: char| c.is_ascii_lowercase())
@@ -116,7 +116,7 @@ mod tests {
         assert_eq!(
             (
                 check_namespace("2nd-org"),
-                check_label("2nd-org", MAX_LABEL_LENGTH).is_err()
+                check_dns_1035_label("2nd-org", MAX_LABEL_LENGTH).is_err()
             ),
             (Ok(()), true)
         );
@@ -142,10 +142,10 @@ mod tests {
 
     #[test]
     fn label_starts_with_a_letter_and_fits_the_limit() {
-        assert_eq!(check_label("org1", MAX_LABEL_LENGTH), Ok(()));
-        assert!(check_label("1org", MAX_LABEL_LENGTH).is_err());
-        assert!(check_label("org-", MAX_LABEL_LENGTH).is_err());
-        assert!(check_label(&"a".repeat(53), MAX_STATEFUL_SET_NAME_LENGTH).is_err());
-        assert!(check_label(&"a".repeat(52), MAX_STATEFUL_SET_NAME_LENGTH).is_ok());
+        assert_eq!(check_dns_1035_label("org1", MAX_LABEL_LENGTH), Ok(()));
+        assert!(check_dns_1035_label("1org", MAX_LABEL_LENGTH).is_err());
+        assert!(check_dns_1035_label("org-", MAX_LABEL_LENGTH).is_err());
+        assert!(check_dns_1035_label(&"a".repeat(53), MAX_STATEFUL_SET_NAME_LENGTH).is_err());
+        assert!(check_dns_1035_label(&"a".repeat(52), MAX_STATEFUL_SET_NAME_LENGTH).is_ok());
     }
 }

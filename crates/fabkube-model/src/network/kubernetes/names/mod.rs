@@ -3,7 +3,7 @@
 mod limits;
 
 pub use limits::{
-    MAX_LABEL_LENGTH, MAX_STATEFUL_SET_NAME_LENGTH, check_dns_label, check_label,
+    MAX_LABEL_LENGTH, MAX_STATEFUL_SET_NAME_LENGTH, check_dns_1035_label, check_dns_label,
     check_label_value, check_namespace, check_qualified_name, check_subdomain,
 };
 
@@ -513,7 +513,11 @@ mod tests {
             ]
             .map(|what| job(&network, what, mark));
             for (index, name) in all.iter().enumerate() {
-                assert_eq!(check_label(name, MAX_LABEL_LENGTH), Ok(()), "{name}");
+                assert_eq!(
+                    check_dns_1035_label(name, MAX_LABEL_LENGTH),
+                    Ok(()),
+                    "{name}"
+                );
                 assert!(
                     name.ends_with(mark) && !all[index + 1..].contains(name),
                     "{name}"

@@ -5,7 +5,7 @@ use crate::diag::Code;
 use crate::input::network_file::ChaincodeChannelEntry;
 use crate::input::non_empty_text;
 use crate::network::{ChaincodeChannel, Channel, Endorsement, Lifecycle, OrgId};
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::Spanned;
 
 impl ChaincodeReader<'_> {
@@ -140,7 +140,7 @@ impl ChaincodeReader<'_> {
             let message = format!("the chaincode `{chaincode}` lists the unknown channel `{name}`");
             (message, &name.place)
         };
-        let help = list_names_or(
+        let help = list_names_or_fallback(
             "use the name of a channel in network.yaml:",
             &channel_names,
             "add it to `network.channels` in network.yaml",

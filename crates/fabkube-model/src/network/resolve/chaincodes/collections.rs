@@ -143,7 +143,7 @@ fn read_peer_counts(cx: &Context<'_>, entry: &CollectionEntry) -> (i64, i64) {
             .map(|count| count.place.clone());
         let help = "`requiredPeerCount` (default 0) must be at least 0 and at most `maxPeerCount` \
                     (default 1)";
-        let problem = Problem::new(Code::InvalidCollection, message).at_all(places);
+        let problem = Problem::new(Code::InvalidCollection, message).at_places(places);
         cx.report(problem.help(help));
     }
     (required_peers, max_peers)

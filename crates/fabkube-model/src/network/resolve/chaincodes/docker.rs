@@ -48,7 +48,7 @@ pub(crate) fn resolve_dind(
 }
 
 /// The workload of the Docker daemon that all peers of an org share; `None` if they share none.
-pub(crate) fn shared_server(
+pub(crate) fn shared_docker_server(
     cx: &Context<'_>,
     org: &OrgDraft,
     runtime: Option<&ChaincodeRuntime>,
@@ -69,9 +69,9 @@ pub(crate) fn shared_server(
     }
 
     let labels = names::labels(&cx.network_name, "docker", names::DOCKER, Some(&org.name));
-    let base = pod::Base {
+    let base = pod::ManagedParts {
         security_level: PodSecurity::Privileged,
-        ..pod::Base::new(
+        ..pod::ManagedParts::new(
             labels,
             settings::image(cx, &dind_settings.image, cx.version.docker_tag()),
         )

@@ -43,7 +43,7 @@ impl ChaincodeReader<'_> {
         let default_label = names::package_label(name, version);
         let (label, content) = match self.launch_method(org)? {
             LaunchMethod::Service => (default_label, self.service_package(org, name, version)),
-            LaunchMethod::K8sBuilder => self.job_label_and_package(name, version)?,
+            LaunchMethod::K8sBuilder => self.k8s_builder_label_and_package(name, version)?,
             LaunchMethod::Source => (default_label, self.source_package(name)?),
         };
         Some(Install {
@@ -135,13 +135,13 @@ impl ChaincodeReader<'_> {
         PackageContent::Service {
             address: format!("{host}:{}", port::CHAINCODE),
             tls,
-            indexes: self.index_folder(),
+            indexes: self.couchdb_index_folder(),
         }
     }
 
     /// The folder with the indexes of a service. Beside an `image`, `path` is only for indexes;
     /// without one, or if only an override sets one, it has the sources, which may lack indexes.
-    fn index_folder(&self) -> Option<SourceFolder> {
+    fn couchdb_index_folder(&self) -> Option<SourceFolder> {
         let path = non_empty_text(&self.entry.path)?;
         let image = non_empty_text(&self.entry.image);
         let is_built_from_sources = image.is_none();
@@ -159,7 +159,7 @@ impl ChaincodeReader<'_> {
         let folder = self.configured_folder()?;
         // If an override sets `image`, `path` still has the sources, which need not have indexes.
         let is_image_from_override =
-            image.is_some_and(|image| image.place.name() != path.place.name());
+            image.is_some_and(|image| image.place.source_name() != path.place.source_name());
         if is_image_from_override && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
             return None;
         }
@@ -183,7 +183,11 @@ impl ChaincodeReader<'_> {
 
     /// The package for fabric-builder-k8s: an image with its digest, and a label that Kubernetes
     /// accepts (fabric-builder-k8s `internal/builder/build.go`).
-    fn job_label_and_package(&self, name: &str, version: &str) -> Option<(String, PackageContent)> {
+    fn k8s_builder_label_and_package(
+        &self,
+        name: &str,
+        version: &str,
+    ) -> Option<(String, PackageContent)> {
         const DIGEST_HELP: &str = "write `image: registry.example.com/basic:1.0@sha256:…`; \
                                    `docker buildx imagetools inspect IMAGE` prints the digest";
         let report_refusal = |reason: &str, place: &Place, help: &str| {
@@ -194,7 +198,7 @@ impl ChaincodeReader<'_> {
         };
 
         let label = names::job_package_label(name, version);
-        if let Err(reason) = names::check_label(&label, names::MAX_LABEL_LENGTH) {
+        if let Err(reason) = names::check_dns_1035_label(&label, names::MAX_LABEL_LENGTH) {
             let reason = format!("the label of its package would be `{label}`, but {reason}");
             let help = "use another name or version, or write `runtime: ccaas` for this chaincode";
             report_refusal(&reason, &self.entry.name.place, help);

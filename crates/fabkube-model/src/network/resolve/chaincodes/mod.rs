@@ -21,7 +21,7 @@ use crate::network::{
     Chaincode, ChaincodeChannel, ChaincodePlugins, ChaincodeServer, Channel, CreatedBy, Install,
     Lifecycle, OrgId, OrgKind, PackageContent,
 };
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::Spanned;
 use runtime::Runtimes;
 use std::collections::BTreeMap;
@@ -280,7 +280,7 @@ impl ChaincodeReader<'_> {
                         "the chaincode `{}` lists the unknown peer org `{}`",
                         self.entry.name.value, name.value
                     );
-                    let help = list_names_or(
+                    let help = list_names_or_fallback(
                         "the peer orgs are",
                         &peer_org_names,
                         "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \

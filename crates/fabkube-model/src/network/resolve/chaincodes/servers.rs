@@ -59,7 +59,7 @@ impl ChaincodeReader<'_> {
         let builder = ServerBuilder {
             chaincode,
             entry: self.entry,
-            origin,
+            image_origin: origin,
             cx: self.cx,
         };
         let mut servers = Vec::new();
@@ -156,7 +156,7 @@ enum ImageOrigin {
 struct ServerBuilder<'a> {
     chaincode: &'a Chaincode,
     entry: &'a ChaincodeEntry,
-    origin: ImageOrigin,
+    image_origin: ImageOrigin,
     cx: &'a Context<'a>,
 }
 
@@ -177,7 +177,7 @@ impl ServerBuilder<'_> {
         let Chaincode { name, version, .. } = self.chaincode;
         let revision = locked_revision(self.cx, org, name, version);
         let suffix = name_suffix(self.cx, org, name, version);
-        server_owners(org, &settings)
+        server_name_prefixes(org, &settings)
             .into_iter()
             .map(|prefix| format!("{prefix}{suffix}"))
             .filter(|server_name| self.check_server_name(server_name, org, &settings))
@@ -199,12 +199,12 @@ impl ServerBuilder<'_> {
         let env = self.server_env(org, settings, tls.as_ref());
         let (image, build) = self.image_and_build(settings);
         let labels = names::chaincode_labels(&self.cx.network_name, Some(&org.name));
-        let base = pod::Base {
+        let base = pod::ManagedParts {
             siblings: Some(pod::Siblings {
                 selector: names::node_selector(name),
                 namespaces: AffinityNamespaces::Namespace,
             }),
-            ..pod::Base::new(labels, image)
+            ..pod::ManagedParts::new(labels, image)
         };
         let mut workload = pod::workload(self.cx, name, &org.namespace, pod_settings, base);
         if let Some(anti_affinity) = &mut workload.template.pod.anti_affinity {
@@ -241,7 +241,7 @@ impl ServerBuilder<'_> {
         &self,
         chaincode_settings: &ChaincodeSettings,
     ) -> (Image, Option<ImageBuild>) {
-        let sources = match &self.origin {
+        let sources = match &self.image_origin {
             ImageOrigin::Prebuilt(image) => return (image.clone(), None),
             ImageOrigin::Sources(sources) => sources.clone(),
         };
@@ -274,7 +274,7 @@ impl ServerBuilder<'_> {
         let build = ImageBuild {
             sources,
             platform,
-            is_pushed: !configured_registry.is_empty(),
+            pushes_to_registry: !configured_registry.is_empty(),
             arguments,
             base_image_prefix: registry_prefix,
         };
@@ -291,7 +291,7 @@ impl ServerBuilder<'_> {
         let mut env = connection_env(tls);
         env.push(EnvVar::plain("CORE_PEER_LOCALMSPID", &org.msp_id));
         let package_id_placeholders =
-            ChaincodeServer::ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
+            ChaincodeServer::PACKAGE_ID_VARIABLES.map(|name| EnvVar::plain(name, ""));
         let mut reserved_env = [env.as_slice(), &package_id_placeholders].concat();
         // Users may override this one, because Node.js needs `[::]` for IPv6. That cannot be the
         // default: it fails on machines without IPv6.
@@ -344,7 +344,7 @@ impl ServerBuilder<'_> {
     /// with the org's domain.
     fn check_server_name(&self, name: &str, org: &OrgDraft, settings: &ChaincodeSettings) -> bool {
         let common_name_length = common_name(name, &org.domain).chars().count();
-        let reason = match names::check_label(name, names::MAX_LABEL_LENGTH) {
+        let reason = match names::check_dns_1035_label(name, names::MAX_LABEL_LENGTH) {
             Err(reason) => reason,
             Ok(()) if settings.tls.enabled && common_name_length > COMMON_NAME_LIMIT => format!(
                 "the common name of its certificate would have {common_name_length} characters, \
@@ -367,7 +367,7 @@ impl ServerBuilder<'_> {
 
 /// The names of the owners of an org's chaincode servers: the org's name, or each peer's name if
 /// every peer has its own server.
-fn server_owners<'a>(org: &'a OrgDraft, settings: &ChaincodeSettings) -> Vec<&'a str> {
+fn server_name_prefixes<'a>(org: &'a OrgDraft, settings: &ChaincodeSettings) -> Vec<&'a str> {
     if settings.servers.is(Sharing::Peer) {
         org.nodes.iter().map(|node| node.name.as_str()).collect()
     } else {
@@ -385,7 +385,7 @@ pub(super) fn name_suffix(cx: &Context<'_>, org: &OrgDraft, name: &str, version:
     } else {
         names::MAX_LABEL_LENGTH
     };
-    let max_prefix_length = server_owners(org, &settings)
+    let max_prefix_length = server_name_prefixes(org, &settings)
         .into_iter()
         .map(str::len)
         .max();

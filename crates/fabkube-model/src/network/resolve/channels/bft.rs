@@ -120,7 +120,7 @@ impl ProfileReader<'_> {
         )?;
         // Failing only now lets `read_consenter` report its problems, too.
         let identity_source = identity_source?;
-        if let Some(node) = consenter.node() {
+        if let Some(node) = consenter.certificate_node() {
             self.check_certificate_owner("Identity", &identity_source, node, &identity.place);
         }
 

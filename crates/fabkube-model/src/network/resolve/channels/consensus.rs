@@ -4,7 +4,7 @@
 
 use super::ProfileReader;
 use super::consenters::check_duplicate_consenter;
-use super::orderer::{read_duration, read_size_or};
+use super::orderer::{read_duration, read_size_or_count};
 use crate::diag::{Code, Place};
 use crate::input::configtx::{self, EtcdRaftOptions};
 use crate::input::{is_non_empty, non_empty_text};
@@ -173,14 +173,22 @@ fn read_raft_options(
             }
         },
         // Fabric reads each of these 32-bit numbers as a size, too.
-        election_tick: read_size_or(cx, section.election_tick.as_ref(), DEFAULT_ELECTION_TICK),
-        heartbeat_tick: read_size_or(cx, section.heartbeat_tick.as_ref(), DEFAULT_HEARTBEAT_TICK),
-        max_inflight_blocks: read_size_or(
+        election_tick: read_size_or_count(
+            cx,
+            section.election_tick.as_ref(),
+            DEFAULT_ELECTION_TICK,
+        ),
+        heartbeat_tick: read_size_or_count(
+            cx,
+            section.heartbeat_tick.as_ref(),
+            DEFAULT_HEARTBEAT_TICK,
+        ),
+        max_inflight_blocks: read_size_or_count(
             cx,
             section.max_inflight_blocks.as_ref(),
             DEFAULT_MAX_INFLIGHT_BLOCKS,
         ),
-        snapshot_interval_size: read_size_or(
+        snapshot_interval_size: read_size_or_count(
             cx,
             section.snapshot_interval_size.as_ref(),
             default_snapshot_size,

@@ -6,7 +6,7 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::{configtx, is_non_empty};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::ResolvedHost;
-use crate::network::resolve::roster::orgs::Completeness;
+use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
 use crate::yaml::Spanned;
 
@@ -153,7 +153,7 @@ impl ProfileReader<'_> {
         let ResolvedHost::Node(node) = self.hosts.resolve_host(&address.host, Role::Orderer) else {
             return false;
         };
-        let is_in_crypto_store = self.parse_store_path(path).is_some();
+        let is_in_crypto_store = self.parse_crypto_store_path(path).is_some();
         if !is_in_crypto_store {
             return false;
         }
@@ -189,7 +189,9 @@ impl ProfileReader<'_> {
         let owner = match source {
             CertificateSource::NodeTls(owner) | CertificateSource::NodeSigning(owner) => *owner,
             CertificateSource::File(path) => {
-                let is_in_crypto_store = self.parse_store_path(&path.to_string_lossy()).is_some();
+                let is_in_crypto_store = self
+                    .parse_crypto_store_path(&path.to_string_lossy())
+                    .is_some();
                 if is_in_crypto_store {
                     let name = self.common_name(node);
                     let message = format!("this {key} is not the one of `{name}`");
@@ -217,7 +219,7 @@ impl ProfileReader<'_> {
 
     /// The orderer whose TLS certificate has this path; `None` if it is not one of ours.
     pub(super) fn node_of_certificate(&self, path: &str) -> Option<NodeId> {
-        let StorePath { org, subpath: rest } = self.parse_store_path(path)?;
+        let StorePath { org, subpath: rest } = self.parse_crypto_store_path(path)?;
         let common_name = rest
             .strip_prefix("orderers/")?
             .strip_suffix("/tls/server.crt")?;
@@ -227,7 +229,7 @@ impl ProfileReader<'_> {
     /// The orderer whose signing certificate has this path; `None` if it is not one of ours. A
     /// folder `signcerts` holds one certificate, under any name.
     pub(super) fn node_of_identity(&self, path: &str) -> Option<NodeId> {
-        let StorePath { org, subpath: rest } = self.parse_store_path(path)?;
+        let StorePath { org, subpath: rest } = self.parse_crypto_store_path(path)?;
         let (common_name, file) = rest
             .strip_prefix("orderers/")?
             .split_once("/msp/signcerts/")?;
@@ -242,7 +244,7 @@ impl ProfileReader<'_> {
     fn tls_certificate_source(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         self.node_of_certificate(path)
             .map(CertificateSource::NodeTls)
-            .or_else(|| self.external_certificate_source(path))
+            .or_else(|| self.file_certificate_source(path))
     }
 
     /// The source of a BFT consenter's signing certificate: one of our orderers, or else a file.
@@ -250,16 +252,16 @@ impl ProfileReader<'_> {
     pub(super) fn identity_source(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         self.node_of_identity(path)
             .map(CertificateSource::NodeSigning)
-            .or_else(|| self.external_certificate_source(path))
+            .or_else(|| self.file_certificate_source(path))
     }
 
     /// The certificate of an orderer that runs elsewhere. It can be in the folder of one of our
     /// orgs, for example while a network moves into the cluster.
-    fn external_certificate_source(&self, path: &Spanned<String>) -> Option<CertificateSource> {
-        if let Some(StorePath { subpath, .. }) = self.parse_store_path(path) {
+    fn file_certificate_source(&self, path: &Spanned<String>) -> Option<CertificateSource> {
+        if let Some(StorePath { subpath, .. }) = self.parse_crypto_store_path(path) {
             // The orderer may have been dropped because of an error that is already reported.
             if subpath.starts_with("orderers/")
-                && self.roster_completeness == Completeness::Incomplete
+                && self.roster_completeness == RosterCompleteness::Incomplete
             {
                 return None;
             }
@@ -277,7 +279,7 @@ impl ProfileReader<'_> {
     /// would have no root for its certificate.
     pub(super) fn check_consenters_orgs(&self, config: &OrdererConfig) {
         for consenter in config.consensus.consenters() {
-            let Some(node) = consenter.node() else {
+            let Some(node) = consenter.certificate_node() else {
                 continue;
             };
             let is_in_ordering_org = config

@@ -86,7 +86,7 @@ impl ProfileReader<'_> {
 
     fn configtx_entry_for(&self, org: &OrgDraft) -> Option<&Spanned<OrganizationEntry>> {
         self.configtx.content.organizations.iter().find(|entry| {
-            self.parse_store_path(&entry.msp_dir)
+            self.parse_crypto_store_path(&entry.msp_dir)
                 .is_some_and(|store_path| store_path.is_msp() && store_path.org.id == org.id)
         })
     }

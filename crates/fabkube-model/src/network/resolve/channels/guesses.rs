@@ -6,7 +6,7 @@ use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::configtx::OrganizationEntry;
 use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::resolve::roster::orgs::Completeness;
+use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::resolve::wanted::WantedChannel;
 use crate::network::{HostPort, Role, Stage, addresses};
 use crate::yaml::Spanned;
@@ -25,7 +25,9 @@ impl ProfileReader<'_> {
         orgs: &[Spanned<OrganizationEntry>],
         place: &Place,
     ) -> bool {
-        if self.cx.mimics_configtxgen() || self.roster_completeness == Completeness::Incomplete {
+        if self.cx.mimics_configtxgen()
+            || self.roster_completeness == RosterCompleteness::Incomplete
+        {
             return false;
         }
         let resolved_host = self.hosts.resolve_host(host, role);
@@ -36,7 +38,7 @@ impl ProfileReader<'_> {
             return false;
         }
 
-        let Some(nodes) = self.local_nodes_of(orgs, role) else {
+        let Some(nodes) = self.nodes_if_all_orgs_local(orgs, role) else {
             return false;
         };
         let closest_name = nodes
@@ -59,9 +61,9 @@ impl ProfileReader<'_> {
     pub(super) fn report_if_misspelt_msp_dir(&self, organization: &OrganizationEntry) -> bool {
         let dir = &organization.msp_dir;
         let is_local_msp_dir = self
-            .parse_store_path(dir)
+            .parse_crypto_store_path(dir)
             .is_some_and(|store_path| store_path.is_msp());
-        if is_local_msp_dir || self.roster_completeness == Completeness::Incomplete {
+        if is_local_msp_dir || self.roster_completeness == RosterCompleteness::Incomplete {
             return false;
         }
 
@@ -101,7 +103,7 @@ impl ProfileReader<'_> {
             .configtx
             .iter()
             .flat_map(|file| file.content.organizations())
-            .filter_map(|organization| self.parse_store_path(&organization.msp_dir))
+            .filter_map(|organization| self.parse_crypto_store_path(&organization.msp_dir))
             .any(|store_path| store_path.is_msp() && store_path.org.id == org.id)
     }
 
@@ -131,14 +133,14 @@ impl ProfileReader<'_> {
 
     /// The nodes of organizations of configtx.yaml; `None` if one of these is not an org of this
     /// network.
-    fn local_nodes_of(
+    fn nodes_if_all_orgs_local(
         &self,
         org_entries: &[Spanned<OrganizationEntry>],
         role: Role,
     ) -> Option<Vec<&NodeDraft>> {
         let local_orgs = org_entries
             .iter()
-            .map(|org| Some(self.parse_store_path(&org.msp_dir)?.org))
+            .map(|org| Some(self.parse_crypto_store_path(&org.msp_dir)?.org))
             .collect::<Option<Vec<&OrgDraft>>>()?;
         Some(
             local_orgs
@@ -182,7 +184,9 @@ impl ProfileReader<'_> {
         };
         let deploys_solo =
             self.cx.stage == Stage::Deployment && channel.orderer_type() == Some("solo");
-        if self.cx.mimics_configtxgen() || self.roster_completeness == Completeness::Incomplete {
+        if self.cx.mimics_configtxgen()
+            || self.roster_completeness == RosterCompleteness::Incomplete
+        {
             return;
         }
 
@@ -203,7 +207,8 @@ impl ProfileReader<'_> {
                 continue;
             }
 
-            let Some(nodes) = self.local_nodes_of(&section.organizations, Role::Orderer) else {
+            let Some(nodes) = self.nodes_if_all_orgs_local(&section.organizations, Role::Orderer)
+            else {
                 continue;
             };
             if deploys_solo && nodes.len() > 1 {

@@ -62,7 +62,7 @@ impl ProfileReader<'_> {
             return;
         };
         for org in &section.organizations {
-            let Some(store_path) = self.parse_store_path(&org.msp_dir) else {
+            let Some(store_path) = self.parse_crypto_store_path(&org.msp_dir) else {
                 continue;
             };
             let nodes: Vec<(NodeId, String)> = store_path
@@ -114,7 +114,7 @@ impl ProfileReader<'_> {
         // Channel-wide addresses name no org, so they count only if all orgs are local.
         let are_all_orgs_local = orgs
             .iter()
-            .all(|org| self.parse_store_path(&org.msp_dir).is_some());
+            .all(|org| self.parse_crypto_store_path(&org.msp_dir).is_some());
         if are_all_orgs_local {
             endpoints_with_org.extend(
                 section

@@ -164,7 +164,7 @@ impl ProfileReader<'_> {
             return None;
         }
 
-        Some(match self.parse_store_path(&org.msp_dir) {
+        Some(match self.parse_crypto_store_path(&org.msp_dir) {
             Some(store_path) if store_path.is_msp() => MspSource::Org(store_path.org.id),
             _ => MspSource::Folder(self.resolve_path(&org.msp_dir)),
         })
@@ -177,7 +177,7 @@ impl ProfileReader<'_> {
         &self,
         application_orgs: &[MemberOrg],
     ) -> bool {
-        let checkpoint = self.cx.checkpoint();
+        let checkpoint = self.cx.problem_checkpoint();
         for member in application_orgs {
             let Some(orderer_org) = member
                 .local_org_id()
@@ -307,7 +307,7 @@ impl ProfileReader<'_> {
 
     /// Whether a node belongs to the org in whose folder this organization's `MSPDir` is.
     pub(super) fn owns_node(&self, org: &OrganizationEntry, node: NodeId) -> bool {
-        self.parse_store_path(&org.msp_dir)
+        self.parse_crypto_store_path(&org.msp_dir)
             .is_some_and(|store_path| store_path.org.id == node.org())
     }
 
@@ -327,7 +327,7 @@ impl ProfileReader<'_> {
     }
 
     fn bootstrap_peer(&self, org: &OrganizationEntry) -> Option<&NodeDraft> {
-        let store_path = self.parse_store_path(&org.msp_dir)?;
+        let store_path = self.parse_crypto_store_path(&org.msp_dir)?;
         store_path
             .org
             .bootstrap_node()

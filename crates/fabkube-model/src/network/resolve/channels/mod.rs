@@ -20,13 +20,13 @@ mod unsure;
 use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::ConfigTxFile;
 use crate::input::configtx::ConfigTx;
-use crate::network::fabric::versions::{self, ConfigTxGen};
+use crate::network::fabric::versions::{self, ConfigtxgenDefaults};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::exposure::{self, Exposures};
 use crate::network::resolve::reach::hosts::{self, HostIndex, ResolvedHost};
 use crate::network::resolve::roster::Roster;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::resolve::roster::orgs::Completeness;
+use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::resolve::wanted::{RequiredFeatures, version_dependent_keys};
 use crate::network::{
     Address, Addressing, Channel, HostPort, Listener, NodeId, OrgKind, Role, StandaloneOrg,
@@ -43,7 +43,7 @@ const MISSING_CONFIGTX_HELP: &str =
 /// Reads the profiles of configtx.yaml.
 struct ProfileReader<'a> {
     orgs: &'a [OrgDraft],
-    roster_completeness: Completeness,
+    roster_completeness: RosterCompleteness,
     exposures: &'a Exposures,
     cx: &'a Context<'a>,
     /// Whether the channel that is being read already has its genesis block.
@@ -95,7 +95,7 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
             channels.push(channel);
         }
     }
-    for entry in &cx.wanted_channels.partner_channels {
+    for entry in &cx.wanted_channels.followed_channels {
         if let Some(channel) = reader.followed_channel(entry) {
             channels.push(channel);
         }
@@ -208,7 +208,7 @@ impl ProfileReader<'_> {
     }
 
     /// The defaults of this version's configtxgen.
-    fn configtxgen_defaults(&self) -> ConfigTxGen {
+    fn configtxgen_defaults(&self) -> ConfigtxgenDefaults {
         self.cx.version.configtxgen_defaults()
     }
 
@@ -223,7 +223,7 @@ impl ProfileReader<'_> {
 
     /// Splits a path that contains `{peer,orderer}Organizations/<Domain>` of one of our orgs;
     /// `None` for other paths. Such a path means the `crypto-config` folder, wherever it points.
-    fn parse_store_path(&self, path: &str) -> Option<StorePath<'_>> {
+    fn parse_crypto_store_path(&self, path: &str) -> Option<StorePath<'_>> {
         let parts: Vec<&str> = path
             .split(['/', '\\'])
             .filter(|part| !part.is_empty() && *part != ".")
@@ -306,7 +306,9 @@ impl ProfileReader<'_> {
                 None
             }
             // The host may be one of the nodes that were left out after a reported problem.
-            ResolvedHost::Unknown if self.roster_completeness == Completeness::Incomplete => None,
+            ResolvedHost::Unknown if self.roster_completeness == RosterCompleteness::Incomplete => {
+                None
+            }
             ResolvedHost::Unknown => {
                 let is_reported =
                     role == Role::Orderer && self.report_if_orderer_is_peer(&written_address.host);

@@ -50,7 +50,7 @@ impl ProfileReader<'_> {
         };
 
         self.check_consenters_orgs(&config);
-        check_sizes(self.cx, &config, section);
+        check_size_limits(self.cx, &config, section);
         Some(config)
     }
 
@@ -65,7 +65,7 @@ impl ProfileReader<'_> {
             None if !self.cx.mimics_configtxgen() => Vec::new(),
             None => self
                 .configtxgen_defaults()
-                .addresses
+                .orderer_addresses
                 .iter()
                 .map(|address| Spanned::new((*address).to_owned(), section.place.clone()))
                 .collect(),
@@ -225,7 +225,7 @@ pub(super) fn read_duration(
 
 /// Parses a size or a count of configtx.yaml; `default` if it is missing, 0 or invalid. Reports an
 /// invalid one.
-pub(super) fn read_size_or(
+pub(super) fn read_size_or_count(
     cx: &Context<'_>,
     setting: Option<&Spanned<String>>,
     default: u32,
@@ -250,17 +250,17 @@ fn read_batch_size(cx: &Context<'_>, section: &Spanned<configtx::OrdererSection>
 
     let settings = &section.batch_size;
     let limits = BatchSize {
-        max_message_count: read_size_or(
+        max_message_count: read_size_or_count(
             cx,
             settings.max_message_count.as_ref(),
             DEFAULT_MAX_MESSAGE_COUNT,
         ),
-        absolute_max_bytes: read_size_or(
+        absolute_max_bytes: read_size_or_count(
             cx,
             settings.absolute_max_bytes.as_ref(),
             DEFAULT_ABSOLUTE_MAX_BYTES,
         ),
-        preferred_max_bytes: read_size_or(
+        preferred_max_bytes: read_size_or_count(
             cx,
             settings.preferred_max_bytes.as_ref(),
             DEFAULT_PREFERRED_MAX_BYTES,
@@ -284,7 +284,7 @@ fn read_batch_size(cx: &Context<'_>, section: &Spanned<configtx::OrdererSection>
 }
 
 /// Warns of limits that disagree with `AbsoluteMaxBytes`, and that no setting of a node can change.
-fn check_sizes(
+fn check_size_limits(
     cx: &Context<'_>,
     config: &OrdererConfig,
     section: &Spanned<configtx::OrdererSection>,

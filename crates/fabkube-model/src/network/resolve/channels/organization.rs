@@ -5,7 +5,7 @@ use super::members::Section;
 use crate::diag::{Code, Place, Problem};
 use crate::input::configtx::{ConfigTx, OrganizationEntry};
 use crate::network::{CreatedBy, StandaloneOrg};
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::Spanned;
 
 impl ProfileReader<'_> {
@@ -49,7 +49,8 @@ impl ProfileReader<'_> {
             names.sort_unstable();
             names.dedup();
             let message = format!("configtx.yaml has no organization `{org_name}`");
-            let help = list_names_or("its organizations are", &names, "it has no organizations");
+            let help =
+                list_names_or_fallback("its organizations are", &names, "it has no organizations");
             self.cx
                 .report(Problem::new(Code::UnknownName, message).help(help));
             return None;
@@ -81,7 +82,7 @@ impl ProfileReader<'_> {
 
     /// Whether `MSPDir` belongs to the org with this name or domain in crypto-config.yaml.
     fn has_msp_of(&self, org: &OrganizationEntry, org_name: &str) -> bool {
-        self.parse_store_path(&org.msp_dir)
+        self.parse_crypto_store_path(&org.msp_dir)
             .filter(super::StorePath::is_msp)
             .is_some_and(|store_path| {
                 [&store_path.org.short_name, &store_path.org.domain]
@@ -125,8 +126,8 @@ fn unknown_profile_problem(name: &str, configtx: &ConfigTx) -> Problem {
         Code::UnknownProfile,
         format!("configtx.yaml has no profile `{name}`"),
     )
-    .at(&Place::option(&format!("--profile {name}")))
-    .help(list_names_or(
+    .at(&Place::cli_option(&format!("--profile {name}")))
+    .help(list_names_or_fallback(
         "use one of its profiles:",
         &profile_names,
         "it has no profiles",

@@ -7,13 +7,13 @@ use super::{ProfileReader, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::{configtx, non_empty_text};
 use crate::network::fabric::versions::{self, CapabilityLevel};
-use crate::network::resolve::roster::orgs::Completeness;
+use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::resolve::wanted::WantedChannel;
 use crate::network::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
     OrgId, OrgKind, Stage, enables_v2_lifecycle,
 };
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::{OrderedMap, Spanned};
 
 impl ProfileReader<'_> {
@@ -30,7 +30,7 @@ impl ProfileReader<'_> {
         let group_description = format!("the profile `{profile_name}`");
         self.require_sections(wanted_channel)?;
 
-        let checkpoint = self.cx.checkpoint();
+        let checkpoint = self.cx.problem_checkpoint();
         self.check_orderer_support(wanted_channel);
         let capabilities =
             self.read_capabilities(CapabilityLevel::Channel, profile.capabilities.as_ref());
@@ -61,7 +61,11 @@ impl ProfileReader<'_> {
             return None;
         }
         if let (Some(section), Some(config)) = (&profile.orderer, &orderer) {
-            self.check_capabilities(&capabilities, &config.capabilities, &profile.place);
+            self.check_orderer_has_capabilities(
+                &capabilities,
+                &config.capabilities,
+                &profile.place,
+            );
             self.check_endpoints(section, &capabilities, config);
         }
 
@@ -81,7 +85,7 @@ impl ProfileReader<'_> {
         members::check_unique_msp_ids(self.cx, &config);
         // Parts that could not be read would seem to be missing.
         let is_fully_read = !self.cx.has_errors_since(checkpoint)
-            && self.roster_completeness == Completeness::Complete;
+            && self.roster_completeness == RosterCompleteness::Complete;
         if is_fully_read {
             self.check_policies_and_consenters(&config, profile);
         }
@@ -314,7 +318,7 @@ impl ProfileReader<'_> {
 
     /// Reports a channel that has capabilities while its Orderer group has none. Orderers refuse it
     /// (fabric `common/channelconfig/bundle.go`).
-    fn check_capabilities(
+    fn check_orderer_has_capabilities(
         &self,
         channel_capabilities: &Capabilities,
         orderer_capabilities: &Capabilities,
@@ -410,10 +414,10 @@ impl ProfileReader<'_> {
     pub(super) fn resolve_peer_org(&self, channel: &str, name: &Spanned<String>) -> Option<OrgId> {
         let peer_orgs = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
         let named_org = peer_orgs.clone().find(|org| org.matches_name(name));
-        if named_org.is_none() && self.roster_completeness == Completeness::Complete {
+        if named_org.is_none() && self.roster_completeness == RosterCompleteness::Complete {
             let peer_org_names: Vec<&str> = peer_orgs.map(|org| org.short_name.as_str()).collect();
             let message = format!("the channel `{channel}` lists the unknown peer org `{name}`");
-            let help = list_names_or(
+            let help = list_names_or_fallback(
                 "the peer orgs are",
                 &peer_org_names,
                 "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, another \

@@ -52,7 +52,7 @@ impl ProfileReader<'_> {
             msp_id, consenter, ..
         } in consenters
         {
-            let owner_org = consenter.node().and_then(|node| {
+            let owner_org = consenter.certificate_node().and_then(|node| {
                 orderer
                     .orgs
                     .iter()
@@ -235,7 +235,7 @@ fn warn_of_missing_sub_policies(
         &["Endorsement"]
     };
     for parent in parents {
-        parent.check(cx, unused_policies);
+        parent.check_sub_policies(cx, unused_policies);
     }
 }
 
@@ -250,7 +250,7 @@ fn policy_names_per_org(orgs: &[MemberOrg]) -> Vec<BTreeSet<&str>> {
 impl ParentGroup<'_> {
     /// Reports policies that need a sub-policy which too many sub-groups lack, unless that
     /// sub-policy is among the `unused_policies`.
-    fn check(self, cx: &Context<'_>, unused_policies: &[&str]) {
+    fn check_sub_policies(self, cx: &Context<'_>, unused_policies: &[&str]) {
         let ParentGroup {
             description,
             subgroup_noun,

@@ -3,7 +3,7 @@
 
 use super::ProfileReader;
 use crate::diag::{Code, Place};
-use crate::network::resolve::roster::orgs::Completeness;
+use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::{HostPort, NodeId, Role, addresses};
 
 /// How the host of a Service that does not exist is treated.
@@ -53,7 +53,7 @@ impl ProfileReader<'_> {
             .iter()
             .find(|org| org.role() == role && addresses::is_in_domain(host, &org.domain));
         if let Some(org) = domain_owner
-            && self.roster_completeness == Completeness::Complete
+            && self.roster_completeness == RosterCompleteness::Complete
         {
             let message = format!(
                 "`{host}` is not a node of `{}`, so it is treated as an external node",

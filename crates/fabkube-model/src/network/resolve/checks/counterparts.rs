@@ -31,7 +31,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             Role::Orderer => check_topic_replication(cx, network, overrides),
             Role::Peer => {
                 check_timeouts(cx, overrides);
-                check_services(cx, overrides);
+                check_disabled_services(cx, overrides);
                 check_implicit_collection(cx, network.org(node.id.org()), overrides);
             }
         }
@@ -52,7 +52,7 @@ fn warn_of_contradiction(
     message: &str,
     help: impl Into<Advice>,
 ) {
-    let problem = Problem::new(Code::ContradictorySetting, message).at_all(places);
+    let problem = Problem::new(Code::ContradictorySetting, message).at_places(places);
     cx.report(problem.help(help));
 }
 
@@ -158,7 +158,7 @@ fn check_timeouts(cx: &Context<'_>, overrides: &Overrides) {
 
 /// Warns if a peer disables a part that others depend on: discovery or a system chaincode (fabric
 /// `internal/peer/node/start.go`).
-fn check_services(cx: &Context<'_>, overrides: &Overrides) {
+fn check_disabled_services(cx: &Context<'_>, overrides: &Overrides) {
     const DISCOVERY: &str = "peer.discovery.enabled";
     const GATEWAY: &str = "peer.gateway.enabled";
     const ENABLED_VALUES: [&str; 6] = ["enable", "enabled", "true", "t", "1", "yes"];
@@ -291,7 +291,7 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
             count(other_peer_count, "other peer")
         );
         let problem = Problem::new(Code::ContradictorySetting, message)
-            .at_all(overrides.places(&[REQUIRED_PEERS]));
+            .at_places(overrides.places(&[REQUIRED_PEERS]));
         let help = format!("write `requiredPeerCount: {other_peer_count}`, or add peers");
         cx.report_grouped(problem.help(help), &format!("`{}`", org.msp_id));
     }

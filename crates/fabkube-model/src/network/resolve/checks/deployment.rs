@@ -39,7 +39,7 @@ fn check_fabric_version(cx: &Context<'_>) {
         }
         cx.report(problem.help(format!(
             "use Fabric {}, which reads the same ledgers: `--fabric-version 1.4`",
-            versions::WITH_SYSTEM_CHANNEL
+            versions::NEWEST_1_4_RELEASE
         )));
     }
 }

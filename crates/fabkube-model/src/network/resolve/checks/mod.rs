@@ -16,7 +16,7 @@ use super::chaincodes::k8s_builder;
 use super::cluster::{namespaces, network_policies};
 use super::context::Context;
 use super::roster::Roster;
-use super::roster::orgs::Completeness;
+use super::roster::orgs::RosterCompleteness;
 use crate::diag::Stop;
 use crate::network::{Network, Stage};
 
@@ -39,7 +39,7 @@ pub(super) fn run(cx: &Context<'_>, roster: &Roster<'_>, network: &Network) -> R
         network_policies::check(cx);
         k8s_builder::check_namespaces(cx, orgs);
     }
-    let has_all_orgs_and_nodes = roster.completeness == Completeness::Complete;
+    let has_all_orgs_and_nodes = roster.completeness == RosterCompleteness::Complete;
     if has_all_orgs_and_nodes {
         roster.placement.check_orgs(cx, &roster.orgs);
         orgs::check_settings(cx, orgs);

@@ -61,7 +61,7 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
     for address in channel_addresses.chain(org_endpoints) {
         let is_external = address.node.is_none();
         let is_consenter = consenters.iter().any(|consenter| {
-            let has_its_certificate = consenter.node() == address.node;
+            let has_its_certificate = consenter.certificate_node() == address.node;
             let has_its_address = consenter.address.node == address.node;
             has_its_certificate || has_its_address
         });

@@ -4,7 +4,7 @@ use crate::diag::{Code, Place, lookalike_msp_id_warnings};
 use crate::input::values::OrgSettings;
 use crate::network::resolve::context::Context;
 use crate::network::{Channel, MspSource, Org, OrgKind};
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use std::collections::BTreeSet;
 
 /// Reports settings in values.yaml for unknown orgs and nodes, which would silently have no effect.
@@ -19,7 +19,7 @@ pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
             let mut domains: Vec<&str> = orgs.iter().map(|org| org.domain.as_str()).collect();
             domains.dedup();
             let message = format!("values.yaml has settings for the unknown org `{domain}`");
-            let help = list_names_or(
+            let help = list_names_or_fallback(
                 "use the Domain of an org:",
                 &domains,
                 "crypto-config.yaml has no orgs",
@@ -39,7 +39,7 @@ pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
                 let message = format!(
                     "values.yaml has settings for the unknown node `{hostname}` of `{domain}`"
                 );
-                let help = list_names_or(
+                let help = list_names_or_fallback(
                     "use the Hostname of a node:",
                     &hostnames,
                     "the org has no nodes",

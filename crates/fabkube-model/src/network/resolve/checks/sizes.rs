@@ -53,7 +53,7 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             cx,
             max_transaction_bytes,
         };
-        checker.check_keys(&config, &["log.segment.bytes"]);
+        checker.check_limits_in(&config, &["log.segment.bytes"]);
     }
 
     for node in network.nodes() {
@@ -78,12 +78,17 @@ impl SizeChecker<'_> {
             }
         }
 
-        let couchdb_settings = || self.cx.inputs.values.couchdb(&org.domain, &node.hostname);
+        let couchdb_settings = || {
+            self.cx
+                .inputs
+                .values
+                .couchdb_settings(&org.domain, &node.hostname)
+        };
         match node.state_database {
             Some(StateDatabase::CouchDb(_)) => {
                 for (_, section) in couchdb_settings().config.iter() {
                     if let FreeForm::Map(section) = &section.value {
-                        self.check_keys(section, COUCHDB_LIMIT_KEYS);
+                        self.check_limits_in(section, COUCHDB_LIMIT_KEYS);
                     }
                 }
             }
@@ -103,7 +108,7 @@ impl SizeChecker<'_> {
         }
     }
 
-    fn check_keys(&self, config: &FreeMap, keys: &[&str]) {
+    fn check_limits_in(&self, config: &FreeMap, keys: &[&str]) {
         for (key, value) in config.iter() {
             if keys.contains(&key.as_str()) {
                 self.check_limit(key, &value.scalar_text().unwrap_or_default(), &key.place);

@@ -85,7 +85,7 @@ fn orders_channel(node: &Node, channel: &Channel) -> bool {
     consenters.is_empty()
         || consenters
             .iter()
-            .any(|consenter| consenter.node() == Some(node.id))
+            .any(|consenter| consenter.certificate_node() == Some(node.id))
 }
 
 fn check_peers(cx: &Context<'_>, network: &Network) {

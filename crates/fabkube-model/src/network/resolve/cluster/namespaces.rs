@@ -8,7 +8,7 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::plan::NetworkLayout;
 use crate::network::resolve::pod::settings;
 use crate::network::resolve::reach::ordering::Genesis;
-use crate::network::resolve::roster::placement::{Placement, is_system_namespace};
+use crate::network::resolve::roster::placement::{NamespacePlacement, is_system_namespace};
 use crate::network::{
     Addressing, Budget, Channel, GenesisSecret, Kafka, LimitRange, Namespace, Org, OrgKind,
     PodSecurity, PodTemplate, Role, names,
@@ -41,7 +41,7 @@ pub(crate) fn build(
     }
 
     // The Services of external nodes may be in namespaces with nothing else in them.
-    for (namespace_name, service) in &layout.external.services {
+    for (namespace_name, service) in &layout.external_nodes.services {
         if !has_namespace(&namespaces, namespace_name) {
             let labels = names::network_wide_labels(&cx.network_name, "fabric", "network");
             namespaces.push(Namespace {
@@ -82,7 +82,7 @@ fn org_namespaces(
     let mut namespaces = Vec::new();
     for (index, (name, orgs)) in orgs_by_namespace.into_iter().enumerate() {
         let only_org = match (&layout.roster.placement, orgs.as_slice()) {
-            (Placement::PerOrg(_), [org]) => Some(org.name.as_str()),
+            (NamespacePlacement::PerOrg(_), [org]) => Some(org.name.as_str()),
             _ => None,
         };
         let pod_security = pod_security_of(name);
@@ -235,7 +235,7 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         let cause_place = if !settings.create.value {
             Some(settings.create.place.clone())
         } else if let Some(cli_namespace) = &cx.inputs.namespace {
-            Some(Place::option(&format!("-n {cli_namespace}")))
+            Some(Place::cli_option(&format!("-n {cli_namespace}")))
         } else if is_default(&settings.name) {
             None
         } else {
@@ -251,7 +251,7 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         );
         cx.report(
             Problem::new(Code::PodSecurityLevel, message)
-                .at_all(cause_place)
+                .at_places(cause_place)
                 .help(help),
         );
     }

@@ -35,12 +35,12 @@ impl StatefulSetSpec<'_> {
         let app_name = self.component;
         let labels = names::network_wide_labels(&cx.network_name, app_name, self.component);
         let image = settings::image(cx, &pod_settings.image, settings::NO_DEFAULT_TAG);
-        let managed_parts = pod::Base {
+        let managed_parts = pod::ManagedParts {
             siblings: Some(pod::Siblings {
                 selector: selector.clone(),
                 namespaces: AffinityNamespaces::Namespace,
             }),
-            ..pod::Base::new(labels.clone(), image)
+            ..pod::ManagedParts::new(labels.clone(), image)
         };
 
         PodSet {
@@ -51,9 +51,9 @@ impl StatefulSetSpec<'_> {
                 pod_settings,
                 managed_parts,
             ),
-            headless: self.headless_service.to_owned(),
+            headless_service: self.headless_service.to_owned(),
             replicas: self.replicas,
-            heap: read_heap(cx, heap),
+            heap: read_heap_size(cx, heap),
             storage: settings::storage(cx, &pod_settings.storage),
             budget: (self.replicas > 1).then(|| Budget {
                 name: self.name.to_owned(),
@@ -66,7 +66,7 @@ impl StatefulSetSpec<'_> {
 }
 
 /// Reads the size for Java's `-Xmx`, and reports one with which Java does not start.
-fn read_heap(cx: &Context<'_>, setting: &Spanned<String>) -> String {
+fn read_heap_size(cx: &Context<'_>, setting: &Spanned<String>) -> String {
     const MIN_BYTES: u64 = 2 * 1024 * 1024;
     const UNITS: [(char, u64); 3] = [('k', 1 << 10), ('m', 1 << 20), ('g', 1 << 30)];
 
@@ -88,7 +88,7 @@ fn read_heap(cx: &Context<'_>, setting: &Spanned<String>) -> String {
 
 /// Reads a number of Kafka or ZooKeeper pods. If it is not from 1 to 99, reports it and returns the
 /// default.
-pub(super) fn replica_count(cx: &Context<'_>, setting: &Spanned<i64>, noun: &str) -> usize {
+pub(super) fn read_replica_count(cx: &Context<'_>, setting: &Spanned<i64>, noun: &str) -> usize {
     if let Ok(number @ 1..=99) = usize::try_from(setting.value) {
         return number;
     }
@@ -100,7 +100,7 @@ pub(super) fn replica_count(cx: &Context<'_>, setting: &Spanned<i64>, noun: &str
 
 /// The full DNS name of each pod of a StatefulSet, in the order of their numbers.
 pub(super) fn pod_hosts(cx: &Context<'_>, pods: &PodSet) -> Vec<String> {
-    let domain = cx.service_fqdn(&pods.headless, &pods.namespace);
+    let domain = cx.service_fqdn(&pods.headless_service, &pods.namespace);
     (0..pods.replicas)
         .map(|i| format!("{}-{i}.{domain}", pods.name))
         .collect()

@@ -13,7 +13,7 @@ use crate::network::resolve::roster::drafts::OrgDraft;
 use crate::network::{BrokerService, Channel, Consensus, DataPaths, Kafka, ZooKeeper};
 use crate::yaml::Spanned;
 use brokers::{KafkaLayout, NetworkNames};
-use ensemble::{StatefulSetSpec, pod_hosts, replica_count, with_user_properties};
+use ensemble::{StatefulSetSpec, pod_hosts, read_replica_count, with_user_properties};
 use std::collections::BTreeMap;
 
 /// The default number of brokers behind one Service, and of ZooKeeper servers.
@@ -164,7 +164,7 @@ fn resolve_broker_count(
     }
 
     let minimum = layout.listed_broker_count.unwrap_or(1);
-    let count = replica_count(cx, replicas_setting, "brokers");
+    let count = read_replica_count(cx, replicas_setting, "brokers");
     if count < minimum {
         let message = format!("`kafka.replicas` is {count}, but channels name {minimum} brokers");
         let help = "remove `kafka.replicas`: the default is the number of brokers in the channels";

@@ -2,7 +2,7 @@
 
 use super::DEFAULT_POD_COUNT;
 use super::brokers::KafkaLayout;
-use super::ensemble::{StatefulSetSpec, pod_hosts, replica_count, with_user_properties};
+use super::ensemble::{StatefulSetSpec, pod_hosts, read_replica_count, with_user_properties};
 use crate::diag::Code;
 use crate::input::values::is_default;
 use crate::network::addresses::port;
@@ -63,7 +63,7 @@ fn tolerated_failures(server_count: usize) -> usize {
 
 /// The number of servers. Warns if it is even, or too small to tolerate a failure.
 fn resolve_server_count(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
-    let replicas = replica_count(cx, setting, "ZooKeeper servers");
+    let replicas = read_replica_count(cx, setting, "ZooKeeper servers");
     let user_chose_too_few = replicas < DEFAULT_POD_COUNT && !is_default(setting);
     if replicas.is_multiple_of(2) || user_chose_too_few {
         let tolerated_failures = tolerated_failures(replicas);
@@ -81,7 +81,7 @@ fn resolve_server_count(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
 }
 
 fn check_name(cx: &Context<'_>, layout: &KafkaLayout, name: &str, limit: usize) {
-    if let Err(reason) = names::check_label(name, limit) {
+    if let Err(reason) = names::check_dns_1035_label(name, limit) {
         let message = format!(
             "the ZooKeeper of the brokers `{}-…` cannot have the name `{name}`: {reason}",
             layout.name

@@ -8,7 +8,7 @@ use crate::yaml::{OrderedMap, Spanned};
 use std::collections::BTreeMap;
 
 /// The help for an invalid value of a label.
-pub(super) const RULES: &str = "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at \
+pub(super) const INVALID_VALUE_HELP: &str = "use at most 63 letters, digits, `-`, `_` and `.`, with a letter or digit at \
                      both ends";
 
 /// Returns the user's labels or selector as a plain map, and reports the entries that Kubernetes
@@ -41,13 +41,13 @@ fn check_label(cx: &Context<'_>, key: &Spanned<String>, value: &Spanned<String>)
     }
     if names::check_label_value(value).is_err() {
         let message = format!("Kubernetes refuses the value of the label `{key}`");
-        let help = format!("{RULES}; only annotations can hold any text");
+        let help = format!("{INVALID_VALUE_HELP}; only annotations can hold any text");
         cx.report_at(Code::InvalidMetadata, &value.place, message, help);
     }
 }
 
 fn report_invalid_key(cx: &Context<'_>, key: &Spanned<String>, kind: &str) {
     let message = format!("Kubernetes refuses the {kind} `{key}`");
-    let help = format!("{RULES}; a domain can come first, as in `example.com/team`");
+    let help = format!("{INVALID_VALUE_HELP}; a domain can come first, as in `example.com/team`");
     cx.report_at(Code::InvalidMetadata, &key.place, message, help);
 }

@@ -30,7 +30,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The parts of a pod that fabkube sets.
-pub(super) struct Base<'a> {
+pub(super) struct ManagedParts<'a> {
     /// The labels of the pod and of all objects that belong to it.
     pub labels: Labels,
     pub image: Image,
@@ -51,7 +51,7 @@ pub(super) struct Siblings {
     pub namespaces: AffinityNamespaces,
 }
 
-impl Base<'_> {
+impl ManagedParts<'_> {
     /// The base of a single pod with the Pod Security level `restricted`, and without mounts or
     /// host entries.
     pub(super) fn new(labels: Labels, image: Image) -> Self {
@@ -73,7 +73,7 @@ pub(super) fn workload(
     name: &str,
     namespace: &str,
     settings: &NodeSettings,
-    mut managed_parts: Base<'_>,
+    mut managed_parts: ManagedParts<'_>,
 ) -> Workload {
     let selector = names::node_selector(name);
     managed_parts.labels.extend(selector.clone());
@@ -90,7 +90,7 @@ pub(super) fn workload(
 pub(super) fn template(
     cx: &Context<'_>,
     settings: &NodeSettings,
-    managed_parts: Base<'_>,
+    managed_parts: ManagedParts<'_>,
 ) -> PodTemplate {
     let pod = pod_options(cx, settings, &managed_parts);
     settings::check_architecture(cx, &settings.node_selector, &managed_parts.image);
@@ -106,10 +106,14 @@ pub(super) fn template(
 }
 
 /// The user's part of a pod.
-fn pod_options(cx: &Context<'_>, settings: &NodeSettings, managed_parts: &Base<'_>) -> PodOptions {
+fn pod_options(
+    cx: &Context<'_>,
+    settings: &NodeSettings,
+    managed_parts: &ManagedParts<'_>,
+) -> PodOptions {
     check_fields(cx, settings);
     check_reserved_names(cx, settings, managed_parts);
-    references::check(cx, settings);
+    references::check_unique_names(cx, settings);
     security_context::check(cx, settings);
 
     // The greater level is the more permissive one.
@@ -199,7 +203,11 @@ fn containers_with_registry(cx: &Context<'_>, list: &[Spanned<FreeMap>]) -> Vec<
 }
 
 /// Reports names that fabkube uses in the pod itself.
-fn check_reserved_names(cx: &Context<'_>, settings: &NodeSettings, managed_parts: &Base<'_>) {
+fn check_reserved_names(
+    cx: &Context<'_>,
+    settings: &NodeSettings,
+    managed_parts: &ManagedParts<'_>,
+) {
     for container in references::user_containers(settings) {
         if let Some(name) = text_field(container, "name") {
             check_not_reserved(cx, &name, "container name", RESERVED_CONTAINERS);
@@ -360,7 +368,7 @@ pub(super) fn to_string_map(map: &OrderedMap<Spanned<String>>) -> BTreeMap<Strin
 
 /// The user's spread constraints. One without a selector would count no pods, so it selects the
 /// pod's siblings, or else the pods of its component.
-fn spread_constraints(settings: &NodeSettings, managed_parts: &Base<'_>) -> Vec<Value> {
+fn spread_constraints(settings: &NodeSettings, managed_parts: &ManagedParts<'_>) -> Vec<Value> {
     let to_yaml_entry = |(key, value): (&String, &String)| {
         (Value::String(key.clone()), Value::String(value.clone()))
     };
@@ -409,6 +417,6 @@ fn anti_affinity(
     siblings.map(|siblings| AntiAffinity {
         strength,
         selector: siblings.selector.clone(),
-        reach: siblings.namespaces,
+        namespaces: siblings.namespaces,
     })
 }

@@ -6,7 +6,9 @@ use super::references::user_containers;
 use crate::diag::{Code, Place};
 use crate::input::values::NodeSettings;
 use crate::network::PodSecurity;
-use crate::network::pod_security::{self, APPARMOR_ANNOTATION, PodSecurityViolations, name_field};
+use crate::network::pod_security::{
+    self, APPARMOR_ANNOTATION_PREFIX, PodSecurityViolations, name_field,
+};
 use crate::network::resolve::context::Context;
 use crate::yaml::{FreeForm, FreeMap, OrderedMap, Spanned};
 
@@ -43,7 +45,7 @@ pub(crate) fn level_for_removed_fields(cx: &Context<'_>, settings: &NodeSettings
     let main_container_context = FreeForm::Map(settings.security_context.clone());
     let mut container_contexts = vec![&main_container_context];
     for container in user_containers(settings) {
-        container_contexts.push(pod_security::context_of(container));
+        container_contexts.push(pod_security::security_context_of(container));
     }
 
     let mut loosest_level = PodSecurity::Restricted;
@@ -68,7 +70,7 @@ pub(crate) fn level_for_annotations(
 ) -> PodSecurity {
     let mut loosest_level = PodSecurity::Restricted;
     for (key, profile) in annotations.iter() {
-        if !key.starts_with(APPARMOR_ANNOTATION) {
+        if !key.starts_with(APPARMOR_ANNOTATION_PREFIX) {
             continue;
         }
         let help = "remove it: then the default profile of the container runtime applies";

@@ -8,7 +8,7 @@ use crate::yaml::{FreeForm, FreeMap, Spanned};
 use std::collections::BTreeMap;
 
 /// Reports duplicates among the user's containers, volumes, mount paths, variables and ports.
-pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
+pub(super) fn check_unique_names(cx: &Context<'_>, settings: &NodeSettings) {
     let mut containers = without_spans(&settings.extra_init_containers);
     containers.extend(without_spans(&settings.extra_containers));
     check_unique(cx, "container", field_values(&containers, "name"));

@@ -4,23 +4,24 @@
 use super::references::user_containers;
 use crate::diag::Code;
 use crate::input::values::NodeSettings;
-use crate::network::pod_security::{added_capabilities, context_of};
+use crate::network::pod_security::{added_capabilities, security_context_of};
 use crate::network::resolve::context::Context;
 use crate::yaml::{FreeForm, FreeMap, Mapping, OrderedMap, Spanned, Value};
 
-const NON_ROOT: &str = "runAsNonRoot";
+const RUN_AS_NON_ROOT: &str = "runAsNonRoot";
 const ESCALATION: &str = "allowPrivilegeEscalation";
 
 /// The fields that replace fabkube's in the pod's `securityContext`. A null removes its field.
 pub(super) fn pod_overrides(settings: &NodeSettings) -> Value {
     let pod = &settings.pod_security_context;
     let is_non_root_in_the_way = container_contexts(settings).any(|container| {
-        root_user(container, pod).is_some() && effective_field(container, pod, NON_ROOT).is_none()
+        run_as_user_if_root(container, pod).is_some()
+            && effective_field(container, pod, RUN_AS_NON_ROOT).is_none()
     });
 
     let mut fields = to_mapping_with_nulls(pod);
     if is_non_root_in_the_way {
-        fields.insert(NON_ROOT.into(), Value::Null);
+        fields.insert(RUN_AS_NON_ROOT.into(), Value::Null);
     }
     Value::Mapping(fields)
 }
@@ -39,14 +40,15 @@ pub(super) fn container_overrides(container: &FreeMap) -> Value {
 /// ValidateSecurityContext, and `pkg/kubelet/kuberuntime`, verifyRunAsNonRoot).
 pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
     let pod_context = &settings.pod_security_context;
-    check_profiles(cx, pod_context);
+    check_seccomp_and_apparmor(cx, pod_context);
     check_removed_user(cx, settings);
 
     for container_context in container_contexts(settings) {
-        check_profiles(cx, container_context);
+        check_seccomp_and_apparmor(cx, container_context);
 
-        if let Some(run_as_user) = root_user(container_context, pod_context)
-            && let Some(run_as_non_root) = effective_field(container_context, pod_context, NON_ROOT)
+        if let Some(run_as_user) = run_as_user_if_root(container_context, pod_context)
+            && let Some(run_as_non_root) =
+                effective_field(container_context, pod_context, RUN_AS_NON_ROOT)
             && run_as_non_root.value == FreeForm::Bool(true)
         {
             let message = "a container cannot start with `runAsUser: 0` and `runAsNonRoot: true`";
@@ -80,7 +82,8 @@ fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
     let pod_context = &settings.pod_security_context;
     let is_unset =
         |key: &str| effective_field(&settings.security_context, pod_context, key).is_none();
-    let requires_non_root_by_default = pod_context.get(NON_ROOT).is_none() && is_unset(NON_ROOT);
+    let requires_non_root_by_default =
+        pod_context.get(RUN_AS_NON_ROOT).is_none() && is_unset(RUN_AS_NON_ROOT);
     let image_runs_as_root = settings.image.repository.starts_with("hyperledger/")
         && !cx.inputs.values.settings.openshift.enabled;
 
@@ -103,7 +106,7 @@ fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
 }
 
 /// Reports seccomp and AppArmor profiles whose `type` does not fit their `localhostProfile`.
-fn check_profiles(cx: &Context<'_>, context: &FreeMap) {
+fn check_seccomp_and_apparmor(cx: &Context<'_>, context: &FreeMap) {
     for key in ["seccompProfile", "appArmorProfile"] {
         // `check_structure` reports a value that is not a map.
         let is_map = |value: &&Spanned<FreeForm>| value.entries().is_some();
@@ -130,12 +133,15 @@ fn check_profiles(cx: &Context<'_>, context: &FreeMap) {
 fn container_contexts(settings: &NodeSettings) -> impl Iterator<Item = &FreeMap> {
     static EMPTY: FreeMap = OrderedMap(Vec::new());
     user_containers(settings)
-        .map(|container| context_of(container).entries().unwrap_or(&EMPTY))
+        .map(|container| security_context_of(container).entries().unwrap_or(&EMPTY))
         .chain([&settings.security_context])
 }
 
 /// The `runAsUser` that applies to a container, if it is 0.
-fn root_user<'a>(container: &'a FreeMap, pod: &'a FreeMap) -> Option<&'a Spanned<FreeForm>> {
+fn run_as_user_if_root<'a>(
+    container: &'a FreeMap,
+    pod: &'a FreeMap,
+) -> Option<&'a Spanned<FreeForm>> {
     effective_field(container, pod, "runAsUser").filter(|user| user.value == FreeForm::Int(0))
 }
 

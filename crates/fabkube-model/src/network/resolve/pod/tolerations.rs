@@ -61,7 +61,7 @@ fn check_fields(cx: &Context<'_>, toleration: &TolerationSettings) -> bool {
     if let Some(value) = non_empty_text(&toleration.value)
         && names::check_label_value(value).is_err()
     {
-        report_invalid("value", value, labels::RULES);
+        report_invalid("value", value, labels::INVALID_VALUE_HELP);
     }
     if let Some(effect) = non_empty_text(&toleration.effect)
         && !["NoSchedule", "PreferNoSchedule", "NoExecute"].contains(&effect.as_str())

@@ -18,7 +18,7 @@ pub(crate) fn session_affinity(cx: &Context<'_>, org: &OrgDraft) -> Option<Sessi
         return None;
     }
 
-    let settings = cx.inputs.values.gateway(&org.domain);
+    let settings = cx.inputs.values.gateway_settings(&org.domain);
     let kind = parse_choice(cx, &settings.session_affinity, "session affinity");
     let timeout = &settings.session_affinity_timeout_seconds;
     let Ok(timeout_seconds @ 1..=MAX_TIMEOUT_SECONDS) = u32::try_from(timeout.value) else {

@@ -83,7 +83,7 @@ impl OrgDraft {
         let first_template_node = self
             .nodes
             .iter()
-            .find(|node| node.source == Source::Template);
+            .find(|node| node.source == NodeSource::Template);
         locked_node
             .or(first_template_node)
             .or(self.nodes.first())
@@ -114,10 +114,10 @@ impl OrgDraft {
         max_length: usize,
     ) {
         // An invalid name of the org itself is already reported.
-        if names::check_label(&self.name, names::MAX_LABEL_LENGTH).is_err() {
+        if names::check_dns_1035_label(&self.name, names::MAX_LABEL_LENGTH).is_err() {
             return;
         }
-        if let Err(reason) = names::check_label(name, max_length) {
+        if let Err(reason) = names::check_dns_1035_label(name, max_length) {
             let domain = &self.domain;
             let message = format!("invalid name `{name}` for the {kind} of `{domain}`: {reason}");
             let help = format!(
@@ -162,13 +162,13 @@ pub(crate) struct NodeDraft {
     /// the common name, the hostname, then the user's `SANS`.
     pub cryptogen_sans: Vec<String>,
     /// Whether `Specs` or `Template` of crypto-config.yaml defines the node.
-    pub source: Source,
+    pub source: NodeSource,
     pub place: Place,
 }
 
 /// The part of an org's entry that defines a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Source {
+pub(crate) enum NodeSource {
     Specs,
     Template,
 }

@@ -10,25 +10,25 @@ pub(super) mod placement;
 
 use super::context::Context;
 use drafts::OrgDraft;
-use orgs::Completeness;
-use placement::Placement;
+use orgs::RosterCompleteness;
+use placement::NamespacePlacement;
 
 /// All orgs of crypto-config.yaml.
 #[derive(Debug)]
 pub(super) struct Roster<'a> {
     /// The rule that gives each org its namespace.
-    pub placement: Placement<'a>,
+    pub placement: NamespacePlacement<'a>,
     /// All valid orgs, ordering orgs first, indexed by their `OrgId`.
     pub orgs: Vec<OrgDraft>,
     /// Whether `orgs` has all orgs and nodes of crypto-config.yaml, or invalid ones were left out.
-    pub completeness: Completeness,
+    pub completeness: RosterCompleteness,
 }
 
 impl<'a> Roster<'a> {
     /// Expands the orgs and nodes of crypto-config.yaml, chooses their namespaces, and reports
     /// problems.
     pub(super) fn new(cx: &Context<'a>) -> Self {
-        let placement = Placement::new(cx);
+        let placement = NamespacePlacement::new(cx);
         let (orgs, completeness) = orgs::expand(cx, &placement);
         Self {
             placement,

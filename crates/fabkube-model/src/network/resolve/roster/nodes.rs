@@ -1,6 +1,6 @@
 //! Expands the nodes of an org as cryptogen does, with their names.
 
-use super::drafts::{NodeDraft, OrgDraft, Source};
+use super::drafts::{NodeDraft, NodeSource, OrgDraft};
 use super::go_template;
 use super::orgs::{OrgExpander, check_file_name, report_ignored, report_invalid_template};
 use crate::diag::{Code, Place, Problem, Severity};
@@ -21,7 +21,7 @@ impl OrgExpander<'_> {
                     "set it in the `CA:` section of the org, which applies to all its certificates";
                 report_ignored(self.cx, &setting, help, &value.place);
             }
-            self.add_node(org, node, Source::Specs, place);
+            self.add_node(org, node, NodeSource::Specs, place);
         }
         self.add_template_nodes(org);
     }
@@ -50,11 +50,11 @@ impl OrgExpander<'_> {
                 public_key_algorithm: template.public_key_algorithm.clone(),
                 ..NodeSpec::default()
             };
-            self.add_node(org, &node_spec, Source::Template, &template.count.place);
+            self.add_node(org, &node_spec, NodeSource::Template, &template.count.place);
         }
     }
 
-    fn add_node(&self, org: &mut OrgDraft, spec: &NodeSpec, source: Source, place: &Place) {
+    fn add_node(&self, org: &mut OrgDraft, spec: &NodeSpec, source: NodeSource, place: &Place) {
         let hostname = spec.hostname.value.clone();
         if hostname.is_empty() && spec.common_name.is_empty() {
             let message = format!(
@@ -135,8 +135,9 @@ impl OrgExpander<'_> {
             name, common_name, ..
         } = node;
         // An invalid name of the org itself is already reported.
-        if names::check_label(&org.name, names::MAX_LABEL_LENGTH).is_ok()
-            && let Err(reason) = names::check_label(name, names::MAX_STATEFUL_SET_NAME_LENGTH)
+        if names::check_dns_1035_label(&org.name, names::MAX_LABEL_LENGTH).is_ok()
+            && let Err(reason) =
+                names::check_dns_1035_label(name, names::MAX_STATEFUL_SET_NAME_LENGTH)
         {
             let help = if name.len() > names::MAX_STATEFUL_SET_NAME_LENGTH {
                 format!(
@@ -163,8 +164,8 @@ impl OrgExpander<'_> {
         // cryptogen generates Template's nodes last, and keeps existing ones (fabric
         // `cmd/cryptogen/main.go`, generateNodes).
         let specs_override_template = has_same_common_name
-            && existing_node.source == Source::Specs
-            && node.source == Source::Template;
+            && existing_node.source == NodeSource::Specs
+            && node.source == NodeSource::Template;
         let org_name = &org.short_name;
 
         let (message, help) = if !has_same_common_name {

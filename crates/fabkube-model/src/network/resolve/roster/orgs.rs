@@ -8,7 +8,7 @@ use crate::diag::{Code, Place, Stop};
 use crate::input::crypto_config::OrgSpec;
 use crate::input::{is_non_empty, non_empty_or, place_or};
 use crate::network::resolve::context::Context;
-use crate::network::resolve::roster::placement::Placement;
+use crate::network::resolve::roster::placement::NamespacePlacement;
 use crate::network::{
     CertificateAuthority, FabricVersion, KeyAlgorithm, MspVersion, NodeOus, OrgId, OrgKind,
     Subject, names,
@@ -18,7 +18,7 @@ use crate::yaml::Spanned;
 /// Whether the roster has all orgs and nodes of crypto-config.yaml. If not, references to them in
 /// other files cannot be checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Completeness {
+pub(crate) enum RosterCompleteness {
     /// No org or node was left out.
     Complete,
     /// Some orgs or nodes were left out after a reported problem.
@@ -42,9 +42,12 @@ const MAX_COUNT: i64 = 1000;
 
 /// Expands the orgs of crypto-config.yaml, ordering orgs first, and reports problems. Also returns
 /// whether invalid orgs or nodes were left out.
-pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDraft>, Completeness) {
+pub(crate) fn expand(
+    cx: &Context<'_>,
+    placement: &NamespacePlacement<'_>,
+) -> (Vec<OrgDraft>, RosterCompleteness) {
     let crypto_config = &cx.inputs.crypto_config;
-    let checkpoint = cx.checkpoint();
+    let checkpoint = cx.problem_checkpoint();
     let sections = [
         (OrgKind::Orderer, &crypto_config.orderer_orgs),
         (OrgKind::Peer, &crypto_config.peer_orgs),
@@ -89,9 +92,9 @@ pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDra
         .iter()
         .any(|code| OMISSION_CODES.contains(code));
     let completeness = if has_left_out_entries {
-        Completeness::Incomplete
+        RosterCompleteness::Incomplete
     } else {
-        Completeness::Complete
+        RosterCompleteness::Complete
     };
     (orgs, completeness)
 }
@@ -99,7 +102,7 @@ pub(crate) fn expand(cx: &Context<'_>, placement: &Placement<'_>) -> (Vec<OrgDra
 /// Expands one org of crypto-config.yaml into an [`OrgDraft`], with its CA, users and nodes.
 pub(super) struct OrgExpander<'a> {
     pub(super) cx: &'a Context<'a>,
-    pub(super) placement: &'a Placement<'a>,
+    pub(super) placement: &'a NamespacePlacement<'a>,
     pub(super) kind: OrgKind,
     /// The org's entry in crypto-config.yaml.
     pub(super) spec: &'a Spanned<OrgSpec>,
@@ -217,7 +220,7 @@ impl OrgExpander<'_> {
             name.push_str("-orderer");
         }
 
-        if let Err(reason) = names::check_label(&name, names::MAX_LABEL_LENGTH) {
+        if let Err(reason) = names::check_dns_1035_label(&name, names::MAX_LABEL_LENGTH) {
             let message =
                 format!("invalid Kubernetes name `{name}` for the org `{short_name}`: {reason}");
             let help =

@@ -7,12 +7,12 @@ use crate::input::values::NamespaceSettings;
 use crate::network::resolve::context::Context;
 use crate::network::resolve::pod::settings;
 use crate::network::{AffinityNamespaces, names};
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::{OrderedMap, Spanned, VariantName};
 
 /// The rule that gives each org its namespace.
 #[derive(Debug)]
-pub(crate) enum Placement<'a> {
+pub(crate) enum NamespacePlacement<'a> {
     /// One namespace, with this name, for all orgs.
     Single(String),
     /// One namespace for each org. The map has the namespaces by the org's Name or Domain. An org
@@ -35,7 +35,7 @@ fn has_namespace_per_org(cx: &Context<'_>) -> bool {
     namespaces.mode.is(NamespaceMode::PerOrg)
 }
 
-impl<'a> Placement<'a> {
+impl<'a> NamespacePlacement<'a> {
     /// Reads `namespaces` of values.yaml and the option `-n`, and reports invalid names and
     /// conflicting settings.
     pub(crate) fn new(cx: &Context<'a>) -> Self {
@@ -52,11 +52,11 @@ impl<'a> Placement<'a> {
             .inputs
             .namespace
             .as_ref()
-            .map(|name| Spanned::new(name.clone(), Place::option(&format!("-n {name}"))));
+            .map(|name| Spanned::new(name.clone(), Place::cli_option(&format!("-n {name}"))));
 
         if has_namespace_per_org(cx) {
             if let Some(cli_namespace) = &cli_namespace {
-                report_namespace_option(cx, cli_namespace, mode);
+                report_conflicting_namespace_option(cx, cli_namespace, mode);
             }
             for (_, org_namespace) in namespaces_by_org.iter() {
                 check_namespace_name(cx, org_namespace);
@@ -108,7 +108,7 @@ impl<'a> Placement<'a> {
             let message = format!("unknown org `{key}` in `namespaces.of`");
             let help = match closest_match(&key.value, &org_names) {
                 Some(name) => format!("did you mean `{name}`?"),
-                None => list_names_or(
+                None => list_names_or_fallback(
                     "use the Name or the Domain of an org:",
                     &org_names,
                     "crypto-config.yaml has no organizations",
@@ -169,7 +169,7 @@ fn system_namespace_problem(org: &OrgDraft) -> Problem {
         .help(help)
 }
 
-fn report_namespace_option(
+fn report_conflicting_namespace_option(
     cx: &Context<'_>,
     option: &Spanned<String>,
     mode: &Spanned<VariantName<NamespaceMode>>,

@@ -17,7 +17,7 @@ impl OrgExpander<'_> {
         let domain = &self.spec.domain.value;
         let new_user = |name: &str, key_algorithm| User {
             common_name: format!("{name}@{domain}"),
-            admin: false,
+            is_default_admin: false,
             // `workloads::orgs` sets this, because it depends on the org's nodes.
             needs_tls: false,
             key_algorithm,
@@ -41,7 +41,7 @@ impl OrgExpander<'_> {
             );
         }
         let admin = User {
-            admin: true,
+            is_default_admin: true,
             ..new_user("Admin", KeyAlgorithm::Ecdsa)
         };
 
@@ -87,7 +87,7 @@ impl OrgExpander<'_> {
         } else {
             None
         };
-        if role == Some(UserRole::Admin) && node_ous.lists_admins() {
+        if role == Some(UserRole::Admin) && node_ous.uses_admincerts() {
             let message = format!(
                 "`{name}` cannot be an administrator, because its organization has no NodeOUs"
             );
@@ -98,7 +98,7 @@ impl OrgExpander<'_> {
         }
 
         let namespace = &settings.secret_namespace;
-        let check_label = |label: &str| names::check_label(label, names::MAX_LABEL_LENGTH);
+        let check_label = |label: &str| names::check_dns_1035_label(label, names::MAX_LABEL_LENGTH);
         if is_non_empty(namespace)
             && let Err(reason) =
                 check_label(namespace).and_then(|()| check_label(&name.to_lowercase()))

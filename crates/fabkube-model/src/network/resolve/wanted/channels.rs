@@ -24,7 +24,7 @@ pub(crate) struct WantedChannels<'a> {
     /// The channels that have a profile, in the files' order, the system channel first.
     pub with_profile: Vec<WantedChannel<'a>>,
     /// The channels of other companies, which have an imported block instead of a profile.
-    pub partner_channels: Vec<&'a Spanned<ChannelEntry>>,
+    pub followed_channels: Vec<&'a Spanned<ChannelEntry>>,
     /// Whether the files define a system channel, even an invalid one.
     pub has_system_channel: bool,
     /// Problems with the channels. They are not reported if no channels are needed.
@@ -68,7 +68,7 @@ impl<'a> WantedChannels<'a> {
         }
 
         Self {
-            partner_channels,
+            followed_channels: partner_channels,
             has_system_channel: system_channel.is_some() || has_system_block,
             with_profile: channels,
             problems,

@@ -15,7 +15,7 @@ pub(crate) fn version_setting(inputs: &Inputs) -> Spanned<String> {
     match &inputs.fabric_version {
         Some(version) => Spanned::new(
             version.clone(),
-            Place::option(&format!("--fabric-version {version}")),
+            Place::cli_option(&format!("--fabric-version {version}")),
         ),
         None => inputs.values.settings.fabric.version.clone(),
     }
@@ -57,7 +57,7 @@ pub fn parse_fabric_version(
 ) -> Option<FabricVersion> {
     match setting.parse::<FabricVersion>() {
         Ok(version) => {
-            if let Some(newest) = version.newest_known_patch_if_older() {
+            if let Some(newest) = version.fallback_for_unknown_patch() {
                 let message = format!(
                     "unknown Fabric release {version}: the newest that this fabkube knows is \
                      {newest}"
@@ -117,7 +117,7 @@ fn infer_version(inputs: &Inputs, channels: &WantedChannels<'_>) -> InferredVers
         && channels.with_profile.iter().all(runs_on_fabric_1_4)
     {
         return InferredVersion {
-            version: versions::WITH_SYSTEM_CHANNEL,
+            version: versions::NEWEST_1_4_RELEASE,
             reason: "configtx.yaml has a system channel, and no capability of Fabric 2",
         };
     }

@@ -87,7 +87,7 @@ impl DerivedNames<'_> {
             .invalid_profile_names
             .iter()
             .map(|name| name.place.clone());
-        problem.at_all(places)
+        problem.at_places(places)
     }
 
     /// network.yaml with these names for the channels.

@@ -8,7 +8,7 @@ use crate::input::non_empty_text;
 use crate::lock::Lock;
 use crate::network::fabric::versions::CapabilityLevel;
 use crate::network::{CreatedBy, check_channel_name};
-use crate::words::list_names_or;
+use crate::words::list_names_or_fallback;
 use crate::yaml::Spanned;
 
 /// A channel to build from its profile.
@@ -141,7 +141,7 @@ pub(super) fn unknown_profile_problem(
     let message = format!(
         "the channel `{channel}` uses the profile `{profile}`, which configtx.yaml does not define"
     );
-    let help = list_names_or(
+    let help = list_names_or_fallback(
         &format!("set `{profile_key}` to a profile in configtx.yaml:"),
         &profile_names,
         "configtx.yaml has no profiles: check whether the file is complete",

@@ -65,9 +65,9 @@ fn job_pod(
         settings::NO_DEFAULT_TAG,
     );
     let labels = names::network_wide_labels(&cx.network_name, "fabric-flow", names::FLOW);
-    let managed_parts = pod::Base {
+    let managed_parts = pod::ManagedParts {
         extra_hosts: Some(ips_by_host),
-        ..pod::Base::new(labels, image)
+        ..pod::ManagedParts::new(labels, image)
     };
     let mut template = pod::template(
         cx,
@@ -113,9 +113,9 @@ pub(crate) fn resolve(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
 
     let has_jobs = values.jobs.enabled.unwrap_or(true) && !operator_enabled.value;
     if has_jobs {
-        check_placement(cx, orgs, "jobs");
+        check_scheduling_constraints(cx, orgs, "jobs");
     } else if operator_enabled.value {
-        check_placement(cx, orgs, names::OPERATOR);
+        check_scheduling_constraints(cx, orgs, names::OPERATOR);
     }
 
     AgentConfig {
@@ -151,12 +151,12 @@ fn check_change_id(cx: &Context<'_>, id: &Spanned<String>) {
 }
 
 /// Warns if the key of an org's administrator would leave the machines that the org has chosen.
-fn check_placement(cx: &Context<'_>, orgs: &[Org], component: &str) {
+fn check_scheduling_constraints(cx: &Context<'_>, orgs: &[Org], component: &str) {
     for (namespace, domains) in domains_by_namespace(orgs) {
         if let Some(place) = cx
             .inputs
             .values
-            .find_unapplied_placement(&domains, component)
+            .find_ignored_scheduling_constraint(&domains, component)
         {
             let message = format!(
                 "one pod has the administrators' keys of all orgs in `{namespace}`, and can run on \
@@ -175,8 +175,8 @@ fn check_placement(cx: &Context<'_>, orgs: &[Org], component: &str) {
 fn check_name_length(cx: &Context<'_>, agent_name: &str, max_length: usize) {
     let network_name = &cx.inputs.values.settings.network.name;
     // An invalid name of the network itself is already reported.
-    if names::check_label(network_name, names::MAX_LABEL_LENGTH).is_ok()
-        && let Err(reason) = names::check_label(agent_name, max_length)
+    if names::check_dns_1035_label(network_name, names::MAX_LABEL_LENGTH).is_ok()
+        && let Err(reason) = names::check_dns_1035_label(agent_name, max_length)
     {
         let message = format!("invalid name `{agent_name}`: {reason}");
         let help = "shorten `network.name`";
@@ -200,7 +200,7 @@ fn build_operator(cx: &Context<'_>, orgs: &[Org], image: &Image) -> Operator {
             .inputs
             .values
             .agent_pod_settings(&domains, names::OPERATOR);
-        let managed_parts = pod::Base::new(labels.clone(), image.clone());
+        let managed_parts = pod::ManagedParts::new(labels.clone(), image.clone());
         let mut workload = pod::workload(cx, &name, namespace, &settings, managed_parts);
         // The operator has only one pod in each namespace.
         workload.template.pod.topology_spread_constraints.clear();
@@ -230,7 +230,7 @@ fn read_backup_config(cx: &Context<'_>, backup_settings: &BackupSettings) -> Bac
         let help = "set `backup.claim`, `backup.s3` or `backup.azure` (`fabkube explain backup`)";
         cx.report_at(Code::InvalidBackupSettings, &schedule.place, message, help);
     }
-    if !cron::is_schedule(schedule) {
+    if !cron::is_valid_schedule(schedule) {
         let message = format!("invalid schedule `{schedule}`");
         let help =
             "write minute, hour, day, month and weekday: `0 3 * * *` is every night at three";
@@ -320,7 +320,7 @@ fn check_at_most_one_store(cx: &Context<'_>, store_settings: &[&Spanned<String>]
         .collect();
     if places.len() > 1 {
         let message = "`backup` names several stores, but backups go to only one";
-        let problem = Problem::new(Code::InvalidBackupSettings, message).at_all(places);
+        let problem = Problem::new(Code::InvalidBackupSettings, message).at_places(places);
         cx.report(problem.help("keep one of `folder`, `claim`, `s3` and `azure`"));
     }
 }

@@ -20,7 +20,7 @@ pub(crate) fn build_pod(
     layout: &NetworkLayout<'_>,
     org: &OrgDraft,
 ) -> Option<CliPod> {
-    let cli_settings = cx.inputs.values.cli(&org.domain);
+    let cli_settings = cx.inputs.values.cli_settings(&org.domain);
     if !cli_settings.enabled.value {
         return None;
     }
@@ -29,9 +29,9 @@ pub(crate) fn build_pod(
     let name = names::cli(&org.name);
     org.check_object_name(cx, "CLI pod", &name, names::MAX_STATEFUL_SET_NAME_LENGTH);
     let labels = names::labels(&cx.network_name, "fabric-cli", "cli", Some(&org.name));
-    let managed_parts = pod::Base {
-        extra_hosts: Some(&layout.external.ips_by_host),
-        ..pod::Base::new(labels, cli_image(cx, &cli_settings))
+    let managed_parts = pod::ManagedParts {
+        extra_hosts: Some(&layout.external_nodes.ips_by_host),
+        ..pod::ManagedParts::new(labels, cli_image(cx, &cli_settings))
     };
     let pod_settings = cx.inputs.values.org_pod_settings(&org.domain, "cli");
 
@@ -55,7 +55,7 @@ pub(crate) fn warn_of_missing_osnadmin(cx: &Context<'_>, orgs: &[Org]) {
     let settings_without_image = orgs
         .iter()
         .filter(|org| org.cli.is_some())
-        .map(|org| cx.inputs.values.cli(&org.domain))
+        .map(|org| cx.inputs.values.cli_settings(&org.domain))
         .find(|cli_settings| cli_settings.image.repository.is_empty());
     let Some(cli_settings) = settings_without_image else {
         return;

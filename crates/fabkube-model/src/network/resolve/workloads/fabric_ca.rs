@@ -94,7 +94,7 @@ pub(super) fn build(
     org: &OrgDraft,
     exposure: Option<&Exposure>,
 ) -> Option<FabricCa> {
-    let ca_settings = cx.inputs.values.ca(&org.domain);
+    let ca_settings = cx.inputs.values.ca_settings(&org.domain);
     if !ca_settings.enabled.value {
         return None;
     }
@@ -108,7 +108,7 @@ pub(super) fn build(
 
     let labels = names::labels(&cx.network_name, "fabric-ca", names::CA, Some(&org.name));
     let image = settings::image(cx, &ca_settings.image, cx.version.fabric_ca_tag());
-    let managed_parts = pod::Base::new(labels, image);
+    let managed_parts = pod::ManagedParts::new(labels, image);
     let host = cx.service_fqdn(&name, &org.namespace);
     let (ports, service_ports) = ca_ports(exposure);
     let pod_settings = cx.inputs.values.org_pod_settings(&org.domain, "ca");

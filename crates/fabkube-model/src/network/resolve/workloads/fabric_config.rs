@@ -65,7 +65,7 @@ impl Checker<'_> {
     }
 
     /// The variable for a key (the rule of viper and of Fabric itself).
-    fn variable_name(&self, path: &[&str]) -> String {
+    fn env_var_name(&self, path: &[&str]) -> String {
         let prefix = match self.role {
             Role::Peer => "CORE",
             Role::Orderer => "ORDERER",
@@ -84,7 +84,7 @@ impl Checker<'_> {
     }
 
     fn check_entry<'v>(&mut self, path: &mut Vec<&'v str>, place: &Place, value: &'v FreeForm) {
-        let variable = self.variable_name(path);
+        let variable = self.env_var_name(path);
         if managed::is_overridable(&variable) {
             // The variable would take precedence over the user's value in the file.
             self.managed_env
@@ -132,7 +132,7 @@ impl Checker<'_> {
     }
 
     fn is_settable(&self, path: &[&str]) -> bool {
-        managed::remedy_for_variable(&self.variable_name(path), &self.managed_env).is_none()
+        managed::remedy_for_variable(&self.env_var_name(path), &self.managed_env).is_none()
     }
 
     /// The keys of a section that users may set.
@@ -167,7 +167,7 @@ impl Checker<'_> {
             format!("did you mean `{name}`?")
         } else if let Some(managed_key) = closest_match(last_segment, &section_keys) {
             let managed_path = [section, &[managed_key]].concat();
-            let variable = self.variable_name(&managed_path);
+            let variable = self.env_var_name(&managed_path);
             let remedy =
                 managed::remedy_for_variable(&variable, &self.managed_env).unwrap_or_default();
             format!("if you mean `{managed_key}`, {remedy}")

@@ -173,7 +173,7 @@ pub(crate) fn for_network(
 
     Monitoring {
         matchers: format!("network=\"{}\",{namespace_matcher}", cx.network_name),
-        namespaces: namespace_matcher,
+        namespace_matcher,
         rule: prometheus_rule.enabled.value.then(|| NetworkRule {
             name: cx.network_name.clone(),
             namespace: first_namespace.clone(),
@@ -226,8 +226,8 @@ fn monitored_quorum(orgs: &[Org], channel: &Channel) -> Option<MonitoredQuorum> 
     let quorum_size = orderer_count.saturating_sub(consensus.tolerated_failures(orderer_count));
     Some(MonitoredQuorum {
         channel: channel.name.clone(),
-        nodes: orderer_names.join("|"),
-        needed: quorum_size.max(1),
+        node_pattern: orderer_names.join("|"),
+        quorum_size: quorum_size.max(1),
     })
 }
 
@@ -341,7 +341,7 @@ fn build_service_monitor(
 }
 
 /// Reports nodes that have no metrics for Prometheus, if it scrapes them.
-pub(crate) fn check_provider(
+pub(crate) fn check_metrics_provider(
     cx: &Context<'_>,
     provider: &Spanned<VariantName<MetricsProvider>>,
     metrics: &MetricsConfig,

@@ -59,7 +59,11 @@ impl NodeBuilder<'_> {
         let secrets = names::node_secrets(&draft.name);
         let state_database = self.state_database(draft, &settings, &secrets.couchdb, used_couchdbs);
         let operations = operations::resolve(self.cx, &settings.metrics);
-        monitoring::check_provider(self.cx, &settings.metrics.provider, &operations.metrics);
+        monitoring::check_metrics_provider(
+            self.cx,
+            &settings.metrics.provider,
+            &operations.metrics,
+        );
         operations::check_log_format(self.cx, &settings.log_format);
         if let Some(database) = &state_database {
             operations::warn_if_password_is_logged(self.cx, &settings.log_spec, database);
@@ -81,7 +85,7 @@ impl NodeBuilder<'_> {
             key_algorithm: draft.key_algorithm,
             msp_id: self.org.msp_id.clone(),
             secrets,
-            hsm: uses_hsm,
+            uses_hsm,
             sans: self.sans(draft, &endpoint.dialled_hosts, &shared_service_hosts),
             host: endpoint.host.clone(),
             address: endpoint.address.clone(),
@@ -101,7 +105,7 @@ impl NodeBuilder<'_> {
                 chaincode_runtime,
             ),
             probes: self.probes(draft.role, chaincode_runtime),
-            awaited: self.awaited_folders(draft.role),
+            awaited_folders: self.awaited_folders(draft.role),
             operations,
             state_database,
             couchdb_ini: self.couchdb_ini(draft),
@@ -211,7 +215,7 @@ impl NodeBuilder<'_> {
         let labels = names::node_labels(&self.cx.network_name, draft.role, Some(&self.org.name));
         let genesis_secret = self.genesis_secret(draft.role);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
-        let managed_parts = pod::Base {
+        let managed_parts = pod::ManagedParts {
             siblings: Some(self.siblings(draft.role)),
             mount_paths: volumes::mount_paths(
                 draft.role,
@@ -221,8 +225,8 @@ impl NodeBuilder<'_> {
             ),
             security_level: chaincode_runtime
                 .map_or(PodSecurity::Restricted, runtime::required_pod_security),
-            extra_hosts: Some(&self.layout.external.ips_by_host),
-            ..pod::Base::new(labels, image)
+            extra_hosts: Some(&self.layout.external_nodes.ips_by_host),
+            ..pod::ManagedParts::new(labels, image)
         };
         pod::workload(
             self.cx,
@@ -384,7 +388,7 @@ impl NodeBuilder<'_> {
         }
 
         let values = &self.cx.inputs.values;
-        let couchdb = values.couchdb(&self.org.domain, &draft.hostname);
+        let couchdb = values.couchdb_settings(&self.org.domain, &draft.hostname);
         let database = state_database::resolve(self.cx, settings, &couchdb, couchdb_secret);
         if let StateDatabase::External(_) = database {
             used_couchdbs.claim(self.cx, &draft.name, &couchdb.external.address);
@@ -395,7 +399,10 @@ impl NodeBuilder<'_> {
     fn couchdb_ini(&self, draft: &NodeDraft) -> Option<String> {
         (draft.role == Role::Peer).then(|| {
             let values = &self.cx.inputs.values;
-            state_database::couchdb_ini(self.cx, &values.couchdb(&self.org.domain, &draft.hostname))
+            state_database::couchdb_ini(
+                self.cx,
+                &values.couchdb_settings(&self.org.domain, &draft.hostname),
+            )
         })
     }
 

@@ -60,7 +60,7 @@ fn build_org(
         msp_id: draft.msp_id.clone(),
         node_ous: draft.node_ous,
         ca: draft.ca.clone(),
-        users: users_with_tls_needs(cx, draft, &nodes),
+        users: users_with_needs_tls_set(cx, draft, &nodes),
         bootstrap: draft.bootstrap_node,
         place: draft.place.clone(),
         labels: names::labels(&cx.network_name, "fabric", "org", Some(&draft.name)),
@@ -68,10 +68,10 @@ fn build_org(
         // Replaced below, because it depends on the finished org.
         admin_secrets: AdminSecrets::Jobs,
         connection_profile: has_connection_profile.then(|| names::connection_profile(&draft.name)),
-        budget: peers_budget(cx, draft),
+        budget: peer_disruption_budget(cx, draft),
         monitoring: monitoring::for_org(cx, draft, &nodes, service.as_ref(), fabric_ca.as_ref()),
         chaincodes: layout.chaincodes.servers_of(draft.id).to_vec(),
-        docker: docker::shared_server(cx, draft, layout.runtimes.for_org(draft.id)),
+        docker: docker::shared_docker_server(cx, draft, layout.runtimes.for_org(draft.id)),
         cli: cli::build_pod(cx, layout, draft),
         exposure: gateway_exposure.cloned(),
         fabric_ca,
@@ -83,14 +83,14 @@ fn build_org(
 }
 
 /// The users of an org, each with [`User::needs_tls`].
-fn users_with_tls_needs(cx: &Context<'_>, draft: &OrgDraft, nodes: &[Node]) -> Vec<User> {
+fn users_with_needs_tls_set(cx: &Context<'_>, draft: &OrgDraft, nodes: &[Node]) -> Vec<User> {
     let has_admin_ports = cx.version.features().has_channel_participation;
     let admin_needs_tls = nodes.iter().any(|node| {
         node.operations.tls.is_some() || (node.role == Role::Orderer && has_admin_ports)
     });
     let mut users = draft.users.clone();
     for user in &mut users {
-        user.needs_tls = cx.has_mutual_tls() || (user.admin && admin_needs_tls);
+        user.needs_tls = cx.has_mutual_tls() || (user.is_default_admin && admin_needs_tls);
     }
     users
 }
@@ -149,7 +149,7 @@ fn shared_service(
 
 /// The disruption budget that lets an org's peers be evicted one at a time. `None` for ordering
 /// orgs, and for a single peer, so that its machine can be drained.
-fn peers_budget(cx: &Context<'_>, org: &OrgDraft) -> Option<Budget> {
+fn peer_disruption_budget(cx: &Context<'_>, org: &OrgDraft) -> Option<Budget> {
     (org.kind == OrgKind::Peer && org.nodes.len() > 1).then(|| Budget {
         name: names::node_group(&org.name, Role::Peer),
         labels: names::node_labels(&cx.network_name, Role::Peer, Some(&org.name)),

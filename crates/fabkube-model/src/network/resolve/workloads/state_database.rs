@@ -84,7 +84,7 @@ fn user_ini_sections(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
             continue;
         };
         if section.value == "chttpd" {
-            check_listener(cx, entries);
+            check_probes_can_connect(cx, entries);
         }
 
         ini += &format!("[{section}]\n");
@@ -107,7 +107,7 @@ fn user_ini_sections(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
 }
 
 /// Warns if CouchDB would not answer its peer or its probes.
-fn check_listener(cx: &Context<'_>, chttpd: &FreeMap) {
+fn check_probes_can_connect(cx: &Context<'_>, chttpd: &FreeMap) {
     let port = port::COUCHDB.to_string();
     let exempts_probes = chttpd
         .get("require_valid_user_except_for_up")
@@ -169,7 +169,7 @@ fn couchdb_env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec
         // `+Q`: Erlang allocates memory for every file that it may open, 1.5 GB for a billion.
         // `+sbwt*`: its idle schedulers would spin, and take CPU from the peer.
         let mut flags = "+Q 65536 +sbwt none".to_owned();
-        if has_erlang_21(couchdb) {
+        if has_erlang_21_or_later(couchdb) {
             flags += " +sbwtdcpu none +sbwtdio none";
         }
         env.push(EnvVar::plain(ERL_FLAGS, flags));
@@ -180,7 +180,7 @@ fn couchdb_env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec
 
 /// Whether the image is known to have Erlang 21 or later. Erlang does not start with an unknown
 /// flag, and some images of CouchDB 3.2 have Erlang 20.
-fn has_erlang_21(couchdb: &CouchDbSettings) -> bool {
+fn has_erlang_21_or_later(couchdb: &CouchDbSettings) -> bool {
     let version: Vec<u32> = couchdb
         .image
         .tag

@@ -79,7 +79,7 @@ impl ChaincodeTrial<'_> {
             return None;
         }
 
-        let channel_settings = self.definition.channel;
+        let channel_settings = self.definition.channel_settings;
         let endorsement = collection
             .endorsement
             .as_ref()

@@ -20,7 +20,7 @@ use fabkube_model::network::{
     ChaincodeInChannel, Channel, Collection, Endorsement, Lifecycle, MemberOrg, Network, OrgId,
     PackageContent, Policy, chaincodes_in_channels,
 };
-use fabkube_model::words::{count, first_few};
+use fabkube_model::words::{count, list_at_most};
 use fabkube_model::{advice, command};
 use fabric_proto::configtx::ConfigGroup;
 
@@ -173,7 +173,7 @@ impl ChaincodeTrial<'_> {
     /// Finds the first step of a deployment that fails.
     fn check_deployment(&self) -> Result<(), Obstacle> {
         let chaincode = self.definition.chaincode;
-        let channel_settings = self.definition.channel;
+        let channel_settings = self.definition.channel_settings;
         if !is_bft(self.evaluator.root) {
             let orderers = self
                 .evaluator
@@ -261,7 +261,7 @@ impl ChaincodeTrial<'_> {
 
     /// Checks that the channel has the policies to which the definition refers.
     fn check_referenced_policies_exist(&self) -> Result<(), Obstacle> {
-        let chaincode_endorsement = self.definition.channel.endorsement.as_ref();
+        let chaincode_endorsement = self.definition.channel_settings.endorsement.as_ref();
         let collection_endorsements = self
             .definition
             .chaincode
@@ -322,7 +322,7 @@ impl ChaincodeTrial<'_> {
         action: &str,
         endorsement: Option<&Endorsement>,
     ) -> Result<(), Obstacle> {
-        let peers = self.endorsers(&self.definition.channel.orgs);
+        let peers = self.endorsers(&self.definition.channel_settings.orgs);
         let Some(policy) = self.unsatisfied_policy(&peers, endorsement) else {
             return Ok(());
         };
@@ -384,7 +384,7 @@ impl ChaincodeTrial<'_> {
     /// The problems that appear only after the deployment: with endorsements and with private data.
     fn warnings(&self) -> Vec<Problem> {
         let chaincode = self.definition.chaincode;
-        let channel_settings = self.definition.channel;
+        let channel_settings = self.definition.channel_settings;
         let mut problems = Vec::new();
         if let Err(obstacle) =
             self.check_endorsement("a transaction", channel_settings.endorsement.as_ref())
@@ -431,7 +431,7 @@ impl ChaincodeTrial<'_> {
         if signers.is_empty()
             || signers
                 .iter()
-                .any(|signer| self.evaluator.satisfies_all_alone(signer, &[policy]))
+                .any(|signer| self.evaluator.signer_satisfies_all(signer, &[policy]))
         {
             return Ok(());
         }
@@ -521,6 +521,6 @@ fn unsatisfied_policy_reason(action: &str, policy: &str, peers: &[&ChannelSigner
     }
     format!(
         "{action} needs `{policy}`, which {} cannot satisfy",
-        first_few(MAX_LISTED_ORGS, org_phrases.iter())
+        list_at_most(MAX_LISTED_ORGS, org_phrases.iter())
     )
 }

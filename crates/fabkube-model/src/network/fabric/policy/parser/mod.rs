@@ -50,7 +50,7 @@ pub(super) fn signature(text: &str) -> Result<Rule, String> {
     let depth = 0;
     let rule = parser.parse_rule(depth)?;
 
-    let trailing_token = parser.next();
+    let trailing_token = parser.next_token();
     match (trailing_token, rule) {
         (Some(token), _) => Err(format!(
             "{} after the end of the rule",
@@ -80,8 +80,8 @@ enum Token {
     Text(String),
     Number(f64),
     Comma,
-    Open,
-    Close,
+    OpenParen,
+    CloseParen,
 }
 
 impl Token {
@@ -91,8 +91,8 @@ impl Token {
             Token::Text(text) => format!("unexpected text `'{text}'`"),
             Token::Number(number) => format!("unexpected number `{number}`"),
             Token::Comma => "unexpected `,`".into(),
-            Token::Open => "unexpected `(`".into(),
-            Token::Close => "unexpected `)`".into(),
+            Token::OpenParen => "unexpected `(`".into(),
+            Token::CloseParen => "unexpected `)`".into(),
         }
     }
 }
@@ -103,13 +103,13 @@ fn tokenize(text: &str) -> Result<Vec<Token>, String> {
     while let Some(first_char) = rest.chars().next() {
         let (token, after_token) = match first_char {
             ',' => (Token::Comma, &rest[1..]),
-            '(' => (Token::Open, &rest[1..]),
-            ')' => (Token::Close, &rest[1..]),
+            '(' => (Token::OpenParen, &rest[1..]),
+            ')' => (Token::CloseParen, &rest[1..]),
             // Each kind of quote also closes the other.
             '\'' | '"' => lex_quoted_text(&rest[1..])?,
             '-' => {
                 let (value, after_number) = lex_number(rest[1..].trim_start())?;
-                let is_subtraction = tokens.last() == Some(&Token::Close);
+                let is_subtraction = tokens.last() == Some(&Token::CloseParen);
                 if is_subtraction {
                     return Err("unexpected `-`".into());
                 }
@@ -192,14 +192,14 @@ struct Parser {
 }
 
 impl Parser {
-    fn next(&mut self) -> Option<Token> {
+    fn next_token(&mut self) -> Option<Token> {
         let token = self.tokens.get(self.position).cloned();
         self.position += 1;
         token
     }
 
     fn expect(&mut self, expected_token: &Token, description: &str) -> Result<(), String> {
-        match self.next() {
+        match self.next_token() {
             Some(token) if token == *expected_token => Ok(()),
             Some(token) => Err(format!(
                 "{}, expected {description}",
@@ -219,11 +219,11 @@ impl Parser {
             ));
         }
 
-        match self.next() {
+        match self.next_token() {
             Some(Token::Text(text)) => parse_principal(&text).map(Rule::SignedBy),
-            Some(Token::Open) => {
+            Some(Token::OpenParen) => {
                 let rule = self.parse_rule(depth + 1)?;
-                self.expect(&Token::Close, "`)`")?;
+                self.expect(&Token::CloseParen, "`)`")?;
                 Ok(rule)
             }
             Some(Token::Word(word)) => match Gate::from_keyword(&word) {
@@ -241,7 +241,7 @@ impl Parser {
     }
 
     fn parse_gate(&mut self, gate: Gate, depth: usize) -> Result<Rule, String> {
-        self.expect(&Token::Open, "`(`")?;
+        self.expect(&Token::OpenParen, "`(`")?;
         match gate {
             Gate::Or => {
                 let rules = self.parse_operands(depth)?;
@@ -264,16 +264,16 @@ impl Parser {
 
     /// Parses the rules of a gate, and its closing parenthesis.
     fn parse_operands(&mut self, depth: usize) -> Result<Vec<Rule>, String> {
-        if self.tokens.get(self.position) == Some(&Token::Close) {
+        if self.tokens.get(self.position) == Some(&Token::CloseParen) {
             return Err("the parentheses are empty: they need at least one principal".into());
         }
 
         let mut rules = Vec::new();
         loop {
             rules.push(self.parse_rule(depth + 1)?);
-            match self.next() {
+            match self.next_token() {
                 Some(Token::Comma) => {}
-                Some(Token::Close) => return Ok(rules),
+                Some(Token::CloseParen) => return Ok(rules),
                 Some(token) => {
                     return Err(format!(
                         "{}, expected `,` or `)`",
@@ -287,7 +287,7 @@ impl Parser {
 
     /// The number of an `OutOf`, in quotes or not.
     fn parse_threshold(&mut self) -> Result<f64, String> {
-        let token = match self.next() {
+        let token = match self.next_token() {
             // The number may be in quotes.
             Some(Token::Text(text)) => match tokenize(&text)?.as_slice() {
                 [token] => Some(token.clone()),

@@ -8,7 +8,7 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::values::ChangedSetting;
 use crate::network::resolve::context::Context;
 use crate::network::{Network, Role};
-use crate::words::first_few;
+use crate::words::list_at_most;
 use rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,11 +43,11 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
         let verb = if names.len() == 1 { "has" } else { "have" };
         let message = format!(
             "{} {verb} no effect {reason}",
-            first_few(MAX_NAMES, names.iter())
+            list_at_most(MAX_NAMES, names.iter())
         );
         cx.report(
             Problem::new(Code::IgnoredKey, message)
-                .at_all(places)
+                .at_places(places)
                 .help(help),
         );
     }
@@ -74,7 +74,7 @@ fn find_rule(
         });
 
     match setting.section {
-        "peer" | "orderer" | "nodes" => ignored_by_all(
+        "peer" | "orderer" | "nodes" => rule_if_ignored_by_all(
             setting,
             nodes
                 .filter(|(_, node)| {
@@ -104,15 +104,15 @@ fn find_rule(
                 .chain(chaincode_pods)
                 .chain(kafka_pods)
                 .map(|pod| vec![rules::for_anti_affinity(&pod)]);
-            ignored_by_all(setting, rules_per_pod)
+            rule_if_ignored_by_all(setting, rules_per_pod)
         }
-        "couchdb" => ignored_by_all(
+        "couchdb" => rule_if_ignored_by_all(
             setting,
             nodes
                 .filter(|(_, node)| node.role == Role::Peer)
                 .map(|(org, node)| rules::for_couchdb(cx, org, node)),
         ),
-        "gateway" | "chaincode" | "ca" | "cli" => ignored_by_all(
+        "gateway" | "chaincode" | "ca" | "cli" => rule_if_ignored_by_all(
             setting,
             orgs.filter_map(|org| rules::for_org(cx, org, setting)),
         ),
@@ -121,7 +121,7 @@ fn find_rule(
 }
 
 /// The rule by which the first component ignores a setting, if all others ignore it too.
-fn ignored_by_all(
+fn rule_if_ignored_by_all(
     setting: &ChangedSetting<'_>,
     mut rules_by_component: impl Iterator<Item = Vec<Rule>>,
 ) -> Option<(Rule, &'static str)> {
@@ -132,8 +132,11 @@ fn ignored_by_all(
 }
 
 fn matching_rule(setting: &ChangedSetting<'_>, rules: &[Rule]) -> Option<(Rule, &'static str)> {
-    rules.iter().filter(|rule| rule.applies).find_map(|rule| {
-        let path = rule.paths.iter().find(|path| setting.is_in(path))?;
-        Some((*rule, *path))
-    })
+    rules
+        .iter()
+        .filter(|rule| rule.is_ignored)
+        .find_map(|rule| {
+            let path = rule.paths.iter().find(|path| setting.is_in(path))?;
+            Some((*rule, *path))
+        })
 }

@@ -11,9 +11,9 @@ use crate::input::{is_non_empty, non_empty_text};
 use crate::network::resolve::context::Context;
 use crate::network::{Listener, Network, Node, Org, Role, StateDatabase};
 
-const CHANGE_TYPE: &str =
+const CHANGE_TYPE_HELP: &str =
     "remove the setting, or change `expose.type` (`fabkube explain exposure`)";
-const CHANGE_RUNTIME: &str =
+const CHANGE_RUNTIME_HELP: &str =
     "remove the setting, or change `chaincode.runtime` (`fabkube explain chaincode`)";
 
 /// Settings that a component ignores under a condition.
@@ -22,7 +22,7 @@ pub(super) struct Rule {
     /// The paths of the settings within the component's section.
     pub paths: &'static [&'static str],
     /// Whether the condition holds, so that the settings are ignored.
-    pub applies: bool,
+    pub is_ignored: bool,
     /// The words that follow "has no effect" in the message.
     pub reason: &'static str,
     pub help: &'static str,
@@ -36,7 +36,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
         "namespaces" => vec![
             Rule {
                 paths: &["name"],
-                applies: settings.namespaces.mode.is(NamespaceMode::PerOrg),
+                is_ignored: settings.namespaces.mode.is(NamespaceMode::PerOrg),
                 reason: "with `mode: per-org`",
                 help: "set the namespace of each org in `namespaces.of`; an org that is not \
                    listed there gets a namespace with its own name",
@@ -44,7 +44,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
             // An explicit `single` turns the orgs' namespaces off.
             Rule {
                 paths: &["of"],
-                applies: is_default(&settings.namespaces.mode),
+                is_ignored: is_default(&settings.namespaces.mode),
                 reason: "because all orgs are in one namespace",
                 help: "for one namespace per org, add `mode: per-org` to `namespaces`",
             },
@@ -52,47 +52,47 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
         "networkPolicies" => for_network_policies(cx, network),
         "operations" => vec![Rule {
             paths: &["tls.clientSecret"],
-            applies: !settings.operations.tls.enabled,
+            is_ignored: !settings.operations.tls.enabled,
             reason: "because the operations port uses plain HTTP",
             help: "write `operations: {tls: {enabled: true}}`, or remove `clientSecret`",
         }],
         "backup" => vec![Rule {
             paths: &["keep"],
-            applies: settings.backup.schedule.is_empty(),
+            is_ignored: settings.backup.schedule.is_empty(),
             reason: "without a `schedule`",
             help: "remove `keep`, or schedule backups (`fabkube explain backup`)",
         }],
         "fabkube" => vec![
             Rule {
                 paths: &["image"],
-                applies: agents.image.is_none(),
+                is_ignored: agents.image.is_none(),
                 reason: "without both a `repository` and a `tag` or `digest`",
                 help: "complete the image's name (`fabkube explain operator`), or remove it",
             },
-            for_tag(&["image.tag"], &settings.fabkube.image),
+            for_image_tag(&["image.tag"], &settings.fabkube.image),
         ],
         "jobs" if agents.has_jobs => vec![
             Rule {
                 paths: &["image"],
-                applies: agents.image.is_some(),
+                is_ignored: agents.image.is_some(),
                 reason: "because the Jobs run `fabkube.image`",
                 help: "remove `jobs.image`",
             },
-            for_tag(&["image.tag"], &settings.jobs.image),
-            for_ids(cx),
+            for_image_tag(&["image.tag"], &settings.jobs.image),
+            for_user_and_group_ids(cx),
         ],
         "kafka" | "zookeeper" if network.kafka.is_some() => {
             let pod = cx.inputs.values.pod_settings(section);
             [for_pod(cx, &pod.image), vec![for_anti_affinity(&pod)]].concat()
         }
-        "operator" if agents.operator.is_some() => vec![for_ids(cx)],
+        "operator" if agents.operator.is_some() => vec![for_user_and_group_ids(cx)],
         "operator" => vec![Rule {
             paths: &["allow"],
-            applies: agents.has_jobs && agents.image.is_none(),
+            is_ignored: agents.has_jobs && agents.image.is_none(),
             reason: "on Jobs without `fabkube.image`",
             help: "remove it, and make destructive changes yourself (`fabkube explain apply`)",
         }],
-        "defaults" => vec![for_ids(cx)],
+        "defaults" => vec![for_user_and_group_ids(cx)],
         _ => Vec::new(),
     }
 }
@@ -107,14 +107,14 @@ fn for_network_policies(cx: &Context<'_>, network: &Network) -> Vec<Rule> {
         // These lists suggest protection, so only an explicit `false` silences the warning.
         Rule {
             paths: &["clients", "admins", "chaincodes", "consenters"],
-            applies: is_default(enabled),
+            is_ignored: is_default(enabled),
             reason: "because network policies are not enabled",
             help: "add `enabled: true` to `networkPolicies`, or `enabled: false` to keep \
                    these settings for later",
         },
         Rule {
             paths: &["admins"],
-            applies: enabled.value && !has_admin_port,
+            is_ignored: enabled.value && !has_admin_port,
             reason: "because no orderer has an admin port",
             help: "remove `admins`",
         },
@@ -130,11 +130,11 @@ pub(super) fn for_org(
     let values = &cx.inputs.values;
     match setting.section {
         "gateway" if org.has_peers() => {
-            let gateway = values.gateway(&org.domain);
+            let gateway = values.gateway_settings(&org.domain);
             let mut rules = for_exposure(&gateway.expose);
             rules.push(Rule {
                 paths: &["sessionAffinityTimeoutSeconds"],
-                applies: !gateway.session_affinity.is(SessionAffinityKind::ClientIp),
+                is_ignored: !gateway.session_affinity.is(SessionAffinityKind::ClientIp),
                 reason: "without `sessionAffinity: ClientIP`",
                 help: "write `sessionAffinity: ClientIP` next to it, or remove it",
             });
@@ -145,10 +145,10 @@ pub(super) fn for_org(
             (runtime != RuntimeKind::None).then(|| for_chaincode(cx, org, runtime, setting))
         }
         "ca" if org.fabric_ca.is_some() => {
-            let ca = values.ca(&org.domain);
+            let ca = values.ca_settings(&org.domain);
             Some([for_pod(cx, &ca.image), for_exposure(&ca.expose)].concat())
         }
-        "cli" if org.cli.is_some() => Some(for_pod(cx, &values.cli(&org.domain).image)),
+        "cli" if org.cli.is_some() => Some(for_pod(cx, &values.cli_settings(&org.domain).image)),
         _ => None,
     }
 }
@@ -187,15 +187,15 @@ fn for_chaincode(
                 "podSecurityContext",
                 "securityContext",
             ],
-            applies: !has_servers,
+            is_ignored: !has_servers,
             reason: "without `runtime: ccaas`",
-            help: CHANGE_RUNTIME,
+            help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["resources"],
-            applies: !has_servers && !applies_to_limit_range,
+            is_ignored: !has_servers && !applies_to_limit_range,
             reason: "without `runtime: ccaas`",
-            help: CHANGE_RUNTIME,
+            help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &[
@@ -208,46 +208,46 @@ fn for_chaincode(
                 "podAnnotations",
                 "serviceAccount",
             ],
-            applies: !has_servers && !has_docker_pod,
+            is_ignored: !has_servers && !has_docker_pod,
             reason: "without `runtime: ccaas`",
-            help: CHANGE_RUNTIME,
+            help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["registry", "platform", "buildArgs"],
-            applies: !org.chaincodes.is_empty() && !has_sources,
+            is_ignored: !org.chaincodes.is_empty() && !has_sources,
             reason: "because no chaincode is built from a `path`",
             help: "remove the setting; a chaincode's `image` is pulled from the registry in \
                    its name, or else from `image.registry`",
         },
         Rule {
             paths: &["k8s"],
-            applies: runtime != RuntimeKind::K8s,
+            is_ignored: runtime != RuntimeKind::K8s,
             reason: "without `runtime: k8s`",
-            help: CHANGE_RUNTIME,
+            help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["dockerSocket"],
-            applies: runtime != RuntimeKind::DockerSocket,
+            is_ignored: runtime != RuntimeKind::DockerSocket,
             reason: "without `runtime: docker-socket`",
-            help: CHANGE_RUNTIME,
+            help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["dind"],
-            applies: runtime != RuntimeKind::Dind,
+            is_ignored: runtime != RuntimeKind::Dind,
             reason: "without `runtime: dind`",
-            help: CHANGE_RUNTIME,
+            help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["dind.storage"],
-            applies: !has_docker_pod && settings.dind.storage.size.is_empty(),
+            is_ignored: !has_docker_pod && settings.dind.storage.size.is_empty(),
             reason: "without a `size`",
             help: "if the peers have never run, add `size: 10Gi`; otherwise remove the \
                    setting",
         },
-        for_tag(&["k8s.image.tag"], &settings.k8s.image),
-        for_tag(&["dind.image.tag"], &settings.dind.image),
+        for_image_tag(&["k8s.image.tag"], &settings.k8s.image),
+        for_image_tag(&["dind.image.tag"], &settings.dind.image),
         for_anti_affinity(&cx.inputs.values.org_pod_settings(&org.domain, "chaincode")),
-        for_ids(cx),
+        for_user_and_group_ids(cx),
     ]
 }
 
@@ -255,7 +255,7 @@ fn for_chaincode(
 pub(super) fn for_anti_affinity(settings: &NodeSettings) -> Rule {
     Rule {
         paths: &["podAntiAffinity"],
-        applies: settings.affinity.get("podAntiAffinity").is_some(),
+        is_ignored: settings.affinity.get("podAntiAffinity").is_some(),
         reason: "because `affinity` has its own `podAntiAffinity`",
         help: "remove one of them",
     }
@@ -271,19 +271,19 @@ pub(super) fn for_node(cx: &Context<'_>, org: &Org, node: &Node) -> Vec<Rule> {
         for_anti_affinity(&settings),
         Rule {
             paths: &["metrics.statsd"],
-            applies: settings.metrics.provider.is(MetricsProvider::Prometheus),
+            is_ignored: settings.metrics.provider.is(MetricsProvider::Prometheus),
             reason: "without `provider: statsd`",
             help: "write `provider: statsd` in `metrics`, or remove `statsd`",
         },
         Rule {
             paths: &["joinBy"],
-            applies: node.role == Role::Orderer,
+            is_ignored: node.role == Role::Orderer,
             reason: "on an orderer",
             help: "remove it, or move it to a peer",
         },
         Rule {
             paths: &["joinBy"],
-            applies: !cx.version.features().has_snapshots,
+            is_ignored: !cx.version.features().has_snapshots,
             reason: "before Fabric 2.3",
             help: "remove it, or upgrade Fabric (`fabkube explain versions`)",
         },
@@ -302,7 +302,7 @@ pub(super) fn for_couchdb(cx: &Context<'_>, org: &Org, peer: &Node) -> Vec<Rule>
     let mut rules = vec![
         Rule {
             paths: &["external"],
-            applies: !is_external,
+            is_ignored: !is_external,
             reason: "without `stateDatabase: external`",
             help: "if the peer has never run, write `stateDatabase: external` for it; \
                    otherwise remove the setting",
@@ -317,14 +317,17 @@ pub(super) fn for_couchdb(cx: &Context<'_>, org: &Org, peer: &Node) -> Vec<Rule>
                 "resources",
                 "storage",
             ],
-            applies: is_external,
+            is_ignored: is_external,
             reason: "with `stateDatabase: external`",
             help: "remove the setting, and configure your own CouchDB instead",
         },
     ];
     if matches!(peer.state_database, Some(StateDatabase::CouchDb(_))) {
-        let settings = cx.inputs.values.couchdb(&org.domain, &peer.hostname);
-        rules.push(for_tag(&["image.tag"], &settings.image));
+        let settings = cx
+            .inputs
+            .values
+            .couchdb_settings(&org.domain, &peer.hostname);
+        rules.push(for_image_tag(&["image.tag"], &settings.image));
     }
     rules
 }
@@ -335,7 +338,7 @@ fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
         // An explicit `none` turns the exposure off.
         return vec![Rule {
             paths: &["expose"],
-            applies: is_default(expose_type),
+            is_ignored: is_default(expose_type),
             reason: "without a `type`",
             help: "add a type, such as `type: loadBalancer` (`fabkube explain exposure`), or \
                    `type: none` to keep these settings for later",
@@ -345,38 +348,38 @@ fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
     vec![
         Rule {
             paths: &["expose.nodePort"],
-            applies: !expose_type.is(ExposeType::NodePort),
+            is_ignored: !expose_type.is(ExposeType::NodePort),
             reason: "without `type: nodePort`",
-            help: CHANGE_TYPE,
+            help: CHANGE_TYPE_HELP,
         },
         Rule {
             paths: &["expose.loadBalancerClass"],
-            applies: !expose_type.is(ExposeType::LoadBalancer),
+            is_ignored: !expose_type.is(ExposeType::LoadBalancer),
             reason: "without `type: loadBalancer`",
-            help: CHANGE_TYPE,
+            help: CHANGE_TYPE_HELP,
         },
         Rule {
             paths: &["expose.externalTrafficPolicy"],
-            applies: !expose_type.is(ExposeType::LoadBalancer)
+            is_ignored: !expose_type.is(ExposeType::LoadBalancer)
                 && !expose_type.is(ExposeType::NodePort),
             reason: "without `type: loadBalancer` or `type: nodePort`",
-            help: CHANGE_TYPE,
+            help: CHANGE_TYPE_HELP,
         },
         Rule {
             paths: &["expose.className"],
-            applies: !expose_type.is(ExposeType::Ingress),
+            is_ignored: !expose_type.is(ExposeType::Ingress),
             reason: "without `type: ingress`",
-            help: CHANGE_TYPE,
+            help: CHANGE_TYPE_HELP,
         },
         Rule {
             paths: &["expose.gateway"],
-            applies: !expose_type.is(ExposeType::TlsRoute),
+            is_ignored: !expose_type.is(ExposeType::TlsRoute),
             reason: "without `type: tlsRoute`",
-            help: CHANGE_TYPE,
+            help: CHANGE_TYPE_HELP,
         },
         Rule {
             paths: &["expose.domain"],
-            applies: is_non_empty(&settings.host),
+            is_ignored: is_non_empty(&settings.host),
             reason: "because `host` is set",
             help: "remove either `domain` or `host`",
         },
@@ -384,19 +387,22 @@ fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
 }
 
 fn for_pod(cx: &Context<'_>, image: &ImageSettings) -> Vec<Rule> {
-    vec![for_tag(&["image.tag"], image), for_ids(cx)]
+    vec![
+        for_image_tag(&["image.tag"], image),
+        for_user_and_group_ids(cx),
+    ]
 }
 
-fn for_tag(paths: &'static [&'static str], image: &ImageSettings) -> Rule {
+fn for_image_tag(paths: &'static [&'static str], image: &ImageSettings) -> Rule {
     Rule {
         paths,
-        applies: is_non_empty(&image.digest),
+        is_ignored: is_non_empty(&image.digest),
         reason: "because a `digest` selects the image",
         help: "remove the tag, or write `digest: \"\"` next to it",
     }
 }
 
-fn for_ids(cx: &Context<'_>) -> Rule {
+fn for_user_and_group_ids(cx: &Context<'_>) -> Rule {
     Rule {
         paths: &[
             "podSecurityContext.runAsUser",
@@ -406,7 +412,7 @@ fn for_ids(cx: &Context<'_>) -> Rule {
             "securityContext.runAsUser",
             "securityContext.runAsGroup",
         ],
-        applies: cx.inputs.values.settings.openshift.enabled,
+        is_ignored: cx.inputs.values.settings.openshift.enabled,
         reason: "because OpenShift assigns user and group IDs",
         help: "remove the ID",
     }

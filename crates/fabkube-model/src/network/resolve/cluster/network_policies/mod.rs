@@ -93,7 +93,7 @@ impl<'a> PolicyBuilder<'a> {
         }
 
         if !namespace.has_only_chaincode_jobs() {
-            policies.push(self.default_deny());
+            policies.push(self.default_deny_policy());
         }
         if let Some(policy) = self.orderer_policy(&orgs) {
             policies.push(policy);
@@ -130,7 +130,7 @@ impl<'a> PolicyBuilder<'a> {
     }
 
     /// The policy that denies all connections to the network's pods that no other policy allows.
-    fn default_deny(&self) -> NetworkPolicy {
+    fn default_deny_policy(&self) -> NetworkPolicy {
         NetworkPolicy {
             name: names::default_deny(self.network_name),
             labels: names::network_wide_labels(self.network_name, "fabric", "network"),
@@ -158,7 +158,7 @@ impl<'a> PolicyBuilder<'a> {
             (
                 Listener::Grpc,
                 self.allow_clients(
-                    &self.with_agents(&["peer", "orderer", "cli"]),
+                    &self.with_agent_components(&["peer", "orderer", "cli"]),
                     consenter_sources,
                 ),
             ),
@@ -169,7 +169,7 @@ impl<'a> PolicyBuilder<'a> {
             (
                 Listener::Admin,
                 allow_only(
-                    self.component_pods(&self.with_agents(&["cli"])),
+                    self.component_pods(&self.with_agent_components(&["cli"])),
                     admin_sources,
                 ),
             ),
@@ -212,7 +212,10 @@ impl<'a> PolicyBuilder<'a> {
         let rules = [
             (
                 Listener::Grpc,
-                self.allow_clients(&self.with_agents(&["peer", "cli"]), no_extra_sources),
+                self.allow_clients(
+                    &self.with_agent_components(&["peer", "cli"]),
+                    no_extra_sources,
+                ),
             ),
             (
                 Listener::Chaincode,
@@ -271,7 +274,7 @@ impl<'a> PolicyBuilder<'a> {
         })
     }
 
-    fn with_agents(&self, components: &[&'static str]) -> Vec<&'static str> {
+    fn with_agent_components(&self, components: &[&'static str]) -> Vec<&'static str> {
         [components, &self.agent_components].concat()
     }
 

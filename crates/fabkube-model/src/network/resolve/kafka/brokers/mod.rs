@@ -97,7 +97,7 @@ pub(super) fn layout(
             network_names.cluster_domain,
         ),
     };
-    report_unknown_namespace(cx, &layout, first_address, network_names);
+    warn_if_namespace_unknown(cx, &layout, first_address, network_names);
     Some(layout)
 }
 
@@ -264,8 +264,8 @@ fn parse_broker_if_local(
     };
 
     let stateful_set = pod.as_ref().map_or(service, |pod| &pod.stateful_set);
-    names::check_label(stateful_set, names::MAX_STATEFUL_SET_NAME_LENGTH)
-        .and_then(|()| names::check_label(service, names::MAX_LABEL_LENGTH))
+    names::check_dns_1035_label(stateful_set, names::MAX_STATEFUL_SET_NAME_LENGTH)
+        .and_then(|()| names::check_dns_1035_label(service, names::MAX_LABEL_LENGTH))
         .and_then(|()| names::check_namespace(namespace))
         .map_err(|reason| invalid_broker(format!("invalid broker `{broker}`: {reason}")))?;
 
@@ -398,7 +398,7 @@ fn report_external_brokers(cx: &Context<'_>, brokers: &[&Spanned<String>]) {
 }
 
 /// `kafka-0.example.com` could also be an external host, so an unknown namespace is reported.
-fn report_unknown_namespace(
+fn warn_if_namespace_unknown(
     cx: &Context<'_>,
     layout: &KafkaLayout,
     broker: &Spanned<String>,

@@ -50,7 +50,7 @@ pub(crate) fn unique_node_hosts(cx: &Context<'_>, orgs: &[OrgDraft]) -> Vec<(Nod
             let settings =
                 cx.inputs
                     .values
-                    .exposure(node.role.as_str(), &org.domain, &node.hostname);
+                    .exposure_settings(node.role.as_str(), &org.domain, &node.hostname);
             let is_exposed = !settings.kind.is(ExposeType::None);
             if is_exposed
                 && let Some(host) =
@@ -80,17 +80,17 @@ fn exposable_targets(
     let mut targets = Vec::new();
     for node in &org.nodes {
         let target = ExposureTarget::for_node(cx, org, node, ordering);
-        let settings = values.exposure(node.role.as_str(), &org.domain, &node.hostname);
+        let settings = values.exposure_settings(node.role.as_str(), &org.domain, &node.hostname);
         targets.push((Owner::Node(node.id), target, settings));
     }
 
     if org.has_peers() {
-        let settings = values.gateway(&org.domain).expose;
+        let settings = values.gateway_settings(&org.domain).expose;
         let target = ExposureTarget::for_gateway(cx, org);
         targets.push((Owner::OrgService(org.id), target, settings));
     }
 
-    let ca_settings = values.ca(&org.domain);
+    let ca_settings = values.ca_settings(&org.domain);
     if ca_settings.enabled.value {
         let target = ExposureTarget::for_fabric_ca(cx, org);
         targets.push((Owner::FabricCa(org.id), target, ca_settings.expose));
@@ -135,7 +135,7 @@ impl Exposures {
             exposures.by_owner.insert(owner, exposure);
         }
 
-        taken::check(cx, &exposures, orgs);
+        taken::check_hosts_and_addresses(cx, &exposures, orgs);
         exposures
     }
 

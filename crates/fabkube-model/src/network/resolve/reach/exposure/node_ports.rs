@@ -29,7 +29,7 @@ pub(super) struct PortRequest {
 }
 
 /// Node ports, by their owner's folder in cryptogen's tree and the name of the listener.
-pub(super) type Ports<'a> = BTreeMap<(&'a str, &'static str), u16>;
+pub(super) type AssignedPorts<'a> = BTreeMap<(&'a str, &'static str), u16>;
 
 /// Assigns a node port to each request: the declared one, the one in the lock file, or the first
 /// that is free in the range and in `locked_ports`. Returns all ports and the newly chosen ones.
@@ -39,8 +39,8 @@ pub(super) fn allocate<'a>(
     requests: &'a [PortRequest],
     range_setting: &Spanned<String>,
     locked_ports: &NodePorts,
-) -> (Ports<'a>, Vec<PortAllocation>) {
-    let mut assigned_ports = Ports::new();
+) -> (AssignedPorts<'a>, Vec<PortAllocation>) {
+    let mut assigned_ports = AssignedPorts::new();
     let mut requests_by_port: BTreeMap<u16, &PortRequest> = BTreeMap::new();
     let range = read_range(cx, range_setting);
 
@@ -82,10 +82,10 @@ pub(super) fn allocate<'a>(
             Some(port) => {
                 assigned_ports.insert((&request.crypto_dir, request.listener.as_str()), port);
                 new_allocations.push(PortAllocation {
-                    folder: request.crypto_dir.clone(),
+                    crypto_dir: request.crypto_dir.clone(),
                     listener: request.listener,
                     port,
-                    name: request.service_name.clone(),
+                    service_name: request.service_name.clone(),
                     place: request.place.clone(),
                 });
             }
@@ -181,7 +181,7 @@ mod tests {
             listener: Listener::Grpc,
             service_name: name.to_owned(),
             declared_port: declared,
-            place: Place::option(name),
+            place: Place::cli_option(name),
         }
     }
 
@@ -203,7 +203,7 @@ mod tests {
         }
         let mut lock = lock.clone();
         for PortAllocation {
-            folder,
+            crypto_dir: folder,
             listener,
             port,
             ..

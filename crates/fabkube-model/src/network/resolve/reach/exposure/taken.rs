@@ -10,7 +10,11 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 /// Reports external hosts and addresses that already belong to another node.
-pub(super) fn check(cx: &Context<'_>, exposures: &Exposures, orgs: &[OrgDraft]) {
+pub(super) fn check_hosts_and_addresses(
+    cx: &Context<'_>,
+    exposures: &Exposures,
+    orgs: &[OrgDraft],
+) {
     check_names(cx, exposures, orgs);
     check_addresses(cx, exposures);
     check_controllers(cx, exposures);

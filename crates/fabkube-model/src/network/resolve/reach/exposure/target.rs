@@ -282,8 +282,8 @@ impl ExposureTarget {
     fn exposure_name(&self, cx: &Context<'_>) -> String {
         let name = names::external_service(&self.service);
         // An invalid name of the Service itself is reported elsewhere.
-        if names::check_label(&self.service, names::MAX_LABEL_LENGTH).is_ok()
-            && let Err(reason) = names::check_label(&name, names::MAX_LABEL_LENGTH)
+        if names::check_dns_1035_label(&self.service, names::MAX_LABEL_LENGTH).is_ok()
+            && let Err(reason) = names::check_dns_1035_label(&name, names::MAX_LABEL_LENGTH)
         {
             let message = format!(
                 "invalid name `{name}` for the object that exposes `{}`: {reason}",
