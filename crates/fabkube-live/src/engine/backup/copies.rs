@@ -54,7 +54,7 @@ impl NodeCopy<'_> {
     fn volume_copy(&mut self, claim: Key) -> &mut VolumeCopy {
         self.volumes
             .entry(claim)
-            .or_insert_with_key(|claim| VolumeCopy::new(claim.name.clone()))
+            .or_insert_with_key(|claim| VolumeCopy::new(claim.clone()))
     }
 
     /// Whether the copy has just caught up with its node.

@@ -4,6 +4,7 @@ use super::parts::internal_error;
 use super::{BackupStore, Error};
 use crate::engine::Live;
 use crate::reconcile::backup::KeyedHash;
+use fabkube_generate::desired::Key;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +18,7 @@ const MAX_ORIGIN_BYTES: usize = 4 << 20;
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Origin {
     pub(super) pool: KeyedHash,
-    /// The UID of each volume claim in the run's namespaces, by the ID of the claim's name.
+    /// The UID of each volume claim in the run's namespaces, by the claim's ID.
     pub(super) claims: BTreeMap<KeyedHash, String>,
 }
 
@@ -45,7 +46,8 @@ impl BackupStore {
         let mut claims = BTreeMap::new();
         for namespace in live.scope().managed_namespaces() {
             for (name, uid) in live.cluster.claim_uids(namespace).await? {
-                claims.insert(KeyedHash::for_claim(key, &name), uid);
+                let claim = Key::new(namespace, &name);
+                claims.insert(KeyedHash::for_claim(key, &claim), uid);
             }
         }
         Ok(Origin {

@@ -5,6 +5,7 @@ use super::parts::{self, MAX_PART_FILE_BYTES};
 use super::{BackupStore, Error, delete_command};
 use crate::reconcile::backup::{BackupIndex, KeyedHash, VolumeIds};
 use fabkube_generate::crypto::BackupKey;
+use fabkube_generate::desired::Key;
 use fabkube_model::advice;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -137,7 +138,7 @@ impl<'a> Pool<'a> {
     }
 
     /// Notes that the backup has the volume of this claim, which has this token.
-    pub(super) fn record_volume(&self, claim: &str, token: &str) {
+    pub(super) fn record_volume(&self, claim: &Key, token: &str) {
         let claim = KeyedHash::for_claim(self.key, claim);
         let claim_uid = self.origin.claims.get(&claim).map_or("", String::as_str);
         let id = KeyedHash::for_volume(self.key, claim_uid, token);

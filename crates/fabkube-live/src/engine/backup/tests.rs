@@ -6,6 +6,7 @@ use super::*;
 use crate::reconcile::backup::{BackupIndex, Entry, EntryKind, KeyedHash};
 use crate::reconcile::backup::{SavedVolume, VolumeContent};
 use fabkube_generate::crypto::BackupKey;
+use fabkube_generate::desired::Key;
 use fabkube_model::fs::testing::{self, plain_path};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -72,12 +73,20 @@ async fn add_volume(pool: &Pool<'_>, texts: &[&str]) -> VolumeContent {
     VolumeContent { size: 0, list }
 }
 
+fn data_claim() -> Key {
+    Key::new("fabric", "data")
+}
+
 /// The origin of a run in the cluster whose claim `data` has this UID.
 fn origin(store: &BackupStore, network: &str, claim_uid: &str) -> Origin {
     let key = store.key.as_ref().unwrap();
     Origin {
         pool: KeyedHash::for_pool(key, network),
-        claims: [(KeyedHash::for_claim(key, "data"), claim_uid.to_owned())].into(),
+        claims: [(
+            KeyedHash::for_claim(key, &data_claim()),
+            claim_uid.to_owned(),
+        )]
+        .into(),
     }
 }
 
@@ -88,7 +97,7 @@ fn production(store: &BackupStore) -> Origin {
 async fn begin<'a>(store: &'a BackupStore, name: &str, origin: Origin) -> Pool<'a> {
     store.put_origin(name, &origin).await.unwrap();
     let pool = Pool::open(store, origin).await.unwrap();
-    pool.record_volume("data", "token");
+    pool.record_volume(&data_claim(), "token");
     pool
 }
 

@@ -1,6 +1,7 @@
 //! The names of parts, pools and volumes in a store, as docs/backup-format.md defines them.
 
 use fabkube_generate::crypto::BackupKey;
+use fabkube_generate::desired::Key;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -22,9 +23,9 @@ impl KeyedHash {
         Self::compute(key, &format!("pool {network}"))
     }
 
-    /// The ID of a volume claim's name.
-    pub(crate) fn for_claim(key: &BackupKey, name: &str) -> Self {
-        Self::compute(key, &format!("claim {name}"))
+    /// The ID of a volume claim's namespace and name.
+    pub(crate) fn for_claim(key: &BackupKey, claim: &Key) -> Self {
+        Self::compute(key, &format!("claim {}/{}", claim.namespace, claim.name))
     }
 
     /// The ID of a volume. Its claim's UID changes when it is replaced, even by a clone, and its

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// How the names of scheduled backups begin.
 pub const SCHEDULED_PREFIX: &str = "scheduled-";
 
-/// The ID of each saved volume, by the ID of its claim's name.
+/// The ID of each saved volume, by the ID of its claim.
 pub type VolumeIds = BTreeMap<KeyedHash, KeyedHash>;
 
 /// The facts about a backup that the CronJob needs, although it cannot decrypt the index.

@@ -68,10 +68,24 @@ async fn neither_a_marked_backup_nor_an_emptied_volume_expires_a_whole_backup() 
     assert!(fixture.prune().await.is_empty());
 
     let pool = begin(store, "daily-2", production(store)).await;
-    pool.record_volume("data", "another token");
+    pool.record_volume(&data_claim(), "another token");
     commit(&pool, "daily-2", VolumeContent::default())
         .await
         .unwrap();
+    assert!(fixture.prune().await.is_empty());
+}
+
+#[tokio::test]
+async fn a_claim_with_the_same_name_does_not_hide_an_emptied_volume() {
+    let fixture = Fixture::new();
+    let store = &fixture.store;
+    for (name, token) in [("daily-0", "full"), ("daily-1", "emptied")] {
+        let pool = begin(store, name, production(store)).await;
+        pool.record_volume(&data_claim(), token);
+        pool.record_volume(&Key::new("other", "data"), "unchanged");
+        commit(&pool, name, VolumeContent::default()).await.unwrap();
+    }
+
     assert!(fixture.prune().await.is_empty());
 }
 

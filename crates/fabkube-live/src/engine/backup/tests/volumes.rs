@@ -114,7 +114,7 @@ async fn a_restore_gives_the_volume_as_it_was_when_its_node_stopped() {
         touch -t 200001010000 overwritten replaced"#,
     );
     let pool = fixture.pool().await;
-    let mut copy = VolumeCopy::new("data".to_owned());
+    let mut copy = VolumeCopy::new(data_claim());
     let running = &mut shell(volume, LATER).await;
     let first = copy
         .copy_changed_files(running, NodeState::Running, &pool, &())
@@ -142,7 +142,7 @@ async fn a_volume_keeps_its_id_until_it_is_emptied_or_replaced() {
     let ids_after = async |name: &str, claim_uid: &str, script: &str| {
         sh(volume.path(), script);
         let pool = begin(store, name, origin(store, "fabric", claim_uid)).await;
-        let content = VolumeCopy::new("data".to_owned())
+        let content = VolumeCopy::new(data_claim())
             .finish(&mut shell(volume.path(), LATER).await, &pool, &())
             .await
             .unwrap();
@@ -161,7 +161,7 @@ async fn a_file_that_has_changed_recently_is_read_again() {
     let (fixture, volume) = (Fixture::new(), tempfile::tempdir().unwrap());
     sh(volume.path(), "echo recent >file");
     let pool = fixture.pool().await;
-    let mut copy = VolumeCopy::new("data".to_owned());
+    let mut copy = VolumeCopy::new(data_claim());
     for prelude in ["", LATER] {
         let shell = &mut shell(volume.path(), prelude).await;
         let read = copy
@@ -176,7 +176,7 @@ async fn a_file_that_cannot_be_read_fails_only_when_its_node_is_stopped() {
     let (fixture, volume) = (Fixture::new(), tempfile::tempdir().unwrap());
     sh(volume.path(), "echo unreadable >file");
     let pool = fixture.pool().await;
-    let mut copy = VolumeCopy::new("data".to_owned());
+    let mut copy = VolumeCopy::new(data_claim());
     let broken = format!("{LATER}; dd() {{ printf un; false; }}");
     let broken = &mut shell(volume.path(), &broken).await;
     let running = copy
@@ -199,7 +199,7 @@ async fn only_parts_that_the_pool_lacks_are_transferred() {
     sh(volume, &zeros);
     // A backup that fails leaves its parts.
     let pool = fixture.pool().await;
-    let mut copy = VolumeCopy::new("data".to_owned());
+    let mut copy = VolumeCopy::new(data_claim());
     let first = &mut shell(volume, LATER).await;
     first.0.remaining = PART_SIZE + 1000;
     copy.copy_changed_files(first, NodeState::Running, &pool, &())
@@ -208,7 +208,7 @@ async fn only_parts_that_the_pool_lacks_are_transferred() {
 
     sh(volume, "echo appended >>blocks");
     let pool = fixture.pool().await;
-    let mut copy = VolumeCopy::new("data".to_owned());
+    let mut copy = VolumeCopy::new(data_claim());
     let second = &mut shell(volume, LATER).await;
     second.0.remaining = 1000;
     copy.copy_changed_files(second, NodeState::Running, &pool, &())
@@ -223,7 +223,7 @@ async fn a_copy_continues_after_a_lost_connection() {
     let volume = volume.path();
     sh(volume, "for n in $(seq 40); do printf %01000d $n >$n; done");
     let pool = fixture.pool().await;
-    let mut copy = VolumeCopy::new("data".to_owned());
+    let mut copy = VolumeCopy::new(data_claim());
     let lost = &mut shell(volume, LATER).await;
     lost.0.remaining = 42_000;
     let first = copy
