@@ -75,13 +75,8 @@ impl Args {
             }
         }
 
-        for MergedProblem {
-            mut problem,
-            environments,
-        } in merged_problems
-        {
-            problem.message = format!("{}: {}", environments.join(", "), problem.message);
-            problems.push(problem);
+        for merged in merged_problems {
+            problems.push(prefixed_with_environments(merged));
         }
 
         overall_result?;
@@ -128,4 +123,10 @@ fn merge_problems(
             }),
         }
     }
+}
+
+fn prefixed_with_environments(merged: MergedProblem) -> Problem {
+    let mut problem = merged.problem;
+    problem.message = format!("{}: {}", merged.environments.join(", "), problem.message);
+    problem
 }

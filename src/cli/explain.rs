@@ -60,12 +60,8 @@ fn reflow_markdown(markdown: &str) -> Text {
         let is_heading_or_table = trimmed_line.starts_with(['#', '|']);
         let is_prose =
             !is_in_code_block && !is_fence && !trimmed_line.is_empty() && !is_heading_or_table;
-        let is_numbered = trimmed_line
-            .trim_start_matches(|c: char| c.is_ascii_digit())
-            .starts_with(". ");
-        let is_list_item = is_numbered || trimmed_line.starts_with("- ");
 
-        let continues_paragraph = follows_prose && is_prose && !is_list_item;
+        let continues_paragraph = follows_prose && is_prose && !is_list_item(trimmed_line);
         if continues_paragraph {
             // A space replaces the previous line break.
             text.pop();
@@ -82,6 +78,13 @@ fn reflow_markdown(markdown: &str) -> Text {
         .unwrap_or(DEFAULT_WIDTH)
         .min(MAX_WIDTH);
     Text::from(text).wrapped(Some(width))
+}
+
+fn is_list_item(line: &str) -> bool {
+    let is_numbered = line
+        .trim_start_matches(|c: char| c.is_ascii_digit())
+        .starts_with(". ");
+    is_numbered || line.starts_with("- ")
 }
 
 fn guide_text(name: &str) -> Option<&'static str> {

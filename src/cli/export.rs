@@ -83,12 +83,12 @@ impl Args {
             None => None,
         };
 
-        let machines = match self.node_ip {
+        let machine_address = match self.node_ip {
             Some(ip) => Some(MachineAddress::Ip(ip)),
             None => self.host_suffix.clone().map(MachineAddress::HostSuffix),
         };
         Ok(ExternalAccess {
-            machine_address: machines,
+            machine_address,
             services,
         })
     }

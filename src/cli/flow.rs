@@ -46,13 +46,13 @@ pub(super) struct Options {
 impl Command {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (Self::Channels(options) | Self::Chaincodes { options, .. }) = self;
-        let name_suffix = options
+        let run_name = options
             .run
             .clone()
             .unwrap_or_else(fabkube_model::words::timestamp);
         let flow = Flow {
             chaincodes: self.chaincode_filter(),
-            name_suffix,
+            name_suffix: run_name,
             timeout_seconds: options.timeout.as_secs(),
         };
 

@@ -34,14 +34,11 @@ pub(super) fn with_grouped_commands(command: Command) -> Command {
     for (heading, names) in COMMAND_GROUPS {
         let _ = writeln!(template, "\n{header_style}{heading}:{header_style:#}");
         for name in names.split(' ') {
-            // Only `help` is not found, because clap adds it later.
-            let about = command
-                .find_subcommand(name)
-                .and_then(Command::get_about)
-                .map_or_else(
-                    || "Print the help of a command".to_owned(),
-                    ToString::to_string,
-                );
+            let about = match command.find_subcommand(name).and_then(Command::get_about) {
+                Some(about) => about.to_string(),
+                // Only `help` is not found, because clap adds it later.
+                None => "Print the help of a command".to_owned(),
+            };
             let _ = writeln!(
                 template,
                 "  {literal_style}{name:<NAME_WIDTH$}{literal_style:#}  {about}"

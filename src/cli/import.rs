@@ -46,14 +46,13 @@ impl Args {
         report::list_generated(&written_paths);
 
         let mut next_steps = Vec::new();
-        let has_channels_to_follow = network_yaml_hint.is_some();
-        if has_channels_to_follow && !is_exposed {
-            next_steps.push(advice!(
-                "if companies outside your cluster need your endorsements, expose your peers in \
-                 values.yaml (`fabkube explain exposure`)"
-            ));
-        }
         if let Some(hint) = network_yaml_hint {
+            if !is_exposed {
+                next_steps.push(advice!(
+                    "if companies outside your cluster need your endorsements, expose your peers \
+                     in values.yaml (`fabkube explain exposure`)"
+                ));
+            }
             let channel_names: Vec<_> = import.unlisted_channels().map(String::as_str).collect();
             next_steps.push(advice!(
                 "to follow `{}` with your peers, {hint} in network.yaml, and run {}",
@@ -94,8 +93,9 @@ impl Args {
             }
 
             // Reading one byte more than the limit shows that stdin is too large.
-            let limit = party::MAX_FILE_SIZE as u64 + 1;
-            match given_file::read(&path, limit, "`fabkube export`", problems) {
+            let stdin_limit = party::MAX_FILE_SIZE as u64 + 1;
+            let creating_command = "`fabkube export`";
+            match given_file::read(&path, stdin_limit, creating_command, problems) {
                 Ok(file) => party_files.push(PartyFile {
                     file: file.place.source_name().into(),
                     bytes: file.bytes,

@@ -168,13 +168,14 @@ fn reject_unsavable_options(project_args: &ProjectArgs) -> anyhow::Result<()> {
          `fabkube explain environments`"
     );
 
-    let only_file_options = project_args.with_file_options(ProjectSelection::default());
-    let options_text = only_file_options.project_options();
+    let file_options = project_args
+        .with_file_options(ProjectSelection::default())
+        .project_options();
     anyhow::ensure!(
-        options_text.is_empty(),
+        file_options.is_empty(),
         "`init` cannot save `{}`: remove this, and then edit the files that `init` writes; \
          settings belong in values.yaml",
-        options_text.trim_start()
+        file_options.trim_start()
     );
     Ok(())
 }
@@ -245,22 +246,7 @@ impl Args {
             ConsensusArg::Raft => (ConsensusChoice::Raft, 3),
             ConsensusArg::Bft => (ConsensusChoice::Bft, 4),
         };
-        let orgs = match &self.orgs[..] {
-            [] if self.join => {
-                let capitalized_name = network_name[..1].to_uppercase() + &network_name[1..];
-                vec![capitalized_name]
-            }
-            [] => vec!["Org1".to_owned(), "Org2".to_owned()],
-            org_names => org_names.to_vec(),
-        };
-
-        let mut channels = self.channels.clone();
-        if channels.is_empty() && !self.join {
-            channels.push(NewChannel {
-                name: sample::CHANNEL_IN_SAMPLES.to_owned(),
-                orgs: Vec::new(),
-            });
-        }
+        let orgs = self.orgs_or_default(&network_name);
 
         Ok(Choices {
             name: network_name,
@@ -272,7 +258,7 @@ impl Args {
             } else {
                 self.orderers.unwrap_or(default_orderers)
             },
-            channels,
+            channels: self.channels_or_default(),
             database: match self.database {
                 DatabaseArg::Couchdb => DatabaseKind::CouchDb,
                 DatabaseArg::Leveldb => DatabaseKind::LevelDb,
@@ -290,6 +276,27 @@ impl Args {
             // Only `init` may read this: manifests must not depend on how fabkube was built.
             image: option_env!("FABKUBE_RELEASE_IMAGE"),
         })
+    }
+
+    fn orgs_or_default(&self, network_name: &str) -> Vec<String> {
+        if !self.orgs.is_empty() {
+            self.orgs.clone()
+        } else if self.join {
+            let capitalized_name = network_name[..1].to_uppercase() + &network_name[1..];
+            vec![capitalized_name]
+        } else {
+            vec!["Org1".to_owned(), "Org2".to_owned()]
+        }
+    }
+
+    fn channels_or_default(&self) -> Vec<NewChannel> {
+        if self.channels.is_empty() && !self.join {
+            return vec![NewChannel {
+                name: sample::CHANNEL_IN_SAMPLES.to_owned(),
+                orgs: Vec::new(),
+            }];
+        }
+        self.channels.clone()
     }
 
     fn chaincode_choice(&self, project_dir: &Path) -> anyhow::Result<Option<ChaincodeChoice>> {
@@ -321,20 +328,27 @@ fn relative_source_path(source_dir: &Path, project_dir: &Path) -> anyhow::Result
         .dir_in_work_tree(source_path)
         .map_err(|error| outside_repository_error(error, &place))?;
 
-    let common_depth = source_path
+    Ok(relative_slash_path(project_path, source_path))
+}
+
+fn relative_slash_path(base: &Path, target: &Path) -> String {
+    let common_depth = base
         .iter()
-        .zip(project_path)
-        .take_while(|(source_part, project_part)| source_part == project_part)
+        .zip(target)
+        .take_while(|(base_part, target_part)| base_part == target_part)
         .count();
-    let project_depth = project_path.iter().count();
-    let steps_up = std::iter::repeat_n("..".as_ref(), project_depth - common_depth);
-    let steps_down = source_path.iter().skip(common_depth);
-    let path = fs::to_slash_path(&steps_up.chain(steps_down).collect::<PathBuf>());
-    Ok(if path.is_empty() {
+
+    let mut path = PathBuf::new();
+    for _ in base.iter().skip(common_depth) {
+        path.push("..");
+    }
+    path.extend(target.iter().skip(common_depth));
+
+    if path.as_os_str().is_empty() {
         ".".to_owned()
     } else {
-        path
-    })
+        fs::to_slash_path(&path)
+    }
 }
 
 /// The project files that complete the crypto-config.yaml in `dir`. Fails if the project already
@@ -358,7 +372,7 @@ fn missing_files(
         || choices.registry.is_some()
         || choices.database != DatabaseKind::CouchDb;
 
-    // Keys and volumes may already have a name and a namespace.
+    // Keep the name and namespace of a locked network, which its keys and volumes may have.
     let mut choices = choices.clone();
     if fs::named::exists(&project.lock_file())? {
         let lock = Lock::load(&project.lock_file(), LockPolicy::Use, problems)?;
@@ -398,6 +412,7 @@ fn write_project_files(
     };
     let dir = UserPath::without_project(dir);
     let top_level_path = |file: &ProjectFile| {
+        // A folder keeps its trailing `/`.
         let first_component = file.name.split_inclusive('/').next().unwrap_or_default();
         dir.join(first_component)
     };

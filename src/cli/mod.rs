@@ -304,9 +304,18 @@ pub fn main() -> ExitCode {
         command,
     } = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     project_args.messages.apply();
-    if let Err(error) = set_test_time() {
-        return ExitCode::from(report_error(error, &project_args.reporter));
+    match set_up_and_run(command, &mut project_args, &matches) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => ExitCode::from(report_error(error, &project_args.reporter)),
     }
+}
+
+fn set_up_and_run(
+    command: Command,
+    project_args: &mut ProjectArgs,
+    matches: &ArgMatches,
+) -> anyhow::Result<()> {
+    set_test_time()?;
 
     if !matches!(command, Command::Init(_)) {
         project_args.find_project();
@@ -317,10 +326,9 @@ pub fn main() -> ExitCode {
     } else {
         Ok(())
     };
-    project_args.init_reporter(kube_context_option(&matches));
-    if let Err(stop) = environment_result.and_then(|()| project_args.read_piped_values()) {
-        return ExitCode::from(report_error(stop.into(), &project_args.reporter));
-    }
+    project_args.init_reporter(kube_context_option(matches));
+    environment_result?;
+    project_args.read_piped_values()?;
 
     let log_level = if project_args.messages.verbose {
         LevelFilter::DEBUG
@@ -331,10 +339,7 @@ pub fn main() -> ExitCode {
     };
     log::start(log_level);
 
-    match run_command(command, &project_args) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => ExitCode::from(report_error(error, &project_args.reporter)),
-    }
+    run_command(command, project_args)
 }
 
 fn run_command(command: Command, project_args: &ProjectArgs) -> anyhow::Result<()> {
@@ -463,33 +468,28 @@ pub fn reference() -> String {
          work with every command.\n",
     );
 
-    let mut stack = vec![(
-        String::from("fabkube"),
-        help::with_grouped_commands(Cli::command()).term_width(100),
-    )];
-    while let Some((name, mut command)) = stack.pop() {
-        text.push_str(&format!(
-            "\n## `{name}`\n\n```text\n{}\n```\n",
-            command.render_long_help().to_string().trim_end()
-        ));
-
-        let mut subcommands = Vec::new();
-        for subcommand in command.get_subcommands() {
-            if subcommand.get_name() == "help" || subcommand.is_hide_set() {
-                continue;
-            }
-            let full_name = format!("{name} {}", subcommand.get_name());
-            let subcommand = subcommand
-                .clone()
-                .bin_name(&full_name)
-                .term_width(100)
-                .mut_args(|arg| {
-                    let is_global = arg.is_global_set();
-                    arg.hide(is_global)
-                });
-            subcommands.push((full_name, subcommand));
-        }
-        stack.extend(subcommands.into_iter().rev());
-    }
+    let root_command = help::with_grouped_commands(Cli::command());
+    append_help_sections(&mut text, "fabkube", root_command);
     text
+}
+
+/// Appends the help of a command, followed by that of its visible subcommands.
+fn append_help_sections(text: &mut String, name: &str, command: clap::Command) {
+    let mut command = command.term_width(100);
+    text.push_str(&format!(
+        "\n## `{name}`\n\n```text\n{}\n```\n",
+        command.render_long_help().to_string().trim_end()
+    ));
+
+    for subcommand in command.get_subcommands() {
+        if subcommand.get_name() == "help" || subcommand.is_hide_set() {
+            continue;
+        }
+        let full_name = format!("{name} {}", subcommand.get_name());
+        let without_global_args = subcommand.clone().bin_name(&full_name).mut_args(|arg| {
+            let is_global = arg.is_global_set();
+            arg.hide(is_global)
+        });
+        append_help_sections(text, &full_name, without_global_args);
+    }
 }

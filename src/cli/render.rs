@@ -83,10 +83,9 @@ impl From<SecretsArg> for SecretsMode {
 
 impl Args {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        anyhow::ensure!(
-            self.secrets != SecretsArg::Store || self.output_dir.is_none(),
-            "`--secrets store` prints to stdout: remove `--output-dir`"
-        );
+        if self.secrets == SecretsArg::Store && self.output_dir.is_some() {
+            anyhow::bail!("`--secrets store` prints to stdout: remove `--output-dir`");
+        }
 
         let project = project_args.project();
         let dir = match &self.output_dir {
@@ -101,15 +100,7 @@ impl Args {
             return Ok(terminal::raw_stdout().write_all(rendering.secret_store_entries.as_bytes())?);
         }
         let (Some(path), Some(dir)) = (&self.output_dir, &dir) else {
-            output::stream(&rendering.objects, &mut terminal::raw_stdout())?;
-            let prints_to_terminal = rendering.deferred_messages.is_some();
-            if prints_to_terminal {
-                report::line(summarize(&rendering.objects));
-            }
-            project_args
-                .reporter
-                .print_next_steps(&rendering.next_steps);
-            return Ok(());
+            return print_manifests(&rendering, project_args);
         };
 
         if self.check {
@@ -232,7 +223,7 @@ impl Args {
         } else {
             BuildMode::Generate(LockPolicy::Merge)
         };
-        // Frozen renders run on files that may not have been reviewed.
+        // Frozen renders may run on unreviewed files, so they open no keys that they do not need.
         let private_keys = match SecretsMode::from(self.secrets).private_keys() {
             PrivateKeys::Optional if mode == BuildMode::Frozen => PrivateKeys::Unopened,
             keys => keys,
@@ -450,6 +441,19 @@ fn operator_wait_advice(network: &Network) -> Option<Advice> {
         "after `kubectl apply`, wait for the network: {}{suffix}",
         command::kubectl(format!("-n {namespace} rollout status deployment/{name}"))
     ))
+}
+
+fn print_manifests(rendering: &Rendering, project_args: &ProjectArgs) -> anyhow::Result<()> {
+    output::stream(&rendering.objects, &mut terminal::raw_stdout())?;
+    // Messages are deferred only if the manifests would push them off the screen.
+    let prints_to_terminal = rendering.deferred_messages.is_some();
+    if prints_to_terminal {
+        report::line(summarize(&rendering.objects));
+    }
+    project_args
+        .reporter
+        .print_next_steps(&rendering.next_steps);
+    Ok(())
 }
 
 struct Rendering {

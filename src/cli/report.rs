@@ -176,21 +176,24 @@ pub(super) fn format_problems(problems: &Problems, reporter: &Reporter) -> Text 
         text.push(totals.join(", ")).push("\n");
     }
 
+    if let Some(hint) = explain_command_hint(problems) {
+        text.push(hint);
+    }
+    text
+}
+
+fn explain_command_hint(problems: &Problems) -> Option<String> {
     let error_codes: BTreeSet<Code> = problems
         .iter()
         .filter(|problem| problem.severity == Severity::Error)
         .map(|problem| problem.code)
         .collect();
-    match error_codes.first() {
-        None => {}
-        Some(code) if error_codes.len() == 1 => {
-            text.push(format!("`fabkube explain {code}` says more\n"));
-        }
-        Some(_) => {
-            text.push("`fabkube explain CODE` says more about each\n");
-        }
+    let first_code = error_codes.first()?;
+    if error_codes.len() == 1 {
+        Some(format!("`fabkube explain {first_code}` says more\n"))
+    } else {
+        Some("`fabkube explain CODE` says more about each\n".to_owned())
     }
-    text
 }
 
 /// Whether a note is printed. After an error, only one about the same line helps the reader.

@@ -81,19 +81,15 @@ fn template_variables(project: &Project, problems: &mut Problems) -> Result<Valu
         &Templates::built_in(),
         Masking::TypeNames,
     );
-    let scopes = builder.map_scopes(
-        &generated.artifacts,
-        &generated.package_ids,
-        std::convert::identity,
-    );
+    let scopes = builder.map_scopes(&generated.artifacts, &generated.package_ids, |scope| scope);
 
     let mut variables = json!({});
     for scope in &scopes {
-        let scopes_with_same_name = scopes
+        let same_name_count = scopes
             .iter()
             .filter(|candidate| candidate.kind == scope.kind && candidate.name == scope.name)
             .count();
-        let unique_name = if scopes_with_same_name > 1 {
+        let unique_name = if same_name_count > 1 {
             format!("{}/{}", scope.namespace, scope.name)
         } else {
             scope.name.clone()
@@ -158,13 +154,6 @@ fn write_org(text: &mut String, org: &Org, network: &Network) {
 }
 
 fn channel_line(channel: &Channel, network: &Network) -> String {
-    let ordering = match channel.config.consensus() {
-        Some(Consensus::Raft { consenters, .. }) => count(consenters.len(), "consenter"),
-        Some(Consensus::Bft { consenters, .. }) => count(consenters.len(), "consenter"),
-        Some(Consensus::Kafka { brokers: _ }) => "ordered by Kafka".to_owned(),
-        Some(Consensus::Solo) => "ordered by Solo".to_owned(),
-        None => "ordered like the system channel".to_owned(),
-    };
     let member_names: Vec<&str> = channel
         .members
         .iter()
@@ -185,6 +174,13 @@ fn channel_line(channel: &Channel, network: &Network) -> String {
         );
     }
 
+    let ordering = match channel.config.consensus() {
+        Some(Consensus::Raft { consenters, .. }) => count(consenters.len(), "consenter"),
+        Some(Consensus::Bft { consenters, .. }) => count(consenters.len(), "consenter"),
+        Some(Consensus::Kafka { .. }) => "ordered by Kafka".to_owned(),
+        Some(Consensus::Solo) => "ordered by Solo".to_owned(),
+        None => "ordered like the system channel".to_owned(),
+    };
     let description = match channel.created_by {
         CreatedBy::SystemBlock => format!("system channel, {ordering}"),
         CreatedBy::Block => format!("peers of {members}, {ordering}"),
@@ -209,6 +205,7 @@ fn namespace_line(namespace: &Namespace, network: &Network) -> String {
     let occupants = match orgs.as_slice() {
         [] if !namespace.external_services.is_empty() => "external nodes".to_owned(),
         [] if is_for_chaincode_jobs => "chaincodes".to_owned(),
+        // Nothing else has a namespace without an org.
         [] => "Kafka".to_owned(),
         orgs => orgs.join(", "),
     };
@@ -251,11 +248,11 @@ fn kafka_line(kafka: &Kafka) -> String {
         Some(service) => format!("{service}:{port}"),
         None => format!("{}-0.{domain}:{port}", pods.name),
     };
-    let brokers = pods.replicas;
-    let servers = zookeeper.pods.replicas;
+    let broker_count = pods.replicas;
+    let zookeeper_count = zookeeper.pods.replicas;
     format!(
-        "kafka {} in {}: {brokers} brokers at {address}, {replication_factor} replicas, {servers} \
-         ZooKeeper servers",
+        "kafka {} in {}: {broker_count} brokers at {address}, {replication_factor} replicas, \
+         {zookeeper_count} ZooKeeper servers",
         pods.name, pods.namespace
     )
 }

@@ -75,6 +75,15 @@ fn list_templates(
     Ok(text)
 }
 
+/// The command that checks the project with the templates in `dir`.
+fn check_command(project: &Project, dir: &fs::UserPath) -> command::SuggestedCommand {
+    if *dir == project.templates_dir() {
+        return command::fabkube("check");
+    }
+    let quoted_dir = command::shell_quoted_path(dir.to_string_lossy());
+    command::fabkube(format!("check --templates {quoted_dir}"))
+}
+
 impl Eject {
     fn run(
         &self,
@@ -124,16 +133,9 @@ impl Eject {
         }
         report::list_generated(&new_files);
 
-        let mut check_command = "check".to_owned();
-        if dir != project.templates_dir() {
-            check_command += &format!(
-                " --templates {}",
-                command::shell_quoted_path(dir.to_string_lossy())
-            );
-        }
         reporter.print_line(advice!(
             "next: change them, then run {}",
-            command::fabkube(check_command)
+            check_command(project, &dir)
         ));
 
         // Unlike the other subcommands, this one has nothing for stdout.

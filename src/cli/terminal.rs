@@ -64,9 +64,7 @@ impl Text {
         // takes more columns than bytes.
         let marked_text = marked_text.replace('\t', "    ");
         let max_mark_length = width.saturating_sub(EXCERPT_MARGIN);
-        let mark_length = (max_mark_length..marked_text.len())
-            .find(|&index| marked_text.is_char_boundary(index))
-            .unwrap_or(marked_text.len());
+        let mark_length = ceil_char_boundary(&marked_text, max_mark_length);
         let mark_bytes = before_mark.len()..before_mark.len() + mark_length;
 
         let snippet = Snippet::source([before_mark, marked_text, after_mark].concat())
@@ -118,19 +116,7 @@ fn marked_columns(place: &Place, line: &str) -> Range<usize> {
 /// Breaks a line between words to fit `width` columns, but not between backticks. Later lines are
 /// indented past a label, a number or a bullet.
 fn wrap_line(line: &str, width: usize) -> String {
-    let visible_width = |text: &str| strip_str(text).flat_map(str::chars).count();
-    let content = line.trim_start_matches(' ');
-    let first_word = strip_str(content.split(' ').next().unwrap_or_default()).to_string();
-    let is_label = first_word.ends_with(':');
-    let is_number_or_bullet =
-        first_word.starts_with(char::is_numeric) || !first_word.contains(char::is_alphabetic);
-
-    // Continuation lines begin after a label or a bullet, and the space that follows it.
-    let mut indent = line.len() - content.len();
-    if is_label || is_number_or_bullet {
-        let max_label_width = "help:".len();
-        indent += visible_width(&first_word).min(max_label_width) + 1;
-    }
+    let indent = continuation_indent(line);
 
     let mut text = String::new();
     let mut column = 0;
@@ -147,6 +133,34 @@ fn wrap_line(line: &str, width: usize) -> String {
         column += visible_width(word);
     }
     text
+}
+
+fn continuation_indent(line: &str) -> usize {
+    let content = line.trim_start_matches(' ');
+    let line_indent = line.len() - content.len();
+    let first_word = strip_str(content.split(' ').next().unwrap_or_default()).to_string();
+    let is_label = first_word.ends_with(':');
+    let is_number = first_word.starts_with(char::is_numeric);
+    let is_bullet = !first_word.contains(char::is_alphabetic);
+
+    // Continuation lines begin after a label or a bullet, and the space that follows it.
+    if is_label || is_number || is_bullet {
+        let max_label_width = "help:".len();
+        line_indent + visible_width(&first_word).min(max_label_width) + 1
+    } else {
+        line_indent
+    }
+}
+
+fn visible_width(text: &str) -> usize {
+    strip_str(text).flat_map(str::chars).count()
+}
+
+/// The first character boundary at or after `index`, or the end of the text.
+fn ceil_char_boundary(text: &str, index: usize) -> usize {
+    (index..text.len())
+        .find(|&position| text.is_char_boundary(position))
+        .unwrap_or(text.len())
 }
 
 /// Splits a line after each space that is not between backticks.

@@ -81,18 +81,7 @@ impl ConnectionProfile {
         peer_names.extend(org.nodes.iter().map(|node| node.common_name.clone()));
         peers.extend(org.nodes.iter().filter_map(|node| view.node_entry(node)));
 
-        let mut channels = Map::new();
-        for channel in view.channels() {
-            let orderer_names: Vec<_> = orderers
-                .iter()
-                .filter(|node| is_channel_orderer(channel, node))
-                .map(|node| &node.common_name)
-                .collect();
-            let channel_entry =
-                json!({ "orderers": orderer_names, "peers": view.peers_with_roles() });
-            channels.insert(channel.name.clone(), channel_entry);
-        }
-
+        let channels = channel_entries(view, &orderers);
         let orderer_entries = orderers.iter().filter_map(|node| view.node_entry(node));
         let mut profile = json!({
             "name": format!("{}-{}", network.name, org.name),
@@ -114,7 +103,7 @@ impl ConnectionProfile {
         if network.has_mutual_tls
             && let Some(user) = org.users.first()
         {
-            // A profile contains no private key.
+            // A profile must contain no private key, so it refers to files.
             let tls_dir = format!("{users_dir}/{}/tls", user.common_name);
             let file_entry = |name| json!({ "path": format!("{tls_dir}/{name}") });
             profile["client"]["tlsCerts"] = json!({
@@ -216,6 +205,20 @@ fn report_unreachable(nodes: &[&Node], reason: &str, problems: &mut Problems) {
         "set `peer: {expose: …}` and `orderer: {expose: …}` in values.yaml, each with a `host` or \
          `domain` (`fabkube explain exposure`)",
     ));
+}
+
+fn channel_entries(view: &ClientView<'_>, orderers: &[&Node]) -> Map<String, Value> {
+    let mut channels = Map::new();
+    for channel in view.channels() {
+        let orderer_names: Vec<_> = orderers
+            .iter()
+            .filter(|node| is_channel_orderer(channel, node))
+            .map(|node| &node.common_name)
+            .collect();
+        let entry = json!({ "orderers": orderer_names, "peers": view.peers_with_roles() });
+        channels.insert(channel.name.clone(), entry);
+    }
+    channels
 }
 
 /// The number of nodes that a message names.

@@ -85,7 +85,8 @@ pub fn redact(text: &str) -> Cow<'_, str> {
         last_key_end = key_range.end;
     }
 
-    if redacted.is_empty() {
+    let contains_key = !redacted.is_empty();
+    if !contains_key {
         return text.into();
     }
     (redacted + &text[last_key_end..]).into()
@@ -123,12 +124,7 @@ fn is_invisible(c: char) -> bool {
 
 /// Whether a certificate in PEM is for one of the private keys in `bytes`.
 pub fn contains_key_for_certificate(bytes: &[u8], certificate: &[u8]) -> bool {
-    let decode_base64 = |text: &[u8]| -> Vec<_> {
-        base64_runs(text)
-            .flat_map(|run| decode_at_each_offset(&text[run]))
-            .collect()
-    };
-    let certificate_ders = decode_base64(certificate);
+    let certificate_ders = decode_embedded_base64(certificate);
     let matches_certificate = |key_der: &[u8]| {
         // An EC private key ends with its public key, which the certificate also contains.
         let public_coordinate = &key_der[key_der.len().saturating_sub(COORDINATE_LENGTH)..];
@@ -138,7 +134,17 @@ pub fn contains_key_for_certificate(bytes: &[u8], certificate: &[u8]) -> bool {
     };
     let has_matching_key = |data: &[u8]| find_der_keys(data).any(matches_certificate);
 
-    has_matching_key(bytes) || decode_base64(bytes).iter().any(|der| has_matching_key(der))
+    has_matching_key(bytes)
+        || decode_embedded_base64(bytes)
+            .iter()
+            .any(|der| has_matching_key(der))
+}
+
+/// Every possible decoding of each run of base64 in a text.
+fn decode_embedded_base64(text: &[u8]) -> Vec<Zeroizing<Vec<u8>>> {
+    base64_runs(text)
+        .flat_map(|run| decode_at_each_offset(&text[run]))
+        .collect()
 }
 
 fn contains_key_within_layers(bytes: &[u8], layers: usize) -> bool {
@@ -220,19 +226,25 @@ fn separator_length(bytes: &[u8]) -> usize {
 fn base64_runs(bytes: &[u8]) -> impl Iterator<Item = Range<usize>> {
     let mut position = 0;
     std::iter::from_fn(move || {
-        // Each window is searched from its end, so most text is skipped unread.
-        let start = loop {
-            let window = bytes.get(position..position + MIN_BASE64_LENGTH)?;
-            let Some(last_non_base64) = window.iter().rposition(|&byte| !is_base64(byte)) else {
-                break position;
-            };
-            position += last_non_base64;
-            position += separator_length(&bytes[position..]).max(1);
-        };
-
-        position = wrapped_base64_end(bytes, start);
-        Some(start..position)
+        let start = find_base64_start(bytes, position)?;
+        let end = wrapped_base64_end(bytes, start);
+        position = end;
+        Some(start..end)
     })
+}
+
+/// The start of the next `MIN_BASE64_LENGTH` consecutive base64 characters, from `position` on.
+fn find_base64_start(bytes: &[u8], mut position: usize) -> Option<usize> {
+    loop {
+        // Each window is searched from its end, so most text is skipped unread.
+        let window = bytes.get(position..position + MIN_BASE64_LENGTH)?;
+        let Some(last_non_base64) = window.iter().rposition(|&byte| !is_base64(byte)) else {
+            return Some(position);
+        };
+        let gap_start = position + last_non_base64;
+        let gap_length = separator_length(&bytes[gap_start..]).max(1);
+        position = gap_start + gap_length;
+    }
 }
 
 /// The end of the base64 text at `start`, which continues on the next line after each long line.

@@ -193,6 +193,11 @@ impl Project {
         }
     }
 
+    /// The project folder as messages write it: empty for the current folder.
+    pub fn display_dir(&self) -> PathBuf {
+        self.shared_path("")
+    }
+
     /// A path in the project folder, which all environments share.
     pub fn shared_path(&self, name: impl AsRef<Path>) -> PathBuf {
         if self.dir.as_os_str().is_empty() || self.dir == Path::new(".") {

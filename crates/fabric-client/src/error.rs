@@ -233,9 +233,9 @@ impl Error {
                 return Self::Malformed(error.to_string());
             }
 
-            // The text of rustls for this is a link to its manual.
             let io_error = error.downcast_ref::<std::io::Error>();
             if io_error.is_some_and(|error| error.kind() == std::io::ErrorKind::UnexpectedEof) {
+                // rustls describes this case only with a link to its manual.
                 return Self::Connection("it was closed".to_owned());
             }
 
@@ -272,7 +272,8 @@ impl Error {
         }
 
         let gateway_status = gateway::Status::decode(status.details()).unwrap_or_default();
-        // Details come from other nodes. Some may have accepted what others refused.
+        // The gateway attaches the errors of other nodes as details. Such an error is not
+        // conclusive, because one node may have accepted what another refused.
         let is_from_called_node = gateway_status.details.is_empty();
 
         let mut text = status

@@ -55,7 +55,6 @@ impl Http {
             request.uri(),
             endpoint.host
         );
-        let transport_error = |error: hyper::Error| Error::from_transport(&error);
 
         let call = async {
             let mut sender = if let Some(mut reused_sender) = idle_sender.take()
@@ -63,17 +62,13 @@ impl Http {
             {
                 reused_sender
             } else {
-                let stream = TokioIo::new(endpoint.connect("http/1.1").await?);
-                let (sender, connection) =
-                    http1::handshake(stream).await.map_err(transport_error)?;
-                tokio::spawn(connection);
-                sender
+                Self::open_connection(endpoint).await?
             };
 
             let response = sender
                 .send_request(request)
                 .await
-                .map_err(transport_error)?;
+                .map_err(|error| Error::from_transport(&error))?;
             let (head, body) = response.into_parts();
             let body = Limited::new(body, MAX_BODY_BYTES)
                 .collect()
@@ -86,6 +81,15 @@ impl Http {
             })
         };
         endpoint.run_with_timeout(call).await
+    }
+
+    async fn open_connection(endpoint: &Endpoint) -> Result<SendRequest<Full<Bytes>>> {
+        let stream = TokioIo::new(endpoint.connect("http/1.1").await?);
+        let (sender, connection) = http1::handshake(stream)
+            .await
+            .map_err(|error| Error::from_transport(&error))?;
+        tokio::spawn(connection);
+        Ok(sender)
     }
 }
 

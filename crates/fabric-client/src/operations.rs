@@ -47,7 +47,8 @@ impl OperationsClient {
         }
 
         let response = self.http.get("/healthz").await?;
-        if response.status != StatusCode::SERVICE_UNAVAILABLE {
+        let has_failed_checks = response.status == StatusCode::SERVICE_UNAVAILABLE;
+        if !has_failed_checks {
             response.error_for_status()?;
             return Ok(Vec::new());
         }
@@ -83,11 +84,12 @@ impl NodeMetrics {
         let Self(text) = self;
         text.lines()
             .filter_map(|line| {
-                let (after_name, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
+                // A line reads `NAME{LABEL="TEXT",...} VALUE`, or `NAME VALUE`.
+                let (label_list, value) = line.strip_prefix(metric)?.rsplit_once(' ')?;
                 // `metric` can also be a prefix of a longer name.
-                let is_same_metric = after_name.is_empty() || after_name.starts_with('{');
+                let is_same_metric = label_list.is_empty() || label_list.starts_with('{');
                 let has_label = |label: &String| {
-                    after_name
+                    label_list
                         .split(['{', ',', '}'])
                         .any(|series_label| series_label == label)
                 };

@@ -92,7 +92,7 @@ impl Participation {
 
     /// Joins the channel of an encoded config block, or fails with [`crate::Error::AlreadyExists`].
     pub async fn join(&mut self, block: &[u8]) -> Result<OrdererChannel> {
-        // A block cannot contain its own digest.
+        // The boundary must not occur in the block, and no block contains its own digest.
         let boundary = hex::encode(Sha256::digest(block));
         let head = format!(
             "--{boundary}\r\n\

@@ -53,12 +53,12 @@ impl Invocation {
             [signature_header.nonce.as_slice(), &signature_header.creator].concat();
         let transaction_id = hex::encode(Sha256::digest(nonce_and_creator));
 
-        let chaincode_id = Some(ChaincodeId {
+        let chaincode_id = ChaincodeId {
             name: self.chaincode.clone(),
             ..ChaincodeId::default()
-        });
+        };
         let extension = ChaincodeHeaderExtension {
-            chaincode_id: chaincode_id.clone(),
+            chaincode_id: Some(chaincode_id.clone()),
             ..Default::default()
         };
         let channel_header = ChannelHeader {
@@ -71,18 +71,8 @@ impl Invocation {
             signature_header: signature_header.encode_to_vec(),
         };
 
-        let input = ChaincodeInput {
-            args: self.arguments.clone(),
-            is_init: self.is_init,
-            ..Default::default()
-        };
-        let chaincode_spec = Some(ChaincodeSpec {
-            chaincode_id,
-            input: Some(input),
-            ..Default::default()
-        });
         let mut payload = ChaincodeProposalPayload {
-            input: ChaincodeInvocationSpec { chaincode_spec }.encode_to_vec(),
+            input: self.invocation_spec(chaincode_id).encode_to_vec(),
             ..Default::default()
         };
         // The transaction repeats the payload, but must not contain the transient data.
@@ -102,6 +92,21 @@ impl Invocation {
             header,
             public_payload,
         })
+    }
+
+    fn invocation_spec(&self, chaincode_id: ChaincodeId) -> ChaincodeInvocationSpec {
+        let input = ChaincodeInput {
+            args: self.arguments.clone(),
+            is_init: self.is_init,
+            ..Default::default()
+        };
+        ChaincodeInvocationSpec {
+            chaincode_spec: Some(ChaincodeSpec {
+                chaincode_id: Some(chaincode_id),
+                input: Some(input),
+                ..Default::default()
+            }),
+        }
     }
 }
 
@@ -238,6 +243,7 @@ impl Proposal {
         let chaincode_action = decode_chaincode_action(&endorsed_action.proposal_response_payload)?;
         let result = chaincode_action.response.unwrap_or_default().payload;
 
+        // Rebuild the transaction from this proposal, rather than sign whatever the gateway sent.
         let responses: Vec<_> = endorsed_action
             .endorsements
             .into_iter()

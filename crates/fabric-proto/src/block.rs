@@ -51,13 +51,13 @@ impl Default for ValidationCode {
 
 impl fmt::Display for ValidationCode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const NAMES: &str = "VALID NIL_ENVELOPE BAD_PAYLOAD BAD_COMMON_HEADER BAD_CREATOR_SIGNATURE \
-             INVALID_ENDORSER_TRANSACTION INVALID_CONFIG_TRANSACTION UNSUPPORTED_TX_PAYLOAD \
-             BAD_PROPOSAL_TXID DUPLICATE_TXID ENDORSEMENT_POLICY_FAILURE MVCC_READ_CONFLICT \
-             PHANTOM_READ_CONFLICT UNKNOWN_TX_TYPE TARGET_CHAIN_NOT_FOUND MARSHAL_TX_ERROR \
-             NIL_TXACTION EXPIRED_CHAINCODE CHAINCODE_VERSION_CONFLICT BAD_HEADER_EXTENSION \
-             BAD_CHANNEL_HEADER BAD_RESPONSE_PAYLOAD BAD_RWSET ILLEGAL_WRITESET INVALID_WRITESET \
-             INVALID_CHAINCODE";
+        const NAMES_BY_CODE: &str = "VALID NIL_ENVELOPE BAD_PAYLOAD BAD_COMMON_HEADER \
+            BAD_CREATOR_SIGNATURE INVALID_ENDORSER_TRANSACTION INVALID_CONFIG_TRANSACTION \
+            UNSUPPORTED_TX_PAYLOAD BAD_PROPOSAL_TXID DUPLICATE_TXID ENDORSEMENT_POLICY_FAILURE \
+            MVCC_READ_CONFLICT PHANTOM_READ_CONFLICT UNKNOWN_TX_TYPE TARGET_CHAIN_NOT_FOUND \
+            MARSHAL_TX_ERROR NIL_TXACTION EXPIRED_CHAINCODE CHAINCODE_VERSION_CONFLICT \
+            BAD_HEADER_EXTENSION BAD_CHANNEL_HEADER BAD_RESPONSE_PAYLOAD BAD_RWSET \
+            ILLEGAL_WRITESET INVALID_WRITESET INVALID_CHAINCODE";
 
         let Self(code) = *self;
         let name = if *self == Self::NOT_VALIDATED {
@@ -65,7 +65,7 @@ impl fmt::Display for ValidationCode {
         } else {
             usize::try_from(code)
                 .ok()
-                .and_then(|index| NAMES.split(' ').nth(index))
+                .and_then(|index| NAMES_BY_CODE.split(' ').nth(index))
                 .unwrap_or("INVALID_OTHER_REASON")
         };
         f.pad(name)
@@ -85,7 +85,7 @@ pub struct BlockHashes {
     pub commit_hash: Vec<u8>,
 }
 
-/// The number and the [`BlockHashes::signer_header`] of the last whole block in a node's block files, up
+/// The number and the [`BlockHashes::header`] of the last whole block in a node's block files, up
 /// to the first damage (fabric `common/ledger/blkstorage/block_serialization.go`).
 pub fn last_stored_block(mut file_bytes: &[u8]) -> Option<(u64, Vec<u8>)> {
     fn take_length_prefixed<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
@@ -173,14 +173,15 @@ impl BlockTransaction {
         let creator = decode::<SignatureHeader>(&header.signature_header)?.creator;
         self.creator = decode(&creator).unwrap_or_default();
 
-        if self.is_config {
-            return self.read_config_update(&payload);
+        match channel_header.r#type {
+            HEADER_TYPE_CONFIG => self.read_config_update(&payload),
+            HEADER_TYPE_ENDORSER_TRANSACTION => self.read_chaincode_call(&payload),
+            _ => Err(Error::Malformed("it has no known type".to_owned())),
         }
-        if channel_header.r#type != HEADER_TYPE_ENDORSER_TRANSACTION {
-            return Err(Error::Malformed("it has no known type".to_owned()));
-        }
+    }
 
-        let action_payload = decode_action_payload(&payload)?;
+    fn read_chaincode_call(&mut self, payload: &Payload) -> Result<()> {
+        let action_payload = decode_action_payload(payload)?;
         // Peers only hash the input, so it can be malformed in a valid transaction.
         self.arguments = decode_arguments(&action_payload).unwrap_or_default();
 

@@ -120,13 +120,12 @@ messages! {
 
 /// The type of a payload's `data`, which its channel header names.
 fn payload_content(payload: &WireFields<'_>, _: MajorVersion) -> BytesContent {
-    let Some(header) = payload.merged_message(HEADER_FIELD) else {
+    let Some(header_bytes) = payload.merged_message(HEADER_FIELD) else {
         return BytesContent::Refused("its payload has no header, so its type is unknown");
     };
-    let header_type = WireFields::parse(&header).and_then(|header| {
-        let channel_header =
-            WireFields::parse(header.bytes(CHANNEL_HEADER_FIELD).unwrap_or_default())?;
-        Ok(channel_header.int32(TYPE_FIELD))
+    let header_type = WireFields::parse(&header_bytes).and_then(|header| {
+        let channel_header_bytes = header.bytes(CHANNEL_HEADER_FIELD).unwrap_or_default();
+        Ok(WireFields::parse(channel_header_bytes)?.int32(TYPE_FIELD))
     });
 
     match header_type {

@@ -34,7 +34,8 @@ impl StoredDefinition {
         };
         let lifecycle_field = |name: &str| {
             let key = format!("namespaces/fields/{chaincode}/{name}");
-            Ok(try_decode::<StateData>(get_state("_lifecycle", key)?).map(|data| data.bytes))
+            let stored_value = get_state("_lifecycle", key)?;
+            Ok(try_decode::<StateData>(stored_value).map(|data| data.bytes))
         };
 
         let validation_info = try_decode::<ValidationInfo>(lifecycle_field("ValidationInfo")?);
@@ -48,10 +49,8 @@ impl StoredDefinition {
                 signature_policy: data.policy,
                 channel_config_policy_reference: None,
             });
-            (
-                policy,
-                get_state("lscc", format!("{chaincode}~collection"))?,
-            )
+            let collections_key = format!("{chaincode}~collection");
+            (policy, get_state("lscc", collections_key)?)
         };
 
         let collections =

@@ -195,6 +195,7 @@ impl Effects {
 
         for write in public_set.writes {
             let operations = operations_by_key.entry(state_key(write.key)).or_default();
+            // Fabric treats an empty value as a deletion.
             if write.is_delete || write.value.is_empty() {
                 operations.delete();
             } else {

@@ -97,19 +97,19 @@ fn field_kind(schema: &Schema, number: u64, wire_type: WireType) -> Option<Field
         return None;
     }
 
-    let (kind, expected_wire_type) = match field.kind {
+    let kind = match field.kind {
+        FieldKind::RootGroup => return None,
+        FieldKind::Timestamp => FieldKind::Message(Timestamp::schema),
+        kind => kind,
+    };
+    let expected_wire_type = match kind {
         FieldKind::Bool
         | FieldKind::Int32
         | FieldKind::Int64
         | FieldKind::Uint32
         | FieldKind::Uint64
-        | FieldKind::Enum(_) => (field.kind, WireType::Varint),
-        FieldKind::Timestamp => (
-            FieldKind::Message(Timestamp::schema),
-            WireType::LengthDelimited,
-        ),
-        FieldKind::RootGroup => return None,
-        kind => (kind, WireType::LengthDelimited),
+        | FieldKind::Enum(_) => WireType::Varint,
+        _ => WireType::LengthDelimited,
     };
     (wire_type == expected_wire_type).then_some(kind)
 }

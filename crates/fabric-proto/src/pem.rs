@@ -36,13 +36,15 @@ pub fn read(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
         let Some(first_line) = take_line(&mut rest) else {
             return Ok(blocks);
         };
-        let label = match label_after(BEGIN, first_line) {
-            Some(label) => label,
-            None if !has_marker(first_line) => continue,
-            None if first_line.starts_with("\u{feff}".as_bytes()) => {
+        let Some(label) = label_after(BEGIN, first_line) else {
+            let is_plain_text = !has_marker(first_line);
+            if is_plain_text {
+                continue;
+            }
+            if first_line.starts_with("\u{feff}".as_bytes()) {
                 return Err("it has a byte order mark (BOM)");
             }
-            None => return Err(STRAY_MARKER),
+            return Err(STRAY_MARKER);
         };
 
         let mut lines = Vec::new();
@@ -78,11 +80,13 @@ pub fn certificates(text: &[u8]) -> Result<Vec<Block<'_>>, &'static str> {
     let mut blocks = read(text)?;
     // OpenSSL also reads labels such as `TRUSTED CERTIFICATE`.
     let is_certificate = |block: &Block<'_>| block.label.ends_with("CERTIFICATE");
-    match blocks.iter().position(is_certificate) {
-        None => return Err("it has no `CERTIFICATE` block"),
-        Some(0) => blocks.retain(is_certificate),
-        Some(_) => return Err("its first block is not a `CERTIFICATE`"),
+    if !blocks.iter().any(is_certificate) {
+        return Err("it has no `CERTIFICATE` block");
     }
+    if !blocks.first().is_some_and(is_certificate) {
+        return Err("its first block is not a `CERTIFICATE`");
+    }
+    blocks.retain(is_certificate);
 
     let has_nonstandard_block = blocks
         .iter()
@@ -151,6 +155,7 @@ pub fn write(label: &str, der: &[u8]) -> String {
     let base64_length = der.len().div_ceil(3) * 4;
     let line_break_count = der.len().div_ceil(DER_BYTES_PER_LINE);
     let body_length = base64_length + line_break_count;
+    // With the exact capacity, no reallocation leaves a copy of a private key in memory.
     let mut text = String::with_capacity(begin.len() + body_length + end.len());
 
     text.push_str(&begin);

@@ -24,7 +24,7 @@ macro_rules! messages {
                 static SCHEMA: super::schema::Schema = super::schema::Schema {
                     name: $full_name,
                     fields: super::schema::messages!(@fields $($fields)*),
-                    is_part: false,
+                    is_nested_only: false,
                 }$(.$of_message())?;
                 &SCHEMA
             }
@@ -49,13 +49,13 @@ pub struct Schema {
     pub name: &'static str,
     pub fields: &'static [FieldSchema],
     /// Whether the message only occurs within other messages, and never as a file.
-    pub is_part: bool,
+    pub is_nested_only: bool,
 }
 
 impl Schema {
     /// Marks the message as one that only occurs within other messages.
     pub const fn part(mut self) -> Self {
-        self.is_part = true;
+        self.is_nested_only = true;
         self
     }
 }

@@ -14,7 +14,7 @@ use std::path::Path;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 impl Args {
@@ -22,7 +22,7 @@ impl Args {
         let network = project_args.run_without_warnings(|problems| {
             pipeline::network(&project_args.project(), problems)
         })?;
-        let selected_context = self.cluster.kube_context(&network);
+        let selected_context = self.cluster_args.kube_context(&network);
         project_args
             .reporter
             .set_context(selected_context.as_deref());
@@ -81,6 +81,7 @@ pub(crate) fn build_images<'a>(
         report::line(format!("building `{}` as `{image}`", dir.display()));
         if let Some(lock_file) = build_context.ignored_lock_file {
             let lock_path = build_context.dir.display_path(lock_file.as_ref());
+            // Printed as an error, so that `--quiet` does not hide it.
             report::error(format!(
                 "note: `{}` is ignored, so the build must choose the versions of dependencies \
                  without it\n  help: to get the same versions everywhere, remove `{lock_file}` \

@@ -45,6 +45,7 @@ impl PackageArgs {
             .windows(2)
             .all(|pair| pair[0].package == pair[1].package);
         if are_all_equal && let Some(first_org) = org_packages.first() {
+            // A chaincode's sources may contain test keys.
             fs::named::write_new(
                 &output,
                 &first_org.package.bytes,

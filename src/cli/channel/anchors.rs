@@ -11,7 +11,7 @@ use fabkube_model::project::Project;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Anchors {
     #[command(flatten)]
-    choice: Choice,
+    channel_args: Choice,
     /// The organization, by name or MSP ID
     #[arg(long, value_name = "ORG")]
     org: String,
@@ -25,7 +25,7 @@ pub(crate) struct Anchors {
 
 impl Anchors {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut project = project_args.project_for_channel(self.choice.selected_channel());
+        let mut project = project_args.project_for_channel(self.channel_args.selected_channel());
         project.address_form = super::address_form(self.as_written);
         let new_files =
             project_args.run_and_report(|problems| self.write_transaction(&project, problems))?;
@@ -40,8 +40,8 @@ impl Anchors {
         project: &Project,
         problems: &mut Problems,
     ) -> Result<Vec<String>, Stop> {
-        let Output { output: file } = &self.output;
-        let explicit_output = file.as_ref().map(|file| project.user_path(file));
+        let Output { output } = &self.output;
+        let explicit_output = output.as_ref().map(|path| project.user_path(path));
         if let Some(output) = &explicit_output {
             check_output_is_new(output, "a transaction", problems)?;
         }

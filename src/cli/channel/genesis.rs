@@ -15,7 +15,7 @@ use std::path::PathBuf;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Genesis {
     #[command(flatten)]
-    choice: Choice,
+    channel_args: Choice,
     /// Use the hosts exactly as in configtx.yaml, like configtxgen; needs `-o` (default: the
     /// addresses of the deployed nodes)
     #[arg(long, requires = "output")]
@@ -35,7 +35,7 @@ pub(crate) struct Genesis {
 
 impl Genesis {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut project = project_args.project_for_channel(self.choice.selected_channel());
+        let mut project = project_args.project_for_channel(self.channel_args.selected_channel());
         project.address_form = super::address_form(self.as_written);
         let saved = project_args.run_and_report(|problems| self.generate(&project, problems))?;
 

@@ -62,6 +62,7 @@ impl Sign {
             update.check_roles(&identities, problems)?;
         }
 
+        // If the user has named one signer, `sign` reports a repeated signature.
         let has_single_explicit_signer = self.msp_dir.is_some() && identities.len() <= 1;
         if !has_single_explicit_signer {
             identities.retain(|identity| !update.is_signed_by(identity));

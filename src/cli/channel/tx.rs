@@ -11,7 +11,7 @@ use fabkube_model::project::Project;
 #[derive(Debug, clap::Args)]
 pub(crate) struct Tx {
     #[command(flatten)]
-    choice: Choice,
+    channel_args: Choice,
     /// Has no effect here, because these transactions contain no hosts
     #[arg(long, hide = true)]
     as_written: bool,
@@ -21,7 +21,7 @@ pub(crate) struct Tx {
 
 impl Tx {
     pub(super) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut project = project_args.project_for_channel(self.choice.selected_channel());
+        let mut project = project_args.project_for_channel(self.channel_args.selected_channel());
         project.address_form = super::address_form(self.as_written);
         let new_files =
             project_args.run_and_report(|problems| self.write_transactions(&project, problems))?;

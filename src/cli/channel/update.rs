@@ -5,7 +5,7 @@ use crate::cli::progress::TerminalBar;
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::{print, report};
 use clap::ValueEnum;
-use fabkube_generate::channel::{ConsensusState, RunningConfig, UpdateFormat};
+use fabkube_generate::channel::{ConsensusState, RunningConfig, TargetConfig, UpdateFormat};
 use fabkube_generate::commands::{self, ChannelUpdates};
 use fabkube_generate::pipeline::BuildOptions;
 use fabkube_model::diag::{Problems, Stop};
@@ -76,6 +76,7 @@ impl Update {
             lines.extend(update.changes.iter().map(ToString::to_string));
         }
 
+        // Without files to write, the changes are the command's result, and go to stdout.
         let writes_files = self.output.is_some();
         for line in &lines {
             if writes_files {
@@ -112,14 +113,7 @@ impl Update {
         } else {
             UpdateFormat::Bare
         };
-        let explicit_target = match (&self.to, self.state) {
-            (Some(file), _) => {
-                Some(running_config.target_from_file(&project_args.user_path(file), problems)?)
-            }
-            (None, Some(state)) => Some(running_config.target_with_state(state.into(), problems)?),
-            (None, None) => None,
-        };
-        let updates = match explicit_target {
+        let updates = match self.explicit_target(project_args, &running_config, problems)? {
             Some(explicit_target) => {
                 let choice = self.channel_choice(&running_config);
                 let wanted_config = commands::try_load_channel_config(
@@ -140,6 +134,25 @@ impl Update {
             running_config,
             updates,
         })
+    }
+
+    /// The configuration that `--to` or `--state` asks for.
+    fn explicit_target(
+        &self,
+        project_args: &ProjectArgs,
+        running_config: &RunningConfig,
+        problems: &mut Problems,
+    ) -> Result<Option<TargetConfig>, Stop> {
+        if let Some(file) = &self.to {
+            let file = project_args.user_path(file);
+            Ok(Some(running_config.target_from_file(&file, problems)?))
+        } else if let Some(state) = self.state {
+            Ok(Some(
+                running_config.target_with_state(state.into(), problems)?,
+            ))
+        } else {
+            Ok(None)
+        }
     }
 
     fn channel_choice(&self, running_config: &RunningConfig) -> ChannelChoice {
@@ -169,7 +182,8 @@ impl Update {
         if !stores.additions.is_empty() {
             // Save no new keys if the updates cannot be written.
             self.check_outputs_are_new(&project.dir, problems, updates.len())?;
-            report::list_additions(&project, &stores.save(problems)?.additions);
+            let saved = stores.save(problems)?;
+            report::list_additions(&project, &saved.additions);
         }
         Ok(updates)
     }
@@ -219,10 +233,8 @@ fn write_updates(
 /// The file names for `count` updates: `update.pb` for one, or `update.1.pb`, `update.2.pb` … for
 /// several.
 fn update_file_names(output: &UserPath, count: usize) -> Vec<UserPath> {
-    match count {
-        0 => return Vec::new(),
-        1 => return vec![output.clone()],
-        _ => {}
+    if count == 1 {
+        return vec![output.clone()];
     }
 
     let stem = output.file_stem().unwrap_or_default().to_string_lossy();

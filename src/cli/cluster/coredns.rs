@@ -26,13 +26,13 @@ impl Coredns {
             ExposedHostDns::External
         };
         let hosts = DnsNames::new(&network, exposed_host_dns);
-        let lines = fabkube_generate::cluster_config::coredns_rewrites(&network, &hosts);
+        let rewrite_rules = fabkube_generate::cluster_config::coredns_rewrites(&network, &hosts);
 
-        if !lines.is_empty() {
-            print(format!("{}\n", lines.join("\n")))?;
+        if !rewrite_rules.is_empty() {
+            print(format!("{}\n", rewrite_rules.join("\n")))?;
         }
         report_hosts_without_rules(&hosts);
-        if !lines.is_empty() {
+        if !rewrite_rules.is_empty() {
             project_args.reporter.print_next_steps(&[advice!(
                 "add these lines to the `.:53` block of the CoreDNS Corefile (`fabkube explain \
                  exposure`)"

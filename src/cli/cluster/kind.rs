@@ -88,16 +88,16 @@ impl Kind {
         let scheduler_value = self
             .scheduler
             .and_then(|scheduler| scheduler.to_possible_value());
-        let scheduler = scheduler_value.as_ref().map(PossibleValue::get_name);
+        let scheduler_name = scheduler_value.as_ref().map(PossibleValue::get_name);
         let proxy = match self.proxy_mode {
-            Mode::Ipvs => Proxy::Ipvs(scheduler.unwrap_or(ROUND_ROBIN)),
+            Mode::Ipvs => Proxy::Ipvs(scheduler_name.unwrap_or(ROUND_ROBIN)),
             Mode::Nftables => Proxy::NfTables,
             Mode::Iptables => Proxy::IpTables,
         };
-        if let Some(scheduler) = scheduler
+        if let Some(scheduler_name) = scheduler_name
             && self.proxy_mode != Mode::Ipvs
         {
-            let option = format!("--scheduler {scheduler}");
+            let option = format!("--scheduler {scheduler_name}");
             let message = format!("`{option}` works only with `--proxy-mode ipvs`");
             let help = "remove `--scheduler`, or use `--proxy-mode ipvs`";
             problems.report_at(

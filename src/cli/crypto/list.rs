@@ -72,7 +72,8 @@ impl Args {
         }
 
         if let Some(period) = self.expiring {
-            if !rows.is_empty() {
+            let has_expiring_certificates = !rows.is_empty();
+            if has_expiring_certificates {
                 report::line(format!("{} expire within {period}", rows.len()));
                 project_args.reporter.print_next_steps(&[advice!(
                     "renew the certificates of nodes and users, with the same keys: {}",
@@ -80,7 +81,7 @@ impl Args {
                 )]);
             }
             // A missing certificate may have expired, too.
-            if !rows.is_empty() || missing_count > 0 {
+            if has_expiring_certificates || missing_count > 0 {
                 return Err(Stop::Reported.into());
             }
         }
@@ -106,11 +107,11 @@ impl<'a> CertificateRow<'a> {
             .format(&Rfc3339)
             .unwrap_or_else(|_| certificate.not_after.to_string());
         let seconds_left = (certificate.not_after - now).whole_seconds();
-        // Rounded down: a certificate that expired an hour ago has -1 days left, not 0.
         Some(Self {
             entry,
             certificate,
             not_after,
+            // Rounded down: a certificate that expired an hour ago has -1 days left, not 0.
             days_left: seconds_left.div_euclid(SECONDS_PER_DAY),
         })
     }

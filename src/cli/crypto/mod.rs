@@ -111,7 +111,7 @@ impl GenerateArgs {
             .iter()
             .map(|org| org.nodes.len() + org.users.len())
             .sum();
-        // Each organization has two CAs.
+        // Each organization has a signing CA and a TLS CA.
         let ca_count = 2 * orgs.len();
         let generated_count = saved.additions.keys.len();
         let kept_count = (member_count + ca_count).saturating_sub(generated_count);

@@ -69,28 +69,23 @@ impl Args {
             SanRetention::Kept
         };
 
-        if self.new_key && !ca_names.is_empty() {
+        if self.new_key {
+            if ca_names.is_empty() {
+                let selection = KeyReplacementSelection {
+                    member_names,
+                    org_names,
+                    old_san_policy,
+                };
+                return replace_keys(project_args, selection);
+            }
             if !member_names.is_empty() || !org_names.is_empty() {
-                let message = "with `--ca`, all nodes and users of that CA get new keys";
-                let help = "leave out `--node` and `--org`; for others, run the command again";
-                let problem = Problem::new(Code::CannotRevoke, message).help(help);
-                return project_args.run_and_report(|_problems| Err(problem.into()));
+                return reject_members_with_ca(project_args);
             }
             let selection = CaReplacementSelection {
                 ca_names,
                 old_san_policy,
             };
             return replace_authorities(project_args, selection);
-        }
-        if self.new_key {
-            return replace_keys(
-                project_args,
-                KeyReplacementSelection {
-                    member_names,
-                    org_names,
-                    old_san_policy,
-                },
-            );
         }
 
         let selection = RenewalSelection {
@@ -144,10 +139,19 @@ fn report_renewed(
         .print_next_steps(&[deploy_advice(renewals, selection)]);
 }
 
+fn reject_members_with_ca(project_args: &ProjectArgs) -> anyhow::Result<()> {
+    let message = "with `--ca`, all nodes and users of that CA get new keys";
+    let help = "leave out `--node` and `--org`; for others, run the command again";
+    let problem = Problem::new(Code::CannotRevoke, message).help(help);
+    project_args.run_and_report(|_problems| Err(problem.into()))
+}
+
 fn deploy_advice(renewals: &[Renewed], selection: &RenewalSelection<'_>) -> Advice {
     // The Job updates neither the MSPs in channels nor the addresses of orderers.
     let changes_msp = |renewal: &Renewed| {
-        renewal.admincerts_count > 0 || matches!(renewal.holder, CertificateHolder::Authority(_))
+        let is_in_admincerts = renewal.admincerts_count > 0;
+        let is_ca = matches!(renewal.holder, CertificateHolder::Authority(_));
+        is_in_admincerts || is_ca
     };
     let needs_apply = selection.adds_missing_roles
         || selection.adds_missing_sans

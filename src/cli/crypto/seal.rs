@@ -93,44 +93,53 @@ fn parse_recipients(
     option: &str,
     values: &[String],
 ) -> Result<Vec<Recipient>, Stop> {
-    let option_error = |message: &str, help: &str| {
-        let problem = Problem::new(Code::SealingFailed, message).at(&Place::cli_option(option));
-        Stop::from(problem.help(help))
-    };
-    let invalid_recipient = |reason| {
-        let help = "`age-keygen -y FILE` prints the public key of an age identity; that of an SSH \
-                    key is in the file that ends with `.pub`";
-        option_error(reason, help)
-    };
-
     let mut recipients = Vec::new();
     for value in values {
-        let parse_error = match value.parse() {
-            Ok(recipient) => {
-                recipients.push(recipient);
-                continue;
+        match value.parse() {
+            Ok(recipient) => recipients.push(recipient),
+            // A value that is not a public key may name a file of public keys.
+            Err(parse_error) => {
+                let path = project_args.user_path(value);
+                let Ok(Some(bytes)) = fs::named::read(&path) else {
+                    return Err(invalid_recipient(option, parse_error));
+                };
+                // The user may have named a private key by mistake.
+                let content = SecretBytes::new(bytes);
+                recipients.extend(parse_recipients_file(option, &path, &content)?);
             }
-            Err(parse_error) => parse_error,
-        };
-
-        // A value that is not a public key may name a file of public keys.
-        let path = &project_args.user_path(value);
-        let Ok(Some(bytes)) = fs::named::read(path) else {
-            return Err(invalid_recipient(parse_error));
-        };
-        // The user may have named a private key by mistake.
-        let content = SecretBytes::new(bytes);
-        if fs::named::is_in_shared_tree(path)? {
-            return Err(option_error(
-                "a pull request could add recipients to a file in your repository",
-                "give the public keys themselves, or a file outside of the repository",
-            ));
         }
-
-        let text = str::from_utf8(content.expose()).unwrap_or_default();
-        recipients.extend(Recipient::parse_all(text).map_err(invalid_recipient)?);
     }
     Ok(recipients)
+}
+
+fn parse_recipients_file(
+    option: &str,
+    path: &fs::UserPath,
+    content: &SecretBytes,
+) -> Result<Vec<Recipient>, Stop> {
+    if fs::named::is_in_shared_tree(path)? {
+        return Err(option_error(
+            option,
+            "a pull request could add recipients to a file in your repository",
+            "give the public keys themselves, or a file outside of the repository",
+        ));
+    }
+
+    let text = str::from_utf8(content.expose()).unwrap_or_default();
+    Recipient::parse_all(text).map_err(|reason| invalid_recipient(option, reason))
+}
+
+fn invalid_recipient(option: &str, reason: &str) -> Stop {
+    let help = "`age-keygen -y FILE` prints the public key of an age identity; that of an SSH key \
+                is in the file that ends with `.pub`";
+    option_error(option, reason, help)
+}
+
+fn option_error(option: &str, message: &str, help: &str) -> Stop {
+    Problem::new(Code::SealingFailed, message)
+        .at(&Place::cli_option(option))
+        .help(help)
+        .into()
 }
 
 impl UnsealArgs {
@@ -180,9 +189,10 @@ impl UnsealArgs {
         let mut identities = Identities::default();
         for (name, content) in sources {
             let ask_passphrase = || terminal::ask_secret(&format!("Passphrase for {name}: "));
-            let result = content
-                .ok_or("it was not found")
-                .and_then(|content| identities.add(content.expose(), ask_passphrase));
+            let result = match content {
+                Some(content) => identities.add(content.expose(), ask_passphrase),
+                None => Err("it was not found"),
+            };
             if let Err(reason) = result {
                 let message = format!("cannot use the identity `{name}`: {reason}");
                 let help = format!(

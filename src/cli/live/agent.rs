@@ -80,8 +80,8 @@ impl Args {
             if let Some(domain) = mismatched_cluster_domain(configured_domain) {
                 report::error(format!(
                     "stopped: the cluster has another DNS domain: set `clusterDomain: {domain}` in \
-                     values.yaml. If the network has never run, delete all its ledgers with `fabkube \
-                     destroy --delete-volumes`, and deploy `fabkube render --new-network`"
+                     values.yaml. If the network has never run, delete all its ledgers with \
+                     `fabkube destroy --delete-volumes`, and deploy `fabkube render --new-network`"
                 ));
                 return Err(Exit::REFUSED.into());
             }
@@ -92,7 +92,7 @@ impl Args {
                     let agent_loop = AgentLoop::new(loaded_agent, history::RunKind::Operator);
                     Box::pin(run_operator(agent_loop)).await
                 }
-Task::Flow { timeout, .. } => Box::pin(run_flow(loaded_agent, *timeout)).await,
+                Task::Flow { timeout, .. } => Box::pin(run_flow(loaded_agent, *timeout)).await,
                 Task::Backup { keep, store } => {
                     let terminal = Terminal::new(project_args);
                     let backup = deploy::run_scheduled_backup(
@@ -121,8 +121,12 @@ Task::Flow { timeout, .. } => Box::pin(run_flow(loaded_agent, *timeout)).await,
                 no_chaincodes,
                 ..
             } => {
-                let is_filtered = *no_chaincodes || !chaincode_names.is_empty();
-                let chaincodes = is_filtered.then(|| chaincode_names.iter().cloned().collect());
+                let wants_all_chaincodes = chaincode_names.is_empty() && !*no_chaincodes;
+                let chaincodes = if wants_all_chaincodes {
+                    None
+                } else {
+                    Some(chaincode_names.iter().cloned().collect())
+                };
                 AgentTask::Converge { chaincodes }
             }
             Task::Backup { .. } => AgentTask::Backup,
@@ -193,14 +197,17 @@ async fn replace_jobs(cluster: &Cluster, bundle: &Key) -> anyhow::Result<()> {
         match cluster.try_become_only_agent(network_name, &job).await {
             Ok(is_latest_job) if is_latest_job => return Ok(()),
             Ok(_) => return Err(Exit(RETRY_EXIT_CODE).into()),
-            // kubectl may not have applied the Role yet.
-            Err(cluster::Error::Forbidden(_)) if backoff.wait_for_retry().await => {}
+            Err(error @ cluster::Error::Forbidden(_)) => {
+                // kubectl may not have applied the Role yet.
+                let should_retry = backoff.wait_for_retry().await;
+                if !should_retry {
+                    tracing::warn!("{error}");
+                    return Err(Exit::FAILURE.into());
+                }
+            }
             Err(error) => {
                 tracing::warn!("{error}");
-                return Err(match error {
-                    cluster::Error::Forbidden(_) => Exit::FAILURE.into(),
-                    _ => Exit(RETRY_EXIT_CODE).into(),
-                });
+                return Err(Exit(RETRY_EXIT_CODE).into());
             }
         }
     }
@@ -221,6 +228,7 @@ async fn run_job(loaded_agent: LoadedAgent, project_args: &ProjectArgs) -> anyho
 
     let agent_loop = AgentLoop::new(loaded_agent, history::RunKind::Job);
     let Some(ending) = Box::pin(agent_loop.run_once(timeout, interrupted())).await else {
+        // The pod was told to stop, so another pod must continue.
         return Err(Exit(RETRY_EXIT_CODE).into());
     };
     if matches!(ending, Ending::Done) {

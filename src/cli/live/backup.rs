@@ -41,7 +41,7 @@ pub(crate) enum Command {
         #[arg(value_parser = parse_name)]
         name: String,
         #[command(flatten)]
-        cluster: ClusterArgs,
+        cluster_args: ClusterArgs,
     },
     /// Replace the data of the nodes with a backup
     ///
@@ -59,7 +59,7 @@ pub(crate) enum Command {
         #[arg(short, long)]
         yes: bool,
         #[command(flatten)]
-        cluster: ClusterArgs,
+        cluster_args: ClusterArgs,
     },
 }
 
@@ -92,7 +92,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse_timeout)]
     timeout: Duration,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 /// Checks a backup's name, which is a folder in the store.
@@ -107,39 +107,17 @@ fn parse_name(text: &str) -> Result<String, &'static str> {
 
 impl Command {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        let mut plan_args = PlanArgs {
-            skip_manifests: true,
-            frozen: true,
-            ..PlanArgs::default()
-        };
-        let mut terminal = Terminal::new(project_args);
-        if let Self::Create { options, .. } | Self::Restore(Restore { options, .. }) = self {
-            plan_args.org.clone_from(&options.org);
-            terminal.timeout = options.timeout;
-        }
         let (backup_access, cluster_args) = match self {
-            Self::Create { options, .. } => (BackupAccess::Create, &options.cluster),
-            Self::List(cluster_args)
-            | Self::Verify {
-                cluster: cluster_args,
-                ..
-            } => (BackupAccess::Read, cluster_args),
-            Self::Restore(restore) => {
-                plan_args.templates = restore.templates.clone();
-                terminal.assume_yes = restore.yes;
-                (BackupAccess::Restore, &restore.options.cluster)
+            Self::Create { options, .. } => (BackupAccess::Create, &options.cluster_args),
+            Self::List(cluster_args) | Self::Verify { cluster_args, .. } => {
+                (BackupAccess::Read, cluster_args)
             }
-            Self::Delete {
-                yes,
-                cluster: cluster_args,
-                ..
-            } => {
-                terminal.assume_yes = *yes;
-                (BackupAccess::Delete, cluster_args)
-            }
+            Self::Restore(restore) => (BackupAccess::Restore, &restore.options.cluster_args),
+            Self::Delete { cluster_args, .. } => (BackupAccess::Delete, cluster_args),
         };
+        let terminal = self.terminal(project_args);
 
-        let prepared_project = plan_args.prepare_despite_faults(project_args)?;
+        let prepared_project = self.plan_args().prepare_despite_faults(project_args)?;
         let network = &prepared_project.generated.network;
         project_args.run_and_report(|problems| {
             network.warn_of_external_databases(problems);
@@ -159,6 +137,40 @@ impl Command {
                 session.store.close().await;
                 result
             })
+    }
+
+    fn plan_args(&self) -> PlanArgs {
+        let defaults = PlanArgs {
+            skip_manifests: true,
+            frozen: true,
+            ..PlanArgs::default()
+        };
+        match self {
+            Self::Create { options, .. } => PlanArgs {
+                org: options.org.clone(),
+                ..defaults
+            },
+            Self::Restore(restore) => PlanArgs {
+                org: restore.options.org.clone(),
+                templates: restore.templates.clone(),
+                ..defaults
+            },
+            Self::List(_) | Self::Verify { .. } | Self::Delete { .. } => defaults,
+        }
+    }
+
+    fn terminal<'a>(&self, project_args: &'a ProjectArgs) -> Terminal<'a> {
+        let mut terminal = Terminal::new(project_args);
+        match self {
+            Self::Create { options, .. } => terminal.timeout = options.timeout,
+            Self::Restore(restore) => {
+                terminal.timeout = restore.options.timeout;
+                terminal.assume_yes = restore.yes;
+            }
+            Self::Delete { yes, .. } => terminal.assume_yes = *yes,
+            Self::List(_) | Self::Verify { .. } => {}
+        }
+        terminal
     }
 
     async fn run_in_session(
@@ -264,13 +276,7 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
     }
 
     rows.sort_by_key(|row| row.created);
-    let mut series_finder = SeriesFinder::default();
-    for row in rows.iter_mut().rev() {
-        let has_series = row.is_scheduled() && !row.volume_ids.is_empty();
-        if has_series {
-            row.series_age = Some(series_finder.assign(&row.volume_ids));
-        }
-    }
+    assign_series_ages(&mut rows);
     let has_earlier_series = rows.iter().any(|row| {
         let has_usable_index = row.created.is_some();
         let is_in_newest_series = row.series_age == Some(0);
@@ -288,6 +294,17 @@ async fn list_backups(session: &BackupSession, terminal: &Terminal<'_>) -> anyho
     Ok(())
 }
 
+fn assign_series_ages(rows_oldest_first: &mut [Row]) {
+    // The series that is found first, which is the newest, has the age 0.
+    let mut series_finder = SeriesFinder::default();
+    for row in rows_oldest_first.iter_mut().rev() {
+        let has_series = row.is_scheduled() && !row.volume_ids.is_empty();
+        if has_series {
+            row.series_age = Some(series_finder.assign(&row.volume_ids));
+        }
+    }
+}
+
 /// The table of backups, in which the oldest series has the number 1.
 fn backup_table(rows: Vec<Row>) -> Table {
     let series_count = rows
@@ -297,6 +314,7 @@ fn backup_table(rows: Vec<Row>) -> Table {
         .map_or(0, |oldest_age| oldest_age + 1);
     let mut table = Table::new(&["NAME", "CREATED", "SERIES", "HEIGHTS", "CONTENT"]);
     for row in rows {
+        // Ages count from the newest series (0), but users see numbers from the oldest (1).
         let series_number = row
             .series_age
             .map_or("-".to_owned(), |age| (series_count - age).to_string());

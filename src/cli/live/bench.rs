@@ -67,19 +67,7 @@ fn parse_arguments(texts: &[String]) -> Result<Vec<ArgumentPattern>, Stop> {
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let arguments = parse_arguments(&self.call.arguments)?;
-        let load = Load {
-            kind: if self.query {
-                CallKind::Query
-            } else {
-                CallKind::Transaction
-            },
-            pace: match self.rate {
-                Some(rate) => Pace::Rate(rate),
-                None => Pace::Clients(self.clients),
-            },
-            duration: self.duration,
-            timeout: self.call.timeout,
-        };
+        let load = self.requested_load();
 
         self.call
             .with_invocation(project_args, async |caller, invocation| {
@@ -91,7 +79,7 @@ impl Args {
                     result => result?,
                 };
                 if load.kind == CallKind::Transaction && !self.yes {
-                    super::user::confirm(&format!(
+                    super::user::confirm_action(&format!(
                         "add transactions to `{}` (context {}) permanently",
                         caller.channel, caller.live.cluster.context
                     ))?;
@@ -109,6 +97,22 @@ impl Args {
                 }
                 Ok(())
             })
+    }
+
+    fn requested_load(&self) -> Load {
+        Load {
+            kind: if self.query {
+                CallKind::Query
+            } else {
+                CallKind::Transaction
+            },
+            pace: match self.rate {
+                Some(rate) => Pace::Rate(rate),
+                None => Pace::Clients(self.clients),
+            },
+            duration: self.duration,
+            timeout: self.call.timeout,
+        }
     }
 
     async fn run_with_progress(&self, bench: &Bench<'_>) -> anyhow::Result<BenchReport> {
@@ -196,18 +200,23 @@ fn report_text(report: &BenchReport, kind: CallKind, reporter: &Reporter) -> Str
             blocks.max_size
         );
     }
-    let has_latencies = report.total.is_some();
-    let bottleneck_text = match &report.limit {
+    text + &bottleneck_text(report, reporter)
+}
+
+fn bottleneck_text(report: &BenchReport, reporter: &Reporter) -> String {
+    let has_total_latency = report.total.is_some();
+    match &report.limit {
         Some(bottleneck) => format!(
             "limit: {}\n  help: {}\n",
             bottleneck.message,
             one_line(&reporter.format_advice(&bottleneck.help))
         ),
-        None if !has_latencies => String::new(),
-        None => "limit: unknown, because a peer has restarted or its metrics cannot be read\n"
-            .to_owned(),
-    };
-    text + &bottleneck_text
+        None if has_total_latency => {
+            "limit: unknown, because a peer has restarted or its metrics cannot be read\n"
+                .to_owned()
+        }
+        None => String::new(),
+    }
 }
 
 fn latency_table(report: &BenchReport) -> Table {

@@ -37,7 +37,7 @@ pub(crate) struct Call {
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = duration::parse_timeout)]
     pub(in crate::cli) timeout: Duration,
     #[command(flatten)]
-    caller: CallerArgs,
+    caller_args: CallerArgs,
 }
 
 /// The text of `--transient`. It is secret, so clap must not parse it: its errors quote the value.
@@ -72,15 +72,17 @@ impl Transient {
             .split_once('=')
             .filter(|(key, _)| !key.is_empty() && !key.starts_with('{'))
             .ok_or_else(|| report_invalid("it does not begin with a key and `=`"))?;
-        let value = match value.strip_prefix('@') {
-            // The error would quote the name, which may be a secret that begins with `@`.
-            Some(file) => fabkube_model::fs::named::read(&project_args.user_path(file))
-                .ok()
-                .flatten()
-                .ok_or_else(|| report_invalid(&format!("cannot read the file after `{key}=@`")))?,
-            None => value.into(),
+        let Some(file) = value.strip_prefix('@') else {
+            return Ok((key.to_owned(), value.into()));
         };
-        Ok((key.to_owned(), value))
+
+        match fabkube_model::fs::named::read(&project_args.user_path(file)) {
+            Ok(Some(content)) => Ok((key.to_owned(), content)),
+            // The error would quote the name, which may be a secret that begins with `@`.
+            Ok(None) | Err(_) => Err(report_invalid(&format!(
+                "cannot read the file after `{key}=@`"
+            ))),
+        }
     }
 }
 
@@ -165,7 +167,7 @@ impl Call {
             .collect();
 
         let chaincode_name = Some(self.name.as_str());
-        self.caller
+        self.caller_args
             .run(project_args, chaincode_name, async |caller| {
                 let invocation = Invocation {
                     transient,
@@ -201,20 +203,16 @@ impl Call {
             .any(|chaincode| chaincode.name == self.name);
         match &failure.error {
             Error::Disagreement(_) => {
-                return Err(failure::report_disagreement(
-                    caller,
-                    invocation,
-                    self.timeout,
-                    project_args,
+                Err(
+                    failure::report_disagreement(caller, invocation, self.timeout, project_args)
+                        .await,
                 )
-                .await);
             }
-            Error::Crashed(_) => {
-                return Err(failure::report_crash(caller, &self.name, project_args).await);
-            }
+            Error::Crashed(_) => Err(failure::report_crash(caller, &self.name, project_args).await),
             Error::Chaincode(_) if failure.error.is_unknown_function() => {
                 let functions = caller.chaincode_functions(&self.name, self.timeout).await;
                 failure::check_function_exists(&self.name, &self.function, &functions)?;
+                Err(error)
             }
             // Java's library hides the exception from the caller.
             Error::Chaincode(message) if message == "Unexpected error" => {
@@ -223,11 +221,12 @@ impl Call {
                      help: {} shows the cause",
                     logs_command
                 ));
-                bail!(Stop::Reported);
+                bail!(Stop::Reported)
             }
             Error::NotFound(_) | Error::NoEndorsers(_) => {
                 project_args
                     .run_and_report(|problems| self.check_chaincode_name(caller, problems))?;
+                Err(error)
             }
             _ if failure.error.is_too_large() => {
                 bail!(ErrorWithAdvice(advice!(
@@ -250,9 +249,8 @@ impl Call {
                     logs_command
                 )))
             }
-            _ => {}
+            _ => Err(error),
         }
-        Err(error)
     }
 
     /// Reports the chaincode's name as unknown if the project's files lack it. Call this only after

@@ -35,19 +35,7 @@ pub(super) fn explain_deploy_error(error: Error, project_args: &ProjectArgs) -> 
         Error::Interrupted {
             changes_made,
             remaining_plan,
-        } => {
-            let mut text = Text::from(format!(
-                "\ninterrupted after {}",
-                count(changes_made, "change")
-            ));
-            let remaining_steps = text::visible_steps(&remaining_plan);
-            if !remaining_steps.is_empty() {
-                text.push("; these steps are left, or were under way:\n")
-                    .push(text::format_steps(&remaining_steps))
-                    .push("  help: apply again to continue");
-            }
-            signals::report_interruption(text)
-        }
+        } => report_interrupted_run(changes_made, &remaining_plan),
         Error::Backup(backup::Error::Refused(problem)) => {
             fail_with_problems(project_args, &[*problem])
         }
@@ -69,6 +57,21 @@ pub(super) fn explain_deploy_error(error: Error, project_args: &ProjectArgs) -> 
     }
 }
 
+fn report_interrupted_run(changes_made: usize, remaining_plan: &Plan) -> anyhow::Error {
+    let mut message = Text::from(format!(
+        "\ninterrupted after {}",
+        count(changes_made, "change")
+    ));
+    let remaining_steps = text::visible_steps(remaining_plan);
+    if !remaining_steps.is_empty() {
+        message
+            .push("; these steps are left, or were under way:\n")
+            .push(text::format_steps(&remaining_steps))
+            .push("  help: apply again to continue");
+    }
+    signals::report_interruption(message)
+}
+
 /// Prints the steps that wait for other companies, and how to get their consent. Returns the error
 /// for exit code 3.
 fn report_waiting_for_others(
@@ -86,9 +89,13 @@ fn report_waiting_for_others(
         .filter(|step| !step.awaited_orgs.is_empty())
         .collect();
     let is_update = |step: &&Step| matches!(step.action, Action::Update { .. });
-    let help_lines = if !waiting_proposals.is_empty() {
+    let has_proposals = !waiting_proposals.is_empty();
+    if has_proposals {
         // A proposal knows better than the plan who has signed its update.
         waiting_steps.retain(|step| !is_update(step));
+    }
+
+    let help_lines = if has_proposals {
         proposals::signing_advice(waiting_proposals)
     } else if waiting_steps.iter().any(is_update) {
         vec![advice!(
@@ -129,6 +136,7 @@ fn explain_ending(ending: Ending, project_args: &ProjectArgs, timeout: Duration)
     let (_, reason) = fabkube_live::engine::outcome_and_reason(&ending);
     let reason = one_line(&reason.unwrap_or_default());
     match ending {
+        // These are not failures, so they should not arrive here.
         Ending::Done | Ending::Unconfirmed(_) => anyhow!("the run has not ended"),
         Ending::Refused(plan) => {
             fail_with_problems(project_args, &plan.problems().cloned().collect::<Vec<_>>())

@@ -17,12 +17,12 @@ pub(crate) struct Events {
     #[arg(long, value_name = "BLOCK")]
     from: Option<u64>,
     #[command(flatten)]
-    caller: CallerArgs,
+    caller_args: CallerArgs,
 }
 
 impl Events {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        self.caller
+        self.caller_args
             .run(project_args, Some(&self.name), async |caller| {
                 let first_block = self.from.unwrap_or(caller.height().await?);
                 let is_project_chaincode = caller

@@ -77,22 +77,11 @@ pub(super) async fn report_crash(
     chaincode: &str,
     project_args: &ProjectArgs,
 ) -> anyhow::Error {
-    const MAX_ATTEMPTS: usize = 3;
     const MAX_LINE_CHARS: usize = 200;
 
-    let mut trace = Vec::new();
-    if let Ok((network, _)) = live_args::load_network(project_args)
-        && let Ok(pods) = logs::select_pods(&network, chaincode)
-    {
-        for _ in 0..MAX_ATTEMPTS {
-            tokio::time::sleep(CRASH_DETECTION_DELAY).await;
-            trace = caller.live.cluster.last_stack_trace(&pods).await;
-            if !trace.is_empty() {
-                break;
-            }
-        }
-    }
-
+    let trace = wait_for_stack_trace(caller, chaincode, project_args)
+        .await
+        .unwrap_or_default();
     let mut quoted_trace = String::new();
     for line in trace.iter().take(MAX_TRACE_LINES) {
         quoted_trace += &format!("  | {:.MAX_LINE_CHARS$}\n", line.replace('\t', "    "));
@@ -103,6 +92,25 @@ pub(super) async fn report_crash(
         command::logs(chaincode)
     ));
     Stop::Reported.into()
+}
+
+async fn wait_for_stack_trace(
+    caller: &Caller,
+    chaincode: &str,
+    project_args: &ProjectArgs,
+) -> Option<Vec<String>> {
+    const MAX_ATTEMPTS: usize = 3;
+
+    let (network, _) = live_args::load_network(project_args).ok()?;
+    let pods = logs::select_pods(&network, chaincode).ok()?;
+    for _ in 0..MAX_ATTEMPTS {
+        tokio::time::sleep(CRASH_DETECTION_DELAY).await;
+        let trace = caller.live.cluster.last_stack_trace(&pods).await;
+        if !trace.is_empty() {
+            return Some(trace);
+        }
+    }
+    None
 }
 
 /// Fails if `function` is not among the chaincode's `function_names`. An empty list means that

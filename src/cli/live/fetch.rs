@@ -20,7 +20,7 @@ pub(crate) struct Fetch {
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
-    caller: CallerArgs,
+    caller_args: CallerArgs,
 }
 
 fn parse_position(text: &str) -> Result<BlockPosition, &'static str> {
@@ -42,37 +42,42 @@ impl Fetch {
             })?;
         }
 
-        self.caller.run_on_channel(project_args, async |caller| {
-            let block = caller.block(self.block).await?;
-            let block_label = format!("block {} of `{}`", block.number(), caller.channel);
-            if let Some(file) = &self.output {
-                let bytes = block.to_bytes();
-                // Writing a private key to a public file fails. Any member could cause that, and so
-                // prevent config updates, by putting a key into the ledger.
-                let mode = if guard::contains_private_key(&bytes) {
-                    report::error(format!(
-                        "warning: {block_label} contains a private key, which all members can read"
-                    ));
-                    FileMode::Secret
-                } else {
-                    FileMode::Public
-                };
-                fs::named::write_new(&project_args.user_path(file), &bytes, mode)?;
-                report::line(format!("wrote {block_label} to {}", file.display()));
-                return Ok(());
-            }
+        self.caller_args
+            .run_on_channel(project_args, async |caller| {
+                let block = caller.block(self.block).await?;
+                let block_label = format!("block {} of `{}`", block.number(), caller.channel);
+                if let Some(file) = &self.output {
+                    let bytes = block.to_bytes();
+                    let mode = choose_file_mode(&bytes, &block_label);
+                    fs::named::write_new(&project_args.user_path(file), &bytes, mode)?;
+                    report::line(format!("wrote {block_label} to {}", file.display()));
+                    return Ok(());
+                }
 
-            let version = Some(caller.live.desired.version);
-            let inspection = project_args.run_and_report(|problems| {
-                Inspection::from_bytes(
-                    &block.to_bytes(),
-                    &Place::cli_option(&block_label),
-                    Some("common.Block"),
-                    version,
-                    problems,
-                )
-            })?;
-            print(inspection.json())
-        })
+                let version = Some(caller.live.desired.version);
+                let inspection = project_args.run_and_report(|problems| {
+                    Inspection::from_bytes(
+                        &block.to_bytes(),
+                        &Place::cli_option(&block_label),
+                        Some("common.Block"),
+                        version,
+                        problems,
+                    )
+                })?;
+                print(inspection.json())
+            })
+    }
+}
+
+fn choose_file_mode(bytes: &[u8], block_label: &str) -> FileMode {
+    // `FileMode::Public` refuses private keys. Without this fallback, any member could
+    // prevent config updates by putting a key into the ledger.
+    if guard::contains_private_key(bytes) {
+        report::error(format!(
+            "warning: {block_label} contains a private key, which all members can read"
+        ));
+        FileMode::Secret
+    } else {
+        FileMode::Public
     }
 }

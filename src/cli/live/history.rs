@@ -21,14 +21,14 @@ pub(crate) struct Args {
     #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
-        self.cluster
+        self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
                 let entries = fetch_runs(&desired, &cluster).await?;
@@ -65,13 +65,17 @@ pub(super) async fn fetch_runs(
 
 /// The history as a table, with the changes and the reason of each run below its row.
 fn history_text(entries: &[HistoryEntry]) -> String {
-    let variant_name = |value: serde_json::Value| value.as_str().unwrap_or_default().to_owned();
+    fn serialized_name(variant: &impl serde::Serialize) -> String {
+        let value = serde_json::json!(variant);
+        value.as_str().unwrap_or_default().to_owned()
+    }
+
     let mut table = Table::new(&["TIME", "COMMAND", "OUTCOME", "COMMIT", "WHO"]);
     for entry in entries {
         table.add_row(&[
             format_minute(entry.time),
-            variant_name(serde_json::json!(entry.command)),
-            variant_name(serde_json::json!(entry.outcome)),
+            serialized_name(&entry.command),
+            serialized_name(&entry.outcome),
             entry.commit.clone().unwrap_or("-".to_owned()),
             entry.who.clone(),
         ]);

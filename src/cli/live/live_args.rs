@@ -29,7 +29,7 @@ pub(super) struct CallerArgs {
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 /// Reads the project. Its warnings are left to `check`: they would bury the command's result.
@@ -186,7 +186,7 @@ impl CallerArgs {
             report::line(format!("note: {note}"));
         }
 
-        self.cluster
+        self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
                 let live = Live::new(
@@ -221,6 +221,7 @@ fn explain_node_failure(failure: &NodeFailure, reporter: &Reporter) -> anyhow::E
             status_command
         ),
         _ => {
+            // Unlike the refusals above, this ends with the exit code for failures.
             return ErrorWithAdvice(advice!(
                 "{text}\n  help: run {} to find the cause",
                 status_command

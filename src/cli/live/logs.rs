@@ -32,7 +32,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "LINES")]
     tail: Option<u32>,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 impl Args {
@@ -67,7 +67,7 @@ impl Args {
             },
         };
 
-        self.cluster
+        self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
                 let started_pod_count = cluster.print_logs(&request).await?;
@@ -112,21 +112,23 @@ pub(super) fn select_pods<'a>(
 fn workload_selectors<'a>(network: &'a Network, name: &str) -> BTreeSet<PodSelector<'a>> {
     let mut selectors = BTreeSet::new();
     for org in &network.orgs {
-        let nodes = org.nodes.iter().filter(|node| node.common_name == name);
-        let servers = org
-            .chaincodes
-            .iter()
-            .filter(|server| server.chaincode == name);
-        let workload_names: BTreeSet<_> = nodes
-            .map(|node| &node.name)
-            .chain(servers.map(|server| &server.name))
-            .collect();
-        let is_selected = |workload: &&Workload| {
-            org.is_selected_by(name)
+        for workload in org.workloads() {
+            let is_named_node = org
+                .nodes
+                .iter()
+                .any(|node| node.common_name == name && node.name == workload.name);
+            let serves_named_chaincode = org
+                .chaincodes
+                .iter()
+                .any(|server| server.chaincode == name && server.name == workload.name);
+            if org.is_selected_by(name)
                 || workload.name == name
-                || workload_names.contains(&workload.name)
-        };
-        selectors.extend(org.workloads().filter(is_selected).map(workload_selector));
+                || is_named_node
+                || serves_named_chaincode
+            {
+                selectors.insert(workload_selector(workload));
+            }
+        }
     }
     selectors
 }

@@ -26,6 +26,7 @@ pub(super) async fn terminated() {
             }
         }
     }
+    // Without these signals, there is nothing that could end the wait.
     std::future::pending::<()>().await;
 }
 

@@ -38,7 +38,7 @@ pub(crate) struct Args {
     #[arg(long)]
     no_open: bool,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 /// The project as it was read at one time, and its network.
@@ -46,9 +46,15 @@ struct Session<'a> {
     project_args: &'a ProjectArgs,
     live: Rc<Live>,
     site: Site<Peers>,
-    /// The rendered project for the plan page, or why it cannot be deployed. It is computed on
+    /// The rendered project for the plan page, unless it cannot be deployed. It is computed on
     /// first use, because rendering takes a while and the first page should not wait.
-    cached_target: OnceCell<Result<DeployTarget, String>>,
+    cached_target: OnceCell<CachedTarget>,
+}
+
+/// The result of rendering the project, which holds until its files change.
+enum CachedTarget {
+    Deployable(Box<DeployTarget>),
+    InvalidFiles,
 }
 
 impl Args {
@@ -58,7 +64,7 @@ impl Args {
         file_watch.record_baseline(&project);
         let (network, wallets) = live_args::load_network(project_args)?;
 
-        self.cluster
+        self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
                 let mut session = Self::open_session(project_args, &network, wallets, &cluster)?;
@@ -75,14 +81,9 @@ impl Args {
                 };
 
                 loop {
-                    let file_change = async {
-                        while file_watch.changed_file().is_none() {
-                            tokio::time::sleep(POLL_PERIOD).await;
-                        }
-                    };
                     tokio::select! {
                         () = server.serve(&session.site, &session) => {}
-                        () = file_change => {}
+                        () = wait_for_change(&file_watch) => {}
                         () = signals::interrupted() => break,
                     }
 
@@ -162,11 +163,19 @@ impl NetworkMonitor for Session<'_> {
 
     async fn plan(&self) -> Result<PlanText, String> {
         // An error of the cluster is not kept, so that the next page tries again.
-        let cached_result = self
+        let cached_target = self
             .cached_target
             .get_or_try_init(|| self.load_target())
             .await?;
-        let target = cached_result.as_ref()?;
+        let target = match cached_target {
+            CachedTarget::Deployable(target) => target,
+            CachedTarget::InvalidFiles => {
+                return Err(self.project_args.reporter.format_advice(&advice!(
+                    "your files cannot be deployed: {} says why",
+                    command::on_cluster("plan")
+                )));
+            }
+        };
         let (plan, _) = target.plan().await.map_err(|error| error.to_string())?;
 
         let diff = apply::text::diff_lines(&plan, &self.project_args.reporter);
@@ -189,23 +198,18 @@ impl NetworkMonitor for Session<'_> {
 }
 
 impl Session<'_> {
-    /// Renders the project. The outer error is the cluster's, and the inner one that of the files.
-    async fn load_target(&self) -> Result<Result<DeployTarget, String>, String> {
-        let invalid_files_message = self.project_args.reporter.format_advice(&advice!(
-            "your files cannot be deployed: {} says why",
-            command::on_cluster("plan")
-        ));
-        // The caller caches the inner result, and tries again after an outer error.
+    /// Renders the project. Fails only with an error of the cluster.
+    async fn load_target(&self) -> Result<CachedTarget, String> {
         let Ok(prepared_project) = PlanArgs::default().prepare_despite_faults(self.project_args)
         else {
-            return Ok(Err(invalid_files_message));
+            return Ok(CachedTarget::InvalidFiles);
         };
 
         let mut target = DeployTarget::new(prepared_project, self.live.cluster.clone());
         match target.adopt_cluster_ca_stages().await {
-            Ok(()) => Ok(Ok(target)),
+            Ok(()) => Ok(CachedTarget::Deployable(Box::new(target))),
             Err(deploy::Error::Cluster(error)) => Err(self.message_with_help(&error)),
-            Err(_) => Ok(Err(invalid_files_message)),
+            Err(_) => Ok(CachedTarget::InvalidFiles),
         }
     }
 
@@ -237,4 +241,10 @@ fn open_web_browser(server: &Server) -> Option<tempfile::TempDir> {
         .spawn()
         .ok()?;
     Some(dir)
+}
+
+async fn wait_for_change(file_watch: &Watch) {
+    while file_watch.changed_file().is_none() {
+        tokio::time::sleep(POLL_PERIOD).await;
+    }
 }

@@ -79,7 +79,8 @@ impl<'a> Terminal<'a> {
     /// unless the options or the user accept it.
     async fn ask_consent(&self, wording: Wording, hazard_count: usize) -> Result<(), Stop> {
         let Wording { verb, noun, .. } = wording;
-        let is_accepted = if hazard_count > 0 && !self.allow_destructive {
+        let needs_typed_consent = hazard_count > 0 && !self.allow_destructive;
+        let is_accepted = if needs_typed_consent {
             if self.assume_yes || !terminal::is_interactive() {
                 return Err(self.no_consent_problem(&wording, hazard_count).into());
             }
@@ -162,9 +163,11 @@ impl UserInterface for Terminal<'_> {
 
     async fn confirm_plan(&self, target: &DeployTarget, plan: &Plan) -> Result<Consent, Stop> {
         self.show(Message::Plan(target, plan));
-        let hazards = plan.hazard_ids();
+        let has_hazards = !plan.hazard_ids().is_empty();
         let has_changes = plan.changes().next().is_some();
-        if !has_changes && hazards.is_empty() && !self.assume_yes {
+        let needs_consent = has_changes || has_hazards;
+        // `--yes` also covers steps that appear later, so it gives consent to an empty plan too.
+        if !needs_consent && !self.assume_yes {
             return Ok(Consent::Nothing);
         }
 
@@ -187,6 +190,7 @@ impl UserInterface for Terminal<'_> {
         }
 
         self.show(Message::Plan(target, plan));
+        // `--yes` covers new steps, unless they are destructive or add a member.
         let is_destructive = !plan.hazard_ids().is_empty();
         let message = if is_destructive {
             "the plan has changed, and has destructive steps"
@@ -212,7 +216,7 @@ impl UserInterface for Terminal<'_> {
                     .await
             }
             Question::DataLoss(_) if self.assume_yes => Ok(()),
-            Question::DataLoss(action) => confirm(&one_line(action)),
+            Question::DataLoss(action) => confirm_action(&one_line(action)),
             Question::Repair {
                 target,
                 damage,
@@ -291,7 +295,7 @@ async fn read_answer(question: String) -> Result<String, Stop> {
 
 /// Asks the user to type `yes`. Fails at any other answer, or if stdin is not a terminal. `action`
 /// begins with a verb.
-pub(super) fn confirm(action: &str) -> Result<(), Stop> {
+pub(super) fn confirm_action(action: &str) -> Result<(), Stop> {
     if !io::stdin().is_terminal() {
         return Err(no_terminal_error(action));
     }

@@ -42,14 +42,14 @@ impl PackageIds {
                     &entry.chaincode,
                     &entry.version,
                 );
-                let lock_key = match old_key_and_entry {
-                    Some((old_key, _)) => old_key.clone(),
-                    None => Lock::deployed_key(&server.namespace, &server.name),
-                };
-                let needs_revision = match old_key_and_entry {
-                    Some((_, old_entry)) => old_entry.package != entry.package,
-                    None => is_org_deployed && has_indexes(network, server),
-                };
+                let (lock_key, needs_revision) =
+                    if let Some((old_key, old_entry)) = old_key_and_entry {
+                        let has_package_changed = old_entry.package != entry.package;
+                        (old_key.clone(), has_package_changed)
+                    } else {
+                        let new_key = Lock::deployed_key(&server.namespace, &server.name);
+                        (new_key, is_org_deployed && has_indexes(network, server))
+                    };
                 let has_package_id = self.for_server(server).is_some();
 
                 if needs_revision && has_package_id {
@@ -94,7 +94,7 @@ fn has_indexes(network: &Network, server: &ChaincodeServer) -> bool {
             chaincode.name == server.chaincode && chaincode.version == server.version
         })
         .flat_map(|chaincode| &chaincode.installs)
-        .any(|install| install.content.indexes().is_some())
+        .any(|install| install.content.index_folder().is_some())
 }
 
 /// Computes the package IDs of all chaincode servers by packing their chaincodes. Stops if
@@ -134,7 +134,7 @@ pub(crate) fn check_indexes(network: &Network, problems: &mut Problems) -> Resul
     for chaincode in &network.chaincodes {
         let place = &chaincode.place;
         for install in &chaincode.installs {
-            let Some(dir) = install.content.indexes() else {
+            let Some(dir) = install.content.index_folder() else {
                 continue;
             };
             if !dir.has_indexes()? {

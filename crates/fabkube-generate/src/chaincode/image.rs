@@ -4,6 +4,7 @@ use fabkube_model::fs::{self, FileMode, UserPath};
 use fabkube_model::input::sources;
 use fabkube_model::network::addresses::port;
 use fabkube_model::network::{ChaincodeServer, ImageBuild};
+use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -236,15 +237,7 @@ impl ImageBuilder {
             command.args(["--platform", platform]);
         }
 
-        let mut build_args = build.arguments.clone();
-        // The Dockerfiles of fabric-samples need this argument.
-        let dockerfile_bytes = fs::named::read(&dockerfile_path)
-            .map_err(Error::from)?
-            .unwrap_or_default();
-        if String::from_utf8_lossy(&dockerfile_bytes).contains("CC_SERVER_PORT") {
-            build_args.insert("CC_SERVER_PORT".into(), port::CHAINCODE.to_string());
-        }
-        for (name, value) in build_args {
+        for (name, value) in Self::build_args(build, &dockerfile_path)? {
             command.args(["--build-arg", &format!("{name}={value}")]);
         }
 
@@ -253,6 +246,20 @@ impl ImageBuilder {
             command.arg("--layers");
         }
         Self::run_or_fail(command.arg(build_dir), Error::Build(source_dir))
+    }
+
+    fn build_args(
+        build: &ImageBuild,
+        dockerfile_path: &UserPath,
+    ) -> Result<BTreeMap<String, String>, Error> {
+        let mut build_args = build.arguments.clone();
+        // The Dockerfiles of fabric-samples need this argument.
+        if let Some(dockerfile) = fs::named::read(dockerfile_path)?
+            && String::from_utf8_lossy(&dockerfile).contains("CC_SERVER_PORT")
+        {
+            build_args.insert("CC_SERVER_PORT".into(), port::CHAINCODE.to_string());
+        }
+        Ok(build_args)
     }
 
     /// Runs `command` to its end. If the program fails, returns `error` with the program's output.

@@ -5,7 +5,8 @@ use super::source;
 use crate::channel;
 use crate::crypto::TlsChains;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{Chaincode, Install, Lifecycle, PackageContent, ServerTls};
+use fabkube_model::input::sources::SourceFolder;
+use fabkube_model::network::{Chaincode, Install, Language, Lifecycle, PackageContent, ServerTls};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
@@ -37,9 +38,9 @@ pub(crate) fn pack(
     tls_chains: &TlsChains,
     problems: &mut Problems,
 ) -> Result<Option<Package>, Stop> {
-    let mut code_archive = Archive::new();
-    let mut import_path = String::new();
-    let package_type = match &install.content {
+    const NO_IMPORT_PATH: &str = "";
+
+    match &install.content {
         PackageContent::Service { address, tls, .. } => {
             let tls_roots = match tls {
                 ServerTls::Off => None,
@@ -51,63 +52,83 @@ pub(crate) fn pack(
                     Some(chain.clone())
                 }
             };
+            let mut code_archive = Archive::new();
             code_archive.add(
                 "connection.json",
                 connection_json(address, tls_roots).as_bytes(),
             )?;
-            "ccaas"
+            add_indexes(&mut code_archive, chaincode, install, problems)?;
+            wrap_with_metadata(code_archive, &install.label, "ccaas", NO_IMPORT_PATH).map(Some)
         }
         PackageContent::Job { image, digest, .. } => {
             // fabric-builder-k8s `internal/util/files.go`, ImageJSON.
             let content = json!({ "name": image, "digest": digest });
+            let mut code_archive = Archive::new();
             code_archive.add("image.json", content.to_string().as_bytes())?;
-            "k8s"
+            add_indexes(&mut code_archive, chaincode, install, problems)?;
+            wrap_with_metadata(code_archive, &install.label, "k8s", NO_IMPORT_PATH).map(Some)
         }
-        PackageContent::Source {
-            language,
-            path: folder,
-        } => {
-            let lifecycle = chaincode.lifecycle;
-            let Some(source) =
-                source::read(*language, lifecycle, folder, &chaincode.place, problems)?
-            else {
-                return Ok(None);
-            };
-            source::index::check_index_locations(chaincode, folder, &source.files, problems);
-            for (file_path, bytes) in &source.files {
-                code_archive.add(file_path, bytes)?;
-            }
-
-            if lifecycle == Lifecycle::Instantiation {
-                // Fabric 1.4 has its own package format.
-                let bytes = channel::encode_deployment_spec(
-                    chaincode,
-                    *language,
-                    source.import_path,
-                    code_archive.build()?,
-                );
-                let id = format!("{}:{}", chaincode.name, chaincode.version);
-                return Ok(Some(Package {
-                    id,
-                    label: install.label.clone(),
-                    bytes,
-                    extension: "cds",
-                }));
-            }
-            import_path = source.import_path;
-            language.as_str()
-        }
-    };
-
-    if let Some(index_folder) = install.content.indexes() {
-        let indexes = source::read_indexes(index_folder, problems)?;
-        source::index::check_index_locations(chaincode, index_folder, &indexes, problems);
-        for (path, bytes) in &indexes {
-            code_archive.add(path, bytes)?;
+        PackageContent::Source { language, path } => {
+            pack_sources(chaincode, &install.label, *language, path, problems)
         }
     }
+}
 
-    wrap_with_metadata(code_archive, &install.label, package_type, &import_path).map(Some)
+/// Packs the sources from which peers build a chaincode. `None` if they have problems.
+fn pack_sources(
+    chaincode: &Chaincode,
+    label: &str,
+    language: Language,
+    folder: &SourceFolder,
+    problems: &mut Problems,
+) -> Result<Option<Package>, Stop> {
+    let lifecycle = chaincode.lifecycle;
+    let Some(source) = source::read(language, lifecycle, folder, &chaincode.place, problems)?
+    else {
+        return Ok(None);
+    };
+    source::index::check_index_locations(chaincode, folder, &source.files, problems);
+
+    let mut code_archive = Archive::new();
+    for (path, bytes) in &source.files {
+        code_archive.add(path, bytes)?;
+    }
+
+    let package = match lifecycle {
+        // Fabric 1.4 has its own package format.
+        Lifecycle::Instantiation => Package {
+            id: format!("{}:{}", chaincode.name, chaincode.version),
+            label: label.to_owned(),
+            bytes: channel::encode_deployment_spec(
+                chaincode,
+                language,
+                source.import_path,
+                code_archive.build()?,
+            ),
+            extension: "cds",
+        },
+        Lifecycle::Definition => {
+            wrap_with_metadata(code_archive, label, language.as_str(), &source.import_path)?
+        }
+    };
+    Ok(Some(package))
+}
+
+fn add_indexes(
+    code_archive: &mut Archive,
+    chaincode: &Chaincode,
+    install: &Install,
+    problems: &mut Problems,
+) -> Result<(), Stop> {
+    let Some(folder) = install.content.index_folder() else {
+        return Ok(());
+    };
+    let indexes = source::read_indexes(folder, problems)?;
+    source::index::check_index_locations(chaincode, folder, &indexes, problems);
+    for (path, bytes) in &indexes {
+        code_archive.add(path, bytes)?;
+    }
+    Ok(())
 }
 
 /// Wraps a chaincode's code in the package format of Fabric 2.

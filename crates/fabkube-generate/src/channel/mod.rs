@@ -59,7 +59,7 @@ pub(crate) use stored::ownership::SAME_MSP_ID_HELP;
 pub use update::changes::{ConfigChange, changes_between};
 pub use update::compute::{ChannelUpdate, UpdateFormat};
 pub use update::control::{ForeignRight, OwnOrg};
-pub use update::current::{ConsensusState, RunningConfig};
+pub use update::current::{ConsensusState, RunningConfig, TargetConfig};
 pub use update::edit::Edit;
 pub(crate) use update::faults::Faults;
 pub use update::order::{Operation, UpdateGroup, UpdateOrder};

@@ -44,11 +44,10 @@ impl DnsNames {
         };
 
         for (host, services) in services_by_exposed_host(network) {
-            let already_resolves = dns_names.rewrite_rules.contains_key(&host)
-                || services
-                    .iter()
-                    .any(|service_names| service_names.contains(&host));
-            if already_resolves {
+            let is_service_name = services
+                .iter()
+                .any(|service_names| service_names.contains(&host));
+            if is_service_name || dns_names.rewrite_rules.contains_key(&host) {
                 continue;
             }
             match services.as_slice() {
@@ -84,18 +83,18 @@ fn services_by_exposed_host(network: &Network) -> BTreeMap<String, Vec<ServiceNa
     let fabric_cas = network
         .orgs
         .iter()
-        .flat_map(|org| &org.fabric_ca)
+        .filter_map(|org| org.fabric_ca.as_ref())
         .map(|ca| (ca.exposure.as_ref(), &ca.name, &ca.namespace));
 
     let mut services_by_host: BTreeMap<String, Vec<ServiceNames>> = BTreeMap::new();
-    for (exposure, service, namespace) in nodes.chain(gateways).chain(fabric_cas) {
+    for (exposure, service_name, namespace) in nodes.chain(gateways).chain(fabric_cas) {
         let Some(host) = exposure
             .and_then(|exposure| exposure.host.as_deref())
             .filter(|host| is_dns_name(host))
         else {
             continue;
         };
-        let names = addresses::service_names(service, namespace, &network.cluster_domain);
+        let names = addresses::service_names(service_name, namespace, &network.cluster_domain);
         services_by_host
             .entry(addresses::normalize_host(host))
             .or_default()

@@ -53,59 +53,49 @@ impl CallerOptions<'_> {
     /// or no matching user has a private key.
     pub fn select(self, network: &Network, wallets: &[Wallet]) -> Result<SelectedCaller, Stop> {
         let channel = self.select_channel(network)?;
-        let mut candidates = Vec::new();
-        let mut valid_user_names = Vec::new();
-        for org in self.candidate_orgs(network, channel)? {
-            for user in &org.users {
-                valid_user_names.push(&user.common_name);
-                if self.user.is_none_or(|name| user.has_name(name)) {
-                    candidates.push((org.id, &user.common_name));
-                }
-            }
-        }
-        let Some(&(default_org, default_user_name)) = candidates.first() else {
+        let orgs = self.candidate_orgs(network, channel)?;
+        let mut candidates = self.matching_users(&orgs, wallets);
+        let Some(&default_user) = candidates.first() else {
             let message = format!("unknown user `{}`", self.user.unwrap_or_default());
-            return Err(invalid_option_error(
-                "--user",
-                message,
-                valid_user_names.into_iter(),
-            ));
+            let user_names = orgs
+                .iter()
+                .flat_map(|org| &org.users)
+                .map(|user| &user.common_name);
+            return Err(invalid_option_error("--user", message, user_names));
         };
 
         // Prefer users who are not revoked.
-        candidates.sort_by_cached_key(|(org, name)| is_revoked(&wallets[org.index()], name));
-        for &(org, name) in &candidates {
-            let Some(user) = wallets[org.index()].users.get(name) else {
-                continue;
-            };
-            let is_default_revoked = is_revoked(&wallets[default_org.index()], default_user_name);
-            let revocation_note = if !is_default_revoked {
-                None
-            } else if name == default_user_name {
-                Some(format!("`{default_user_name}` is revoked"))
-            } else {
-                Some(format!(
-                    "`{default_user_name}` is revoked, so `{name}` signs"
-                ))
-            };
-            return Ok(SelectedCaller {
-                channel: channel.name.clone(),
-                org,
-                user: user.clone(),
-                revocation_note,
-            });
+        candidates.sort_by_key(|candidate| candidate.is_revoked);
+        for candidate in &candidates {
+            if let Some(credentials) = candidate.credentials {
+                return Ok(SelectedCaller {
+                    channel: channel.name.clone(),
+                    org: candidate.org,
+                    user: Arc::clone(credentials),
+                    revocation_note: revocation_note(default_user, candidate.name),
+                });
+            }
         }
+        Err(missing_key_problem(candidates[0].name).into())
+    }
 
-        let (_, preferred_name) = candidates[0];
-        let message = format!("the private key of `{preferred_name}` was not found");
-        let help = advice!(
-            "run {}, or copy it into `crypto-config`; for a new network or user, {} generates it",
-            command::fabkube("crypto unseal -i KEY"),
-            command::fabkube("crypto generate")
-        );
-        Err(Problem::new(Code::MissingPrivateKey, message)
-            .help(help)
-            .into())
+    /// The users of `orgs` who match `--user`.
+    fn matching_users<'n>(self, orgs: &[&'n Org], wallets: &'n [Wallet]) -> Vec<Candidate<'n>> {
+        let mut candidates = Vec::new();
+        for &org in orgs {
+            let wallet = &wallets[org.id.index()];
+            for user in &org.users {
+                if self.user.is_none_or(|name| user.has_name(name)) {
+                    candidates.push(Candidate {
+                        org: org.id,
+                        name: &user.common_name,
+                        credentials: wallet.users.get(&user.common_name),
+                        is_revoked: is_revoked(wallet, &user.common_name),
+                    });
+                }
+            }
+        }
+        candidates
     }
 
     fn select_channel(self, network: &Network) -> Result<&Channel, Stop> {
@@ -120,16 +110,17 @@ impl CallerOptions<'_> {
             });
         }
 
-        let (without_chaincode, with_chaincode): (Vec<_>, Vec<_>) = network
+        let is_system_channel = |channel: &Channel| channel.created_by == CreatedBy::SystemBlock;
+        let has_chaincode =
+            |channel: &&Channel| !self.orgs_running_chaincode(network, channel).is_empty();
+        let mut candidates: Vec<_> = network
             .channels
             .iter()
-            .filter(|channel| channel.created_by != CreatedBy::SystemBlock)
-            .partition(|channel| self.orgs_running_chaincode(network, channel).is_empty());
-        let candidates = if with_chaincode.is_empty() {
-            without_chaincode
-        } else {
-            with_chaincode
-        };
+            .filter(|channel| !is_system_channel(channel))
+            .collect();
+        if candidates.iter().any(has_chaincode) {
+            candidates.retain(has_chaincode);
+        }
         if let [channel] = candidates[..] {
             return Ok(channel);
         }
@@ -192,6 +183,39 @@ impl CallerOptions<'_> {
             .flat_map(|usage| usage.orgs.clone())
             .collect()
     }
+}
+
+/// A user who could sign the call.
+#[derive(Clone, Copy)]
+struct Candidate<'a> {
+    org: OrgId,
+    name: &'a str,
+    /// `None` if the user's private key is missing.
+    credentials: Option<&'a Arc<Credentials>>,
+    is_revoked: bool,
+}
+
+fn revocation_note(default_user: Candidate<'_>, signer_name: &str) -> Option<String> {
+    let default_name = default_user.name;
+    if !default_user.is_revoked {
+        None
+    } else if signer_name == default_name {
+        Some(format!("`{default_name}` is revoked"))
+    } else {
+        Some(format!(
+            "`{default_name}` is revoked, so `{signer_name}` signs"
+        ))
+    }
+}
+
+fn missing_key_problem(user_name: &str) -> Problem {
+    let message = format!("the private key of `{user_name}` was not found");
+    let help = advice!(
+        "run {}, or copy it into `crypto-config`; for a new network or user, {} generates it",
+        command::fabkube("crypto unseal -i KEY"),
+        command::fabkube("crypto generate")
+    );
+    Problem::new(Code::MissingPrivateKey, message).help(help)
 }
 
 fn is_revoked(wallet: &Wallet, user: &str) -> bool {

@@ -98,8 +98,8 @@ pub fn renew(
         crypto::renew(request, selection, problems, progress)
     })?;
 
-    // Mistakes in channels must not stop a renewal. `check` and `render` report them, and give this
-    // warning once they are fixed.
+    // The warning below needs the channels, but mistakes in them must not stop a renewal. `check`
+    // and `render` report those, and give the same warning once they are fixed.
     let mut ignored_problems = Problems::new();
     if let Ok(network) = load::network_for(project, Stage::Deployment, &mut ignored_problems) {
         let store = Store::open(&project.crypto_store())?;
@@ -255,7 +255,7 @@ fn with_locked_store<T>(
     change: impl FnOnce(&crypto::KeyRequest<'_>, &mut Problems) -> Result<T, Stop>,
 ) -> Result<T, Stop> {
     let store = crypto::open_key_store(&project.crypto_store())?;
-    let _dir_lock = store.lock_exclusive(progress)?;
+    let _store_guard = store.lock_exclusive(progress)?;
     let project_lock = lock_file::load(project, problems)?;
     fs::named::check_writable(&project.lock_file())?;
 

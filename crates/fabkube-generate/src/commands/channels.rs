@@ -84,9 +84,9 @@ pub fn channel_updates(
     let (material, stores) =
         generate::provision_keys(options, &network, Stage::Channels, problems)?;
 
-    let wanted_config =
+    let config_from_files =
         build_wanted_config(options.project, &network, &material, local_parts, problems)?;
-    let target_config = wanted_config.into_target(running_config, problems)?;
+    let target_config = config_from_files.into_target(running_config, problems)?;
     running_config.check_revocations(&target_config, problems);
     let updates = running_config.updates_to(target_config, format, problems)?;
     Ok(ChannelUpdates { updates, stores })
@@ -102,14 +102,7 @@ pub fn try_load_channel_config(
     let wanted_config = channel_config_from_files(project);
     let channel_choice = project.channel.as_ref()?;
     let channel_name = &channel_choice.channel;
-    let may_be_project_channel = || {
-        let mut ignored_problems = Problems::new();
-        match lock_file::load(project, &mut ignored_problems) {
-            Ok(lock) => lock.channels.contains_key(channel_name),
-            Err(_) => true,
-        }
-    };
-    if wanted_config.is_none() && may_be_project_channel() {
+    if wanted_config.is_none() && may_be_project_channel(project, channel_name) {
         let message = format!(
             "cannot read `{channel_name}` from your files, so the update is not tried on them"
         );
@@ -121,6 +114,15 @@ pub fn try_load_channel_config(
         problems.push(Problem::new(Code::MayBreakChannel, message).help(help));
     }
     wanted_config
+}
+
+fn may_be_project_channel(project: &Project, channel_name: &str) -> bool {
+    let mut ignored_problems = Problems::new();
+    match lock_file::load(project, &mut ignored_problems) {
+        Ok(lock) => lock.channels.contains_key(channel_name),
+        // An unreadable lock file rules out no channel.
+        Err(_) => true,
+    }
 }
 
 fn channel_config_from_files(project: &Project) -> Option<channel::WantedConfig> {

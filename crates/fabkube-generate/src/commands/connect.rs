@@ -4,7 +4,7 @@ use super::caller::invalid_option_error;
 use crate::crypto;
 use crate::pipeline::generate::stored_material;
 use fabkube_model::diag::{Problems, Stop};
-use fabkube_model::network::{LOCALHOST, Network, OrgId, Role};
+use fabkube_model::network::{LOCALHOST, Network, Org, OrgId, Role};
 use fabkube_model::project::Project;
 use std::path::PathBuf;
 
@@ -35,21 +35,7 @@ impl UserOptions<'_> {
     pub fn select(self, project: &Project, problems: &mut Problems) -> Result<LocalUser, Stop> {
         let network = crate::pipeline::network(project, problems)?;
         let material = stored_material(project, &network, problems)?;
-
-        let peer_orgs = || network.orgs.iter().filter(|org| org.has_peers());
-        let Some(org) =
-            peer_orgs().find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
-        else {
-            let message = match self.org {
-                Some(name) => format!("no organization `{name}` has peers"),
-                None => "no organization has peers".to_owned(),
-            };
-            return Err(invalid_option_error(
-                "--org",
-                message,
-                peer_orgs().map(|org| &org.short_name),
-            ));
-        };
+        let org = self.select_org(&network)?;
 
         let org_certs = material.public().org(org.id);
         let mut users: Vec<_> = org_certs.users_with_certificates(org).collect();
@@ -71,14 +57,15 @@ impl UserOptions<'_> {
             .nodes
             .iter()
             .all(|node| node.tls.certificate.is_valid_for_host(LOCALHOST));
-        let host = match org.nodes.first() {
-            Some(node) if !certs_allow_localhost => node.host.clone(),
-            _ => LOCALHOST.to_owned(),
+        let host = if !certs_allow_localhost && let Some(first_peer) = org.nodes.first() {
+            first_peer.host.clone()
+        } else {
+            LOCALHOST.to_owned()
         };
 
         let store_dir = project.crypto_store().to_path_buf();
         let first_orderer = network.nodes().find(|node| node.role == Role::Orderer);
-        let orderer_roots = first_orderer.map(|orderer| {
+        let orderer_tls_roots = first_orderer.map(|orderer| {
             let orderer_org = network.org(orderer.id.org());
             store_dir.join(crypto::tls_root_path(orderer_org, orderer))
         });
@@ -86,8 +73,21 @@ impl UserOptions<'_> {
             org: org.id,
             dir: store_dir.join(crypto::user_dir(org, user)),
             host,
-            orderer_tls_roots: orderer_roots,
+            orderer_tls_roots,
             network,
         })
+    }
+
+    fn select_org(self, network: &Network) -> Result<&Org, Stop> {
+        let peer_orgs = || network.orgs.iter().filter(|org| org.has_peers());
+        peer_orgs()
+            .find(|org| self.org.is_none_or(|name| org.is_selected_by(name)))
+            .ok_or_else(|| {
+                let message = match self.org {
+                    Some(name) => format!("no organization `{name}` has peers"),
+                    None => "no organization has peers".to_owned(),
+                };
+                invalid_option_error("--org", message, peer_orgs().map(|org| &org.short_name))
+            })
     }
 }

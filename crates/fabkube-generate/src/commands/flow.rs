@@ -50,6 +50,7 @@ pub fn render_flow(
     let network = generated.network;
     let renderer = Renderer::new(&network, &generated.material, templates)?;
 
+    // Of the network's own objects, a flow needs only those that the orgs provide for Jobs.
     objects.retain(|object| {
         let belongs_to_org = object.manifest.template.starts_with("org/");
         object.is_for_jobs && belongs_to_org
@@ -67,6 +68,9 @@ pub fn render_flow(
 }
 
 fn check_chaincode_names(network: &Network, flow: &Flow, problems: &mut Problems) {
+    let Some(selected_names) = &flow.chaincodes else {
+        return;
+    };
     let mut chaincode_names: Vec<_> = network
         .chaincodes
         .iter()
@@ -75,7 +79,7 @@ fn check_chaincode_names(network: &Network, flow: &Flow, problems: &mut Problems
     // A chaincode has one entry for each of its versions.
     chaincode_names.dedup();
 
-    for name in flow.chaincodes.iter().flatten() {
+    for name in selected_names {
         if chaincode_names.contains(&name.as_str()) {
             continue;
         }

@@ -10,12 +10,13 @@ use fabkube_model::lock::ChannelLock;
 use fabkube_model::network::{Channel, Network, Stage};
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Generates and saves the missing blocks of all channels, or of the one that the project selects.
 pub fn generate_blocks(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Saved, Stop> {
     let network = load::network_for(options.project, Stage::Channels, problems)?;
-    if options.project.channel.is_some() {
+    let is_channel_selected = options.project.channel.is_some();
+    if is_channel_selected {
         require_one_genesis_channel(&network, problems)?;
     }
 
@@ -94,48 +95,67 @@ pub(super) fn require_one_channel<'a>(
     network: &'a Network,
     problems: &mut Problems,
 ) -> Result<&'a Channel, Stop> {
-    match (candidates, network.channels.as_slice()) {
-        (&[channel], _) | ([], [channel]) if channel.followed.is_some() => {
-            problems.push(channel::missing_followed_block_problem(channel));
-        }
-        (&[only_candidate], _) => return Ok(only_candidate),
-        ([], [unsuitable_channel]) => {
-            let message = format!(
-                "`{}` is the wrong type of channel: the command needs one that {requirement}",
-                unsuitable_channel.name
-            );
-            let help = advice!(
-                "use {} for the profile `{}`",
-                command::fabkube(alternative_command),
-                unsuitable_channel.profile
-            );
-            problems.report_at(
-                Code::WrongChannelCommand,
-                &unsuitable_channel.place,
-                message,
-                help,
-            );
-        }
-        ([], _) => {
-            let message = format!("no channel {requirement}");
-            let help = "select a profile of configtx.yaml, and name the channel: `--profile \
-                        PROFILE --channel NAME`";
-            problems.push(Problem::new(Code::ChannelNotSelected, message).help(help));
+    let channel = match candidates {
+        &[only_candidate] => only_candidate,
+        [] => {
+            report_no_candidate(requirement, alternative_command, network, problems);
+            return Err(Stop::Reported);
         }
         _ => {
-            let message = format!(
-                "the command needs one channel, but there are {}",
-                candidates.len()
-            );
-            let names: Vec<&str> = candidates
-                .iter()
-                .map(|channel| channel.name.as_str())
-                .collect();
-            let help = format!("add `--channel` with one of `{}`", names.join("`, `"));
-            problems.push(Problem::new(Code::ChannelNotSelected, message).help(help));
+            problems.push(ambiguous_channel_problem(candidates));
+            return Err(Stop::Reported);
         }
+    };
+    let is_created_by_other_party = channel.followed.is_some();
+    if is_created_by_other_party {
+        problems.push(channel::missing_followed_block_problem(channel));
+        return Err(Stop::Reported);
     }
-    Err(Stop::Reported)
+    Ok(channel)
+}
+
+fn report_no_candidate(
+    requirement: &str,
+    alternative_command: &str,
+    network: &Network,
+    problems: &mut Problems,
+) {
+    let [channel] = network.channels.as_slice() else {
+        let message = format!("no channel {requirement}");
+        let help = "select a profile of configtx.yaml, and name the channel: `--profile \
+                    PROFILE --channel NAME`";
+        problems.push(Problem::new(Code::ChannelNotSelected, message).help(help));
+        return;
+    };
+    let is_created_by_other_party = channel.followed.is_some();
+    if is_created_by_other_party {
+        problems.push(channel::missing_followed_block_problem(channel));
+        return;
+    }
+
+    let message = format!(
+        "`{}` is the wrong type of channel: the command needs one that {requirement}",
+        channel.name
+    );
+    let help = advice!(
+        "use {} for the profile `{}`",
+        command::fabkube(alternative_command),
+        channel.profile
+    );
+    problems.report_at(Code::WrongChannelCommand, &channel.place, message, help);
+}
+
+fn ambiguous_channel_problem(candidates: &[&Channel]) -> Problem {
+    let message = format!(
+        "the command needs one channel, but there are {}",
+        candidates.len()
+    );
+    let names: Vec<&str> = candidates
+        .iter()
+        .map(|channel| channel.name.as_str())
+        .collect();
+    let help = format!("add `--channel` with one of `{}`", names.join("`, `"));
+    Problem::new(Code::ChannelNotSelected, message).help(help)
 }
 
 /// Replaces the genesis block of a channel that no node has joined yet. Keeps the old one in a
@@ -153,25 +173,18 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
 
     let block_store = &stores.blocks;
     let block_file = PathBuf::from(channel.artifact_file());
-    let mut backup_path = None;
-    if let Some(old_block) = block_store.read(&block_file)? {
-        let backup_file = block_store
-            .unused_dated_folder("replaced")?
-            .join(&block_file);
-        block_store.add(&backup_file, &old_block, FileMode::Public)?;
-        backup_path = Some(block_store.path(&backup_file));
-    }
+    let backup_path = back_up_block(block_store, &block_file)?;
     block_store.replace(&block_file, &bytes)?;
     stores
         .additions
         .blocks
         .push(block_store.path(&block_file).display().to_string());
 
-    let entry = ChannelLock {
+    let lock_entry = ChannelLock {
         block: channel::sha256(&bytes),
         unchecked: false,
     };
-    if let Some(old_entry) = stores.new_lock.channels.insert(channel.name, entry) {
+    if let Some(old_entry) = stores.new_lock.channels.insert(channel.name, lock_entry) {
         stores.new_lock.replaced_blocks.insert(old_entry.block);
     }
 
@@ -182,4 +195,14 @@ pub fn replace_block(options: BuildOptions<'_>, problems: &mut Problems) -> Resu
             .note(&format!("moved the old block to {}", backup_path.display()));
     }
     Ok(saved)
+}
+
+/// Copies a stored block to a dated folder. Returns the new path; `None` if there is no block.
+fn back_up_block(store: &Store, block_file: &Path) -> Result<Option<PathBuf>, Stop> {
+    let Some(block) = store.read(block_file)? else {
+        return Ok(None);
+    };
+    let backup_file = store.unused_dated_folder("replaced")?.join(block_file);
+    store.add(&backup_file, &block, FileMode::Public)?;
+    Ok(Some(store.path(&backup_file)))
 }

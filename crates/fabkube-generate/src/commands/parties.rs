@@ -73,7 +73,7 @@ pub fn import(
     let key_store = Store::open(&project.crypto_store())?;
     let block_store = Store::open(&project.artifacts_store())?;
     // The store is locked before the lock file is read, because another run may be writing it.
-    let _dir_lock = key_store.lock_exclusive(progress)?;
+    let _store_guard = key_store.lock_exclusive(progress)?;
     let mut lock = lock_file::load(project, problems)?;
 
     let resolve_network = |candidate_lock: &Lock, problems: &mut Problems| {
@@ -111,11 +111,7 @@ pub fn import(
     problems.stop_on_errors()?;
 
     fs::named::check_writable(&project.lock_file())?;
-    let configtx_bytes = match &inputs.configtx {
-        Some(configtx) => fs::named::read(&project.user_path(&configtx.file))?.unwrap_or_default(),
-        None => Vec::new(),
-    };
-    let configtx_entries = import.configtx_entries(&String::from_utf8_lossy(&configtx_bytes));
+    let configtx_entries = import.configtx_entries(&read_configtx_text(project, &inputs)?);
     let written_paths = import.save(&key_store, &block_store)?;
     crate::crypto::gitignore_existing_keys(&key_store);
     if lock != old_lock {
@@ -130,6 +126,15 @@ pub fn import(
         configtx_entries,
         is_exposed,
     })
+}
+
+/// The text of the project's configtx.yaml; empty if there is none.
+fn read_configtx_text(project: &Project, inputs: &Inputs) -> Result<String, Stop> {
+    let Some(configtx) = &inputs.configtx else {
+        return Ok(String::new());
+    };
+    let bytes = fs::named::read(&project.user_path(&configtx.file))?.unwrap_or_default();
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Moves a problem in the lock file to the imported files, which supplied its new entries.
@@ -166,6 +171,7 @@ fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Opt
         ));
     }
 
+    // A `channels` list replaces the implicit channels, so the hint must name those too.
     let has_genesis_profile =
         network_section.is_some_and(|section| section.genesis_profile.is_some());
     let mut settings = Vec::new();
@@ -173,7 +179,8 @@ fn network_yaml_hint(import: &Import, inputs: &Inputs, network: &Network) -> Opt
     for channel in &network.channels {
         // A JSON string is also a quoted YAML string.
         let quoted_profile = serde_json::Value::from(channel.profile.as_str());
-        if channel.created_by != CreatedBy::SystemBlock {
+        let is_system_channel = channel.created_by == CreatedBy::SystemBlock;
+        if !is_system_channel {
             channel_entries.push(format!(
                 "{{name: {}, profile: {quoted_profile}}}",
                 yaml_scalar(&channel.name)
@@ -198,13 +205,13 @@ fn local_org_definitions(inputs: &Inputs, lock: &Lock, network: &Network) -> Vec
         .orgs
         .iter()
         .filter_map(|org| {
-            let profile = None;
+            let no_profile = None;
             let ignored_problems = &mut Problems::new();
             let definition = fabkube_model::network::resolve_standalone_org(
                 inputs,
                 lock,
                 &org.msp_id,
-                profile,
+                no_profile,
                 ignored_problems,
             )
             .ok()?;

@@ -17,7 +17,7 @@ pub fn restore(
     let mut key_store = Store::open_for_private_keys(&project.crypto_store())?.begin_staging();
     let mut block_store = Store::open(&project.artifacts_store())?.begin_staging();
     key_store.dir().check_keys_are_not_linked()?;
-    let dir_lock = key_store.lock_exclusive(progress)?;
+    let store_guard = key_store.lock_exclusive(progress)?;
     let lock_file_path = project.lock_file();
     fs::named::check_writable(&lock_file_path)?;
     block_store.dir().check_can_create_files()?;
@@ -44,7 +44,7 @@ pub fn restore(
 
     // Keys that were replaced later are in other folders. Opening the store puts each one back
     // beside its certificate.
-    drop(dir_lock);
+    drop(store_guard);
     crypto::open_key_store(&project.crypto_store())?;
     Ok(current_network_archive.dir_name)
 }

@@ -70,12 +70,11 @@ pub fn required_images(
     let network = generated.network;
     let mut images = output::images(&manifests);
 
-    // Peers start these themselves, so they are in no pod of the manifests.
-    images.extend(
-        network
-            .nodes()
-            .flat_map(|node| node.build_images.values().cloned()),
-    );
+    // Peers start builders and chaincode Jobs themselves, so no rendered pod has their images.
+    let builder_images = network
+        .nodes()
+        .flat_map(|node| node.build_images.values().cloned());
+    images.extend(builder_images);
     let installs = network
         .chaincodes
         .iter()
@@ -85,6 +84,7 @@ pub fn required_images(
             images.insert(format!("{image}@{digest}"));
         }
     }
+
     for image_build in network.image_builds() {
         images.extend(image_build.base_images());
     }

@@ -133,7 +133,7 @@ fn channels_created_by_transaction<'a>(
         .channel
         .as_ref()
         .is_some_and(|choice| choice.profile.is_some());
-    let is_created_by_transaction = |channel: &&Channel| {
+    let can_create_by_transaction = |channel: &&Channel| {
         let has_required_sections =
             channel.config.consortium.is_some() && channel.config.application.is_some();
         channel.created_by == CreatedBy::Transaction
@@ -142,6 +142,6 @@ fn channels_created_by_transaction<'a>(
     network
         .channels
         .iter()
-        .filter(is_created_by_transaction)
+        .filter(can_create_by_transaction)
         .collect()
 }

@@ -132,13 +132,7 @@ fn desired_workloads(
         workloads.push(desired_workload(&operator.workload, NO_ORG));
     }
 
-    let scaled_down_servers: BTreeSet<_> = network
-        .orgs
-        .iter()
-        .flat_map(|org| &org.chaincodes)
-        .filter(|server| server.replicas == 0)
-        .map(|server| Key::from(&server.workload))
-        .collect();
+    let scaled_down_servers = scaled_down_chaincode_servers(network);
     workloads.retain(|workload| !scaled_down_servers.contains(&workload.key));
 
     // A patch can replace any image, so an empty one says that it is unknown.
@@ -148,6 +142,16 @@ fn desired_workloads(
         }
     }
     workloads
+}
+
+fn scaled_down_chaincode_servers(network: &Network) -> BTreeSet<Key> {
+    network
+        .orgs
+        .iter()
+        .flat_map(|org| &org.chaincodes)
+        .filter(|server| server.replicas == 0)
+        .map(|server| Key::from(&server.workload))
+        .collect()
 }
 
 fn desired_workload(workload: &Workload, org: &str) -> DesiredWorkload {
@@ -171,8 +175,8 @@ fn desired_channels(network: &Network) -> Vec<DesiredChannel> {
         .iter()
         .map(|channel| {
             let has_supported_lifecycle = |entry: &ChaincodeInChannel<'_>| {
-                entry.chaincode.lifecycle == Lifecycle::Instantiation
-                    || channel.supports_v2_lifecycle()
+                let uses_v1_lifecycle = entry.chaincode.lifecycle == Lifecycle::Instantiation;
+                uses_v1_lifecycle || channel.supports_v2_lifecycle()
             };
             let chaincodes = chaincodes_in_channels(&installed_chaincodes, Some(&channel.name))
                 .into_iter()
@@ -193,12 +197,12 @@ fn desired_channel(
     let has_external_consenter = consenters
         .iter()
         .any(|consenter| consenter.certificate_node().is_none());
-    let is_followed = channel.followed.is_some();
+    let belongs_to_other_party = channel.followed.is_some();
     let has_bft_profile = matches!(channel.config.consensus(), Some(Consensus::Bft { .. }));
-    let follows_bft_channel = channel
+    let is_imported_as_bft = channel
         .followed
         .as_ref()
-        .is_some_and(|followed| followed.bft);
+        .is_some_and(|imported| imported.bft);
 
     DesiredChannel {
         name: channel.name.clone(),
@@ -209,8 +213,8 @@ fn desired_channel(
             .collect(),
         chaincodes,
         created_by: channel.created_by,
-        is_bft: has_bft_profile || follows_bft_channel,
-        has_other_consenters: is_followed || has_external_consenter,
+        is_bft: has_bft_profile || is_imported_as_bft,
+        has_other_consenters: belongs_to_other_party || has_external_consenter,
         external_msp_ids: channel.external_msp_ids(),
         orgs_without_anchors: channel
             .config
@@ -275,7 +279,8 @@ fn unique_name(network: &Network, org: &Org) -> String {
 
 /// Describes how to connect to a port of a node; `None` if fabkube never calls this port.
 fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPort> {
-    let security = match port.name {
+    let listener = port.name;
+    let security = match listener {
         Listener::Operations if node.operations.tls.is_none() => Security::Plain,
         // With a separate client CA, the node would refuse the certificates of its own org.
         Listener::Operations if node.operations.client_ca_secret().is_some() => Security::Tls,
@@ -285,10 +290,9 @@ fn desired_port(network: &Network, node: &Node, port: &Port) -> Option<DesiredPo
         Listener::Chaincode | Listener::Cluster | Listener::Https => return None,
     };
     Some(DesiredPort {
-        listener: port.name,
+        listener,
         pod_port: port.port,
-        service_port: ServicePort::for_listener(port.name, &node.service_ports)
-            .unwrap_or(port.port),
+        service_port: ServicePort::for_listener(listener, &node.service_ports).unwrap_or(port.port),
         security,
     })
 }
@@ -332,16 +336,16 @@ fn desired_chaincode(
 ) -> DesiredChaincode {
     let ChaincodeInChannel {
         chaincode,
-        channel_settings: channel,
+        channel_settings,
     } = chaincode_in_channel;
-    let orgs = channel.orgs.iter().map(|org| network.org(*org));
+    let orgs = channel_settings.orgs.iter().map(|org| network.org(*org));
     let servers = orgs
         .clone()
         .flat_map(|org| &org.chaincodes)
         .filter(|server| server.chaincode == chaincode.name && server.version == chaincode.version);
     DesiredChaincode {
         name: chaincode.name.clone(),
-        definition: crate::channel::chaincode_definition(chaincode, channel),
+        definition: crate::channel::chaincode_definition(chaincode, channel_settings),
         lifecycle: chaincode.lifecycle,
         language: chaincode
             .installs

@@ -47,8 +47,8 @@ impl Bundle {
                 facts.followed.insert(name.clone());
             }
 
-            let has_genesis_block = channel.created_by != CreatedBy::Transaction;
-            if !has_genesis_block {
+            // The genesis artifact of such a channel is the transaction, not a block.
+            if channel.created_by == CreatedBy::Transaction {
                 continue;
             }
             let Some(block) = self.payload.genesis_artifacts.get(name) else {

@@ -5,7 +5,7 @@
 
 use super::{Bundle, Desired, DesiredChaincode, DesiredChannel, OrgPackages, digest};
 use crate::channel::{WantedConfig, consenter_identities, definition_digest, definition_json};
-use fabkube_model::network::Role;
+use fabkube_model::network::{CreatedBy, Role};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -65,7 +65,7 @@ impl Digests {
             .unwrap_or_default();
         digests.add("the first block", &digest(genesis_artifact));
 
-        if channel.created_by == fabkube_model::network::CreatedBy::Transaction {
+        if channel.created_by == CreatedBy::Transaction {
             // The transaction is regenerated from the files, so it has no fixed identity.
             digests.add("identity of the first block", PRESENT);
         }
@@ -75,10 +75,10 @@ impl Digests {
         for chaincode in &channel.chaincodes {
             let packages = facts.packages_of(&channel.name, &chaincode.name);
             digests.add_chaincode(chaincode, packages);
-            for peer in desired
+            let peers = desired
                 .nodes_of(channel)
-                .filter(|node| node.role == Role::Peer)
-            {
+                .filter(|node| node.role == Role::Peer);
+            for peer in peers {
                 let package_id = packages
                     .get(&peer.msp_id)
                     .map_or(NO_PACKAGE, String::as_str);
@@ -109,27 +109,25 @@ impl Digests {
 
     fn add_members(&mut self, channel: &DesiredChannel, desired: &Desired) {
         // Peers count by their org, because scripts can join more peers of an org.
-        let members: BTreeSet<_> = desired
+        let peer_msp_ids: BTreeSet<_> = desired
             .nodes_of(channel)
-            .map(|node| match node.role {
-                Role::Peer => &node.msp_id,
-                Role::Orderer => &node.common_name,
-            })
+            .filter(|node| node.role == Role::Peer)
+            .map(|peer| &peer.msp_id)
             .collect();
-        self.add("the members", &serde_json::json!(members).to_string());
-
         let orderers: BTreeSet<_> = desired
             .orderers_of(channel)
-            .map(|node| &node.common_name)
+            .map(|orderer| &orderer.common_name)
             .collect();
+        let members: BTreeSet<_> = peer_msp_ids.union(&orderers).collect();
+
+        self.add("the members", &serde_json::json!(members).to_string());
         // The identity is the part that scripts cannot change.
         self.add(
             "identity of the members",
             &serde_json::json!(orderers).to_string(),
         );
 
-        let peer_msp_ids = members.difference(&orderers);
-        for msp_id in peer_msp_ids {
+        for msp_id in peer_msp_ids.difference(&orderers) {
             self.add(&format!("peers of {msp_id}"), PRESENT);
         }
     }

@@ -122,7 +122,8 @@ fn own_orgs(network: &Network, channel: &Channel, wallets: &[Wallet]) -> Vec<Own
         .map(|(_group_path, member)| member)
         .collect();
     let has_external_member = members.iter().any(|member| member.local_org_id().is_none());
-    let is_shared = channel.followed.is_some() || has_external_member;
+    let belongs_to_other_party = channel.followed.is_some();
+    let is_shared = belongs_to_other_party || has_external_member;
     if !is_shared {
         return Vec::new();
     }
@@ -187,13 +188,13 @@ pub(super) fn application_and_job_namespaces(network: &Network) -> BTreeSet<Stri
         .iter()
         .flat_map(|org| &org.users)
         .filter_map(|user| user.secret_namespace());
-    let job_namespaces = network
+    let chaincode_job_namespaces = network
         .orgs
         .iter()
         .filter_map(|org| org.k8s_builder())
         .map(|builder| builder.namespace.as_str());
     application_namespaces
-        .chain(job_namespaces)
+        .chain(chaincode_job_namespaces)
         .map(str::to_owned)
         .collect()
 }

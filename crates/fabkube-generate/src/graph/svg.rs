@@ -44,7 +44,8 @@ pub fn svg(graph: &Graph) -> String {
     let layout = Layout::new(graph);
     let legend_char_width = 7;
     let legend_width = 2 * MARGIN + text_width(LEGEND, legend_char_width);
-    let last_column_right = layout.column_left(graph.orgs.len()) - COLUMN_GAP;
+    let next_column_left = layout.column_left(graph.orgs.len());
+    let last_column_right = next_column_left - COLUMN_GAP;
     let width = (last_column_right + MARGIN).max(legend_width);
     let height = ORG_TOP + layout.org_height + graph.channels.len() * LANE_HEIGHT + 2 * MARGIN;
 

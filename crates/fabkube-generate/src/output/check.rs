@@ -26,21 +26,21 @@ pub struct Differences {
 pub fn compare_whole_dir(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: SecretsMode,
+    secrets_mode: SecretsMode,
 ) -> Result<Differences, fs::Error> {
     let rendered_files = manifests_by_path(objects);
-    let mut differences = compare_manifests(objects, dir, secrets)?;
-    for (path, old_text) in &removable_manifests(dir, &rendered_files, secrets)? {
+    let mut differences = compare_manifests(objects, dir, secrets_mode)?;
+    for (path, old_text) in &removable_manifests(dir, &rendered_files, secrets_mode)? {
         let new_text = "";
-        let visibility = DiffVisibility::for_old_text(secrets, old_text);
+        let visibility = DiffVisibility::for_old_text(secrets_mode, old_text);
         differences.add(&dir.display_path(path), old_text, new_text, visibility)?;
     }
 
-    if let Some(new_text) = render_kustomization(objects, dir, secrets)? {
+    if let Some(new_text) = render_kustomization(objects, dir, secrets_mode)? {
         let path = dir.display_path(KUSTOMIZATION.as_ref());
         let old_text = read_text(dir, KUSTOMIZATION.as_ref())?;
         if old_text != new_text {
-            let visibility = DiffVisibility::for_old_text(secrets, &old_text);
+            let visibility = DiffVisibility::for_old_text(secrets_mode, &old_text);
             differences.add(&path, &old_text, &new_text, visibility)?;
         }
     }
@@ -51,14 +51,14 @@ pub fn compare_whole_dir(
 pub fn compare_manifests(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: SecretsMode,
+    secrets_mode: SecretsMode,
 ) -> Result<Differences, fs::Error> {
     let mut differences = Differences::default();
     for (path, object) in &manifests_by_path(objects) {
-        let old_text = read_text_masking_secrets(dir, path, secrets)?;
+        let old_text = read_text_masking_secrets(dir, path, secrets_mode)?;
         let new_text = yaml_document(object);
         if old_text != new_text {
-            let visibility = DiffVisibility::new(secrets, &old_text, Some(object));
+            let visibility = DiffVisibility::new(secrets_mode, &old_text, Some(object));
             differences.add(&dir.display_path(path), &old_text, &new_text, visibility)?;
         }
     }

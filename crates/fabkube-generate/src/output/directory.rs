@@ -76,10 +76,10 @@ fn manifest_path(object: &Manifest, occurrence: usize) -> PathBuf {
 pub fn check_no_unrelated_manifests(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: SecretsMode,
+    secrets_mode: SecretsMode,
 ) -> Result<(), Stop> {
     let rendered_files = manifests_by_path(objects);
-    let stale_files = stale_manifests(dir, &rendered_files, secrets)?;
+    let stale_files = stale_manifests(dir, &rendered_files, secrets_mode)?;
     let top_level_names = dir.list(Dir::itself())?;
     let manifest_depth = 2; // <namespace>/<file>
     let has_nested_folders = stale_files
@@ -94,9 +94,7 @@ pub fn check_no_unrelated_manifests(
         "other folders of manifests"
     } else if !stale_files.is_empty() && !has_own_namespace_folder {
         "the manifests of another namespace"
-    } else if secrets == SecretsMode::Redact
-        && is_generated_kustomization(&read_text(dir, KUSTOMIZATION.as_ref())?)
-    {
+    } else if secrets_mode == SecretsMode::Redact && has_deployable_manifests(dir)? {
         "manifests to deploy, which redacted ones cannot replace"
     } else {
         return Ok(());
@@ -112,6 +110,12 @@ pub fn check_no_unrelated_manifests(
         .into())
 }
 
+fn has_deployable_manifests(dir: &Dir) -> Result<bool, fs::Error> {
+    // fabkube generates no kustomization for redacted manifests.
+    let kustomization = read_text(dir, KUSTOMIZATION.as_ref())?;
+    Ok(is_generated_kustomization(&kustomization))
+}
+
 /// Writes the files of these objects, and leaves the rest of the folder as it is. Returns whether
 /// a file has changed.
 pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Error> {
@@ -123,10 +127,8 @@ pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Erro
             FileMode::Public
         };
         let text = yaml_document(object);
-        if !has_changed {
-            let is_up_to_date = read_text(dir, path).is_ok_and(|old_text| old_text == text);
-            has_changed = !is_up_to_date;
-        }
+        let is_up_to_date = || read_text(dir, path).is_ok_and(|old_text| old_text == text);
+        has_changed = has_changed || !is_up_to_date();
         dir.write(path, text.as_bytes(), mode)?;
     }
     Ok(has_changed)
@@ -137,18 +139,18 @@ pub fn write_manifests(objects: &[Manifest], dir: &Dir) -> Result<bool, fs::Erro
 pub fn write(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: SecretsMode,
+    secrets_mode: SecretsMode,
 ) -> Result<WrittenManifests, fs::Error> {
-    let files = manifests_by_path(objects);
+    let rendered_files = manifests_by_path(objects);
     let has_changed = write_manifests(objects, dir)?;
-    for path in removable_manifests(dir, &files, secrets)?.keys() {
+    for path in removable_manifests(dir, &rendered_files, secrets_mode)?.keys() {
         dir.remove(path)?;
     }
-    if let Some(text) = render_kustomization(objects, dir, secrets)? {
+    if let Some(text) = render_kustomization(objects, dir, secrets_mode)? {
         dir.write(KUSTOMIZATION.as_ref(), text.as_bytes(), FileMode::Public)?;
     }
     Ok(WrittenManifests {
-        file_count: files.len(),
+        file_count: rendered_files.len(),
         has_changed,
     })
 }
@@ -175,9 +177,9 @@ pub(super) fn removable_manifests(
 pub(super) fn render_kustomization(
     objects: &[Manifest],
     dir: &Dir,
-    secrets: SecretsMode,
+    secrets_mode: SecretsMode,
 ) -> Result<Option<String>, fs::Error> {
-    if matches!(secrets, SecretsMode::Redact | SecretsMode::Only) {
+    if matches!(secrets_mode, SecretsMode::Redact | SecretsMode::Only) {
         return Ok(None);
     }
     let is_written_by_user = dir
@@ -221,7 +223,7 @@ fn is_generated_kustomization(text: &str) -> bool {
 fn stale_manifests(
     dir: &Dir,
     rendered_files: &BTreeMap<PathBuf, &Manifest>,
-    secrets: SecretsMode,
+    secrets_mode: SecretsMode,
 ) -> Result<BTreeMap<PathBuf, String>, fs::Error> {
     let mut stale_files = BTreeMap::new();
     for path in dir.walk(Dir::itself())? {
@@ -229,10 +231,10 @@ fn stale_manifests(
             .extension()
             .is_some_and(|extension| extension == "yaml");
         if is_yaml && !rendered_files.contains_key(&path) {
-            let text = read_text_masking_secrets(dir, &path, secrets)?;
-            let is_generated = strip_conflicts_and_crlf(&text).starts_with(SOURCE_HEADER)
-                || text == SECRET_PLACEHOLDER;
-            if is_generated {
+            let text = read_text_masking_secrets(dir, &path, secrets_mode)?;
+            let has_generated_header = strip_conflicts_and_crlf(&text).starts_with(SOURCE_HEADER);
+            let is_masked_secret = text == SECRET_PLACEHOLDER;
+            if has_generated_header || is_masked_secret {
                 stale_files.insert(path, text);
             }
         }

@@ -16,7 +16,19 @@ pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
     if secret_paths.is_empty() {
         return Ok(());
     }
+    check_secrets_are_untracked(&secret_paths, dir)?;
 
+    for path in gitignore_paths(&secret_paths) {
+        let mut rules = read_text(dir, &path)?;
+        if !rules.ends_with(SECRET_IGNORE_RULES) {
+            rules.push_str(SECRET_IGNORE_RULES);
+            dir.write(&path, rules.as_bytes(), FileMode::Public)?;
+        }
+    }
+    Ok(())
+}
+
+fn check_secrets_are_untracked(secret_paths: &BTreeSet<PathBuf>, dir: &Dir) -> Result<(), Stop> {
     let tracked_files = dir.tracked_files().map_err(|error| {
         let help = "add `--secrets redact` if this folder is for reviews; for real Secrets, make \
                     `git status` work, or choose an `--output-dir` outside of the repository";
@@ -38,17 +50,6 @@ pub fn ignore_secrets(objects: &[Manifest], dir: &Dir) -> Result<(), Stop> {
         return Err(Problem::new(Code::TrackedSecrets, message)
             .help(help)
             .into());
-    }
-
-    for path in gitignore_paths(&secret_paths) {
-        let text = read_text(dir, &path)?;
-        if !text.ends_with(SECRET_IGNORE_RULES) {
-            dir.write(
-                &path,
-                (text + SECRET_IGNORE_RULES).as_bytes(),
-                FileMode::Public,
-            )?;
-        }
     }
     Ok(())
 }

@@ -23,6 +23,7 @@ fn collect_images(value: &Value, images: &mut BTreeSet<String>) {
                     (Some("containers" | "initContainers"), Value::Sequence(containers)) => {
                         containers.as_slice()
                     }
+                    // A template of an Argo Workflow has a single container.
                     (Some("container"), Value::Mapping(_)) => std::slice::from_ref(child),
                     _ => &[],
                 };

@@ -96,30 +96,30 @@ impl SentBlock {
         let Some(own_channel) = local.channel_with_own_profile(name) else {
             return Ok(None);
         };
-        let is_shared = own_channel.created_by == CreatedBy::Block
-            && channel::first_external_participant(own_channel).is_some();
-
-        let is_later_block = self.received.content.number > 0;
-        let (message, help) = if is_later_block {
-            (
-                format!("`{name}` needs no newer block, because its profile describes it"),
-                "edit the profile in configtx.yaml instead",
-            )
-        } else if is_shared || self.is_stored_genesis_of(own_channel, local.block_store)? {
-            return Ok(None);
-        } else {
-            (
-                format!("this block would replace your own channel `{name}`"),
-                "a peer can join only one channel with a name; if yours has never run, give it \
-                 another name in network.yaml",
-            )
-        };
-        Ok(Some(
+        let conflict = |message: String| {
             Problem::new(Code::ImportConflict, message)
                 .at(&self.place)
                 .at(&own_channel.place)
-                .help(help),
-        ))
+        };
+
+        let is_later_block = self.received.content.number > 0;
+        if is_later_block {
+            let message =
+                format!("`{name}` needs no newer block, because its profile describes it");
+            let help = "edit the profile in configtx.yaml instead";
+            return Ok(Some(conflict(message).help(help)));
+        }
+
+        let is_shared = own_channel.created_by == CreatedBy::Block
+            && channel::first_external_participant(own_channel).is_some();
+        if is_shared || self.is_stored_genesis_of(own_channel, local.block_store)? {
+            return Ok(None);
+        }
+
+        let message = format!("this block would replace your own channel `{name}`");
+        let help = "a peer can join only one channel with a name; if yours has never run, give it \
+                    another name in network.yaml";
+        Ok(Some(conflict(message).help(help)))
     }
 
     /// Whether the store already has this block as the genesis block of a channel.
@@ -151,29 +151,16 @@ impl SentBlock {
         previous_block: &BlockContent,
         local: LocalState<'_>,
     ) -> Option<Problem> {
-        let mut changes = describe_new_trust(&self.received.content, Some(previous_block));
-        let orderers = self.received.content.orderers();
-        for address in previous_block.orderers().keys() {
-            if orderers.contains_key(address) {
-                continue;
-            }
-            let mut line = format!("no orderer at {} any more", address.escape_debug());
-            // The address of our own node is never redirected.
-            let is_own_node = address
-                .parse()
-                .is_ok_and(|address| local.network.node_at(&address).is_some());
-            if !is_own_node {
-                line += ", so your peers redirect that address in all their channels";
-            }
-            changes.insert(line);
-        }
+        let block = &self.received.content;
+        let mut changes = describe_new_trust(block, Some(previous_block));
+        changes.extend(describe_removed_orderers(block, previous_block, local));
 
         let was_bft = previous_block.lock_entry().bft;
-        let is_bft = self.received.content.lock_entry().bft;
+        let is_bft = block.lock_entry().bft;
         if is_bft != was_bft {
             changes.insert("another type of consensus".to_owned());
         }
-        if self.received.content.number < previous_block.number {
+        if block.number < previous_block.number {
             changes.insert(format!(
                 "it is older than your block {}",
                 previous_block.number
@@ -263,11 +250,50 @@ fn describe_new_trust(
     lines
 }
 
+fn describe_removed_orderers(
+    block: &BlockContent,
+    previous_block: &BlockContent,
+    local: LocalState<'_>,
+) -> Vec<String> {
+    let orderers = block.orderers();
+    let mut lines = Vec::new();
+    for address in previous_block.orderers().keys() {
+        if orderers.contains_key(address) {
+            continue;
+        }
+        let mut line = format!("no orderer at {} any more", address.escape_debug());
+        // The address of our own node is never redirected.
+        let is_own_node = address
+            .parse()
+            .is_ok_and(|address| local.network.node_at(&address).is_some());
+        if !is_own_node {
+            line += ", so your peers redirect that address in all their channels";
+        }
+        lines.push(line);
+    }
+    lines
+}
+
 /// The blocks that are kept of an imported channel: its genesis block and its newest config block.
 #[derive(Clone, Debug)]
 struct ChannelBlocks {
     genesis: ReceivedBlock,
     newest_config: ReceivedBlock,
+}
+
+impl ChannelBlocks {
+    /// The blocks of a channel once `genesis` is imported. The stored config block stays only if
+    /// the genesis block is the same.
+    fn for_genesis(genesis: &ReceivedBlock, stored: Option<&Self>) -> Self {
+        let newest_config = match stored {
+            Some(stored) if stored.genesis.bytes == genesis.bytes => &stored.newest_config,
+            _ => genesis,
+        };
+        Self {
+            genesis: genesis.clone(),
+            newest_config: newest_config.clone(),
+        }
+    }
 }
 
 /// The imported channels that an import adds or changes.
@@ -293,25 +319,16 @@ impl ChannelChanges {
         let mut block_places = BTreeMap::new();
         for block in genesis_blocks {
             let name = &block.received.content.channel;
-            let genesis = block.received.clone();
-            let newest_config = match stored_channels.get(name) {
-                Some(stored) if stored.genesis.bytes == genesis.bytes => {
-                    stored.newest_config.clone()
-                }
-                _ => genesis.clone(),
-            };
-            let blocks = ChannelBlocks {
-                genesis,
-                newest_config,
-            };
-            changed_channels.insert(name.clone(), blocks);
+            let channel_blocks =
+                ChannelBlocks::for_genesis(&block.received, stored_channels.get(name));
+            changed_channels.insert(name.clone(), channel_blocks);
             block_places.insert(name.clone(), block.place.clone());
         }
 
         later_blocks.sort_by_key(|block| block.received.content.number);
         for block in later_blocks {
             let name = &block.received.content.channel;
-            let Some(mut blocks) = changed_channels
+            let Some(mut channel_blocks) = changed_channels
                 .get(name)
                 .or(stored_channels.get(name))
                 .cloned()
@@ -320,14 +337,14 @@ impl ChannelChanges {
                 continue;
             };
 
-            block.check_as_successor(&blocks.newest_config.content, local, problems)?;
-            blocks.newest_config = block.received.clone();
-            changed_channels.insert(name.clone(), blocks);
+            block.check_as_successor(&channel_blocks.newest_config.content, local, problems)?;
+            channel_blocks.newest_config = block.received.clone();
+            changed_channels.insert(name.clone(), channel_blocks);
             block_places.insert(name.clone(), block.place);
         }
 
-        for (name, blocks) in &changed_channels {
-            let newest_config = &blocks.newest_config.content;
+        for (name, channel_blocks) in &changed_channels {
+            let newest_config = &channel_blocks.newest_config.content;
             if first_blocks::is_run_by_others(newest_config, local)?
                 && let Some(problem) = newest_config.address_clash_problem(local.network)
             {
@@ -336,11 +353,11 @@ impl ChannelChanges {
         }
 
         // A channel that network.yaml no longer lists cannot cause a conflict.
-        let mut channels = stored_channels;
-        channels.retain(|name, _| local.network.channel(name).is_some());
-        let history_before = orderer_history(&channels, local);
-        channels.extend(changed_channels.clone());
-        let history_after = orderer_history(&channels, local);
+        let mut active_channels = stored_channels;
+        active_channels.retain(|name, _| local.network.channel(name).is_some());
+        let history_before = orderer_history(&active_channels, local);
+        active_channels.extend(changed_channels.clone());
+        let history_after = orderer_history(&active_channels, local);
         report_lost_address_override(&history_before, &history_after, &block_places, problems);
 
         let unlisted = changed_channels
@@ -407,22 +424,22 @@ impl ChannelChanges {
 fn report_lost_address_override(
     history_before: &OrdererHistory,
     history_after: &OrdererHistory,
-    channel_places: &BTreeMap<String, Place>,
+    block_places: &BTreeMap<String, Place>,
     problems: &mut Problems,
 ) {
-    for (name, place) in channel_places {
-        if let Some((other_name, address)) =
-            history_before.find_channel_losing_override(history_after, name)
+    for (channel, place) in block_places {
+        if let Some((other_channel, address)) =
+            history_before.find_channel_losing_override(history_after, channel)
         {
             let message = format!(
-                "`{name}` uses {address}, which your peers redirect as a former orderer of \
-                 `{other_name}`"
+                "`{channel}` uses {address}, which your peers redirect as a former orderer of \
+                 `{other_channel}`"
             );
             let help = format!(
                 "if both channels have the same orderers, import the newest config block of each \
                  in one command; otherwise ask who runs that orderer: if it really serves \
-                 `{name}`, remove `{other_name}` from network.yaml, repeat this command, and list \
-                 `{other_name}` again"
+                 `{channel}`, remove `{other_channel}` from network.yaml, repeat this command, \
+                 and list `{other_channel}` again"
             );
             problems.report_at(Code::ImportConflict, place, message, help);
             return;
@@ -466,8 +483,8 @@ fn orderer_history(
 ) -> OrdererHistory {
     let mut history = OrdererHistory::new(local.network);
     for (name, blocks) in channels {
-        let is_followed = local.channel_with_own_profile(name).is_none();
-        if is_followed {
+        let belongs_to_other_party = local.channel_with_own_profile(name).is_none();
+        if belongs_to_other_party {
             let recorded_orderers = local
                 .lock
                 .orderer_history

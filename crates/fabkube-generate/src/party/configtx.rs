@@ -49,26 +49,27 @@ pub(super) fn org_entry(organization: &Organization, configtx: &str) -> String {
         policy_lines(organization)
     );
 
-    if !is_orderer {
-        if let Some(anchor_peer) = nodes.first() {
-            text.push_str(&format!(
-                "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
-                anchor_peer.host, anchor_peer.port
-            ));
+    if is_orderer {
+        text.push_str("    OrdererEndpoints:\n");
+        for node in nodes {
+            text.push_str(&format!("      - {}:{}\n", node.host, node.port));
         }
-        return text;
+        // The JSON of `configtxgen -printOrg` lacks the certificates of consenters.
+        if organization.printed_org.is_none() {
+            text.push_str(&consenter_lines(organization, &dir));
+        }
+    } else if let Some(anchor_peer) = nodes.first() {
+        text.push_str(&format!(
+            "    AnchorPeers:\n      - {{Host: {}, Port: {}}}\n",
+            anchor_peer.host, anchor_peer.port
+        ));
     }
+    text
+}
 
-    text.push_str("    OrdererEndpoints:\n");
-    for node in nodes {
-        text.push_str(&format!("      - {}:{}\n", node.host, node.port));
-    }
-    // The JSON of `configtxgen -printOrg` lacks the certificates of consenters.
-    if organization.printed_org.is_some() {
-        return text;
-    }
-
-    text.push_str("# Consenters:\n");
+fn consenter_lines(organization: &Organization, dir: &str) -> String {
+    let Organization { msp_id, nodes, .. } = organization;
+    let mut text = "# Consenters:\n".to_owned();
     for PartyNode {
         name, host, port, ..
     } in nodes
@@ -105,11 +106,12 @@ fn policy_lines(organization: &Organization) -> String {
         return printed_org
             .policies
             .iter()
-            .map(|(name, policy)| match policy {
-                Policy::Signature(_) => policy_line(name, "Signature", &policy.to_string()),
-                Policy::ImplicitMeta { .. } => {
-                    policy_line(name, "ImplicitMeta", &policy.to_string())
-                }
+            .map(|(name, policy)| {
+                let kind = match policy {
+                    Policy::Signature(_) => "Signature",
+                    Policy::ImplicitMeta { .. } => "ImplicitMeta",
+                };
+                policy_line(name, kind, &policy.to_string())
             })
             .collect();
     }

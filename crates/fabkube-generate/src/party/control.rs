@@ -32,15 +32,19 @@ pub(super) fn foreign_rights_problems(
             "this block of `{}` gives rights over `{msp_id}` that your files do not grant",
             block.channel
         );
-        let mut help = ForeignRight::correction_advice(msp_id);
-        let code = if local.trusts(fingerprint) {
+        let is_trusted = local.trusts(fingerprint);
+        let code = if is_trusted {
             Code::ForeignRightsInBlock
         } else {
+            Code::NewTrust
+        };
+
+        let mut help = ForeignRight::correction_advice(msp_id);
+        if !is_trusted {
             help += advice!(
                 "; a block never changes, so to import this one anyway, add `--trust {fingerprint}`"
             );
-            Code::NewTrust
-        };
+        }
         let rights_text = rights
             .iter()
             .map(|right| right.text.as_str())

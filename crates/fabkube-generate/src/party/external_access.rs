@@ -132,7 +132,7 @@ impl Services {
 impl ExternalAccess {
     /// The external address of a node, if it is exposed and the address is known.
     pub fn address_of(&self, node: &Node) -> Option<HostPort> {
-        let machine_address = |port: u16| {
+        let address_on_machine = |port: u16| {
             let host = self.machine_address.as_ref()?.host_of(node);
             Some(HostPort::new(host, port))
         };
@@ -149,7 +149,7 @@ impl ExternalAccess {
                 .find(|host| !host.is_empty());
             return match balancer_host {
                 Some(host) => Some(HostPort::new(host.clone(), port.port)),
-                None => machine_address(port.node_port?),
+                None => address_on_machine(port.node_port?),
             };
         }
 
@@ -159,10 +159,10 @@ impl ExternalAccess {
             .iter()
             .find(|port| port.name == Listener::Grpc)?;
         match (&exposure.by, &self.machine_address) {
-            (ExposedBy::NodePort { .. }, _) => machine_address(port.node_port?),
+            (ExposedBy::NodePort { .. }, _) => address_on_machine(port.node_port?),
             // A load balancer does not have a machine's address, but it can have a host name.
             (ExposedBy::LoadBalancer { .. }, Some(MachineAddress::HostSuffix(_))) => {
-                machine_address(port.service_port)
+                address_on_machine(port.service_port)
             }
             // Nodes that are exposed in these ways are dialled by the hosts that channels contain.
             (

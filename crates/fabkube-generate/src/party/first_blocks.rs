@@ -20,34 +20,40 @@ pub(super) fn read_checked(
     problems: &mut Problems,
 ) -> Option<BlockContent> {
     let name = &channel.name;
-    let place = &channel.place;
-    let (code, message) = match channel::read_genesis_block(bytes) {
-        Ok(block) if block.channel != *name => (
-            Code::BlockOfOtherChannel,
-            format!(
-                "this genesis block belongs to channel `{}`, not to `{name}`",
-                block.channel
-            ),
-        ),
-        Ok(block) if block.org_roots.is_empty() => (
-            Code::NotAGenesisBlock,
-            format!("the genesis block of `{name}` contains no organization"),
-        ),
-        Ok(block) => match block.rejection_reason() {
-            None => return Some(block),
-            Some(defect) => (
-                Code::NotAGenesisBlock,
-                format!("invalid genesis block of `{name}`: {defect}"),
-            ),
-        },
-        Err(reason) => (
-            Code::NotAGenesisBlock,
-            format!("the file does not contain a genesis block for channel `{name}`: {reason}"),
-        ),
+    let mut report = |code: Code, message: String| {
+        let help = "ask the sender for the file again";
+        problems.report_at(code, &channel.place, message, help);
     };
-    let help = "ask the sender for the file again";
-    problems.report_at(code, place, message, help);
-    None
+
+    let block = match channel::read_genesis_block(bytes) {
+        Ok(block) => block,
+        Err(reason) => {
+            let message =
+                format!("the file does not contain a genesis block for channel `{name}`: {reason}");
+            report(Code::NotAGenesisBlock, message);
+            return None;
+        }
+    };
+
+    if block.channel != *name {
+        let message = format!(
+            "this genesis block belongs to channel `{}`, not to `{name}`",
+            block.channel
+        );
+        report(Code::BlockOfOtherChannel, message);
+        return None;
+    }
+    if block.org_roots.is_empty() {
+        let message = format!("the genesis block of `{name}` contains no organization");
+        report(Code::NotAGenesisBlock, message);
+        return None;
+    }
+    if let Some(reason) = block.rejection_reason() {
+        let message = format!("invalid genesis block of `{name}`: {reason}");
+        report(Code::NotAGenesisBlock, message);
+        return None;
+    }
+    Some(block)
 }
 
 /// The problem of a block that differs from the one in the lock file, which no longer exists here:
@@ -138,8 +144,8 @@ pub(super) fn root_ca_problems(
             let mut help = "the block belongs to another network, or somebody has changed it: ask \
                             the company that created the channel, for example by phone"
                 .to_owned();
-            let is_followed = local.channel_with_own_profile(&block.channel).is_none();
-            if is_followed {
+            let belongs_to_other_party = local.channel_with_own_profile(&block.channel).is_none();
+            if belongs_to_other_party {
                 help = format!("{}; otherwise, {help}", channel::SAME_MSP_ID_HELP);
             }
             problems.push(Problem::new(Code::BlockWithOtherCas, message).help(help));
@@ -159,16 +165,15 @@ fn claimed_and_archived_cas(
         .filter(|org| org.msp_id == msp_id)
         .flat_map(|org| org.former_cas.clone())
         .collect();
+
     for own_org in local.network.orgs.iter().filter(|org| org.msp_id == msp_id) {
         let former_msps = archived_msps(local.key_store, own_org)?;
         let former_keys = former_msps.iter().flat_map(MspFolder::trusted_keys);
         fingerprints.extend(former_keys.map(|key| key.fingerprint));
     }
-    fingerprints.extend(folder::former_ca_fingerprints(
-        msp_id,
-        local,
-        imported_orgs,
-    )?);
+
+    let archived_external_cas = folder::former_ca_fingerprints(msp_id, local, imported_orgs)?;
+    fingerprints.extend(archived_external_cas);
     Ok(fingerprints)
 }
 
@@ -191,12 +196,7 @@ pub(super) fn missing_own_orgs_problem(
     let own_orgs = &local.network.orgs;
     let block_has_own_org = own_orgs.iter().any(|org| is_in_block(&org.msp_id));
     if expected_ids.is_empty() && !block_has_own_org {
-        expected_ids.extend(own_orgs.iter().map(|org| org.msp_id.as_str()));
-        // A company with peers needs no place for its own orderers in the channels of others.
-        let needs_membership = |id: &&str| !block.may_share_msp_id(id, local.network);
-        if expected_ids.iter().any(needs_membership) {
-            expected_ids.retain(needs_membership);
-        }
+        expected_ids = own_msp_ids_needing_membership(block, local);
     }
 
     let missing_ids: Vec<&str> = expected_ids
@@ -216,4 +216,23 @@ pub(super) fn missing_own_orgs_problem(
     let help = "if you join a running channel, a member has to add you, and you need to do nothing \
                 more; if you should be a founder, ask for a new block before you apply";
     Some(Problem::new(Code::BlockWithoutOwnOrg, message).help(help))
+}
+
+/// The MSP IDs to expect in a channel for which the files list none of our organizations.
+fn own_msp_ids_needing_membership<'a>(
+    block: &BlockContent,
+    local: LocalState<'a>,
+) -> BTreeSet<&'a str> {
+    let (orderer_ids, other_ids): (BTreeSet<_>, BTreeSet<_>) = local
+        .network
+        .orgs
+        .iter()
+        .map(|org| org.msp_id.as_str())
+        .partition(|id| block.may_share_msp_id(id, local.network));
+    // A company with peers needs no place for its own orderers in the channels of others.
+    if other_ids.is_empty() {
+        orderer_ids
+    } else {
+        other_ids
+    }
 }

@@ -45,13 +45,14 @@ impl OrgFolderUpdate {
 
         let validate =
             |files: &Files| crypto::check_external_msp(files, local.network.fabric_version);
-        let merged_files = with_stored_revocations(&organization.files, &files_before);
-        let renewed_files = with_stored_renewals(&merged_files, &files_before);
-        let has_valid_renewals = renewed_files != merged_files && validate(&renewed_files).is_ok();
+        let files_with_revocations = with_stored_revocations(&organization.files, &files_before);
+        let files_with_renewals = with_stored_renewals(&files_with_revocations, &files_before);
+        let has_valid_renewals =
+            files_with_renewals != files_with_revocations && validate(&files_with_renewals).is_ok();
         let files_after = if has_valid_renewals {
-            renewed_files
+            files_with_renewals
         } else {
-            merged_files
+            files_with_revocations
         };
 
         let keeps_stored_files = files_after != organization.files;
@@ -87,17 +88,11 @@ impl OrgFolderUpdate {
         }
 
         let mut lines = Vec::new();
-        for (verb, msp, baseline) in [("gains", &new_msp, &old_msp), ("loses", &old_msp, &new_msp)]
-        {
-            let mut differences = msp.trusted_keys_not_in(baseline);
-            if !msp.has_same_ous(baseline)
-                && let Some(ou_config) = msp.trusted_ou_config()
-            {
-                differences.push(ou_config);
-            }
-            for difference in differences {
-                lines.push(format!("`{msp_id}` {verb} the {difference}"));
-            }
+        for item in trusted_items_not_in(&new_msp, &old_msp) {
+            lines.push(format!("`{msp_id}` gains the {item}"));
+        }
+        for item in trusted_items_not_in(&old_msp, &new_msp) {
+            lines.push(format!("`{msp_id}` loses the {item}"));
         }
 
         let old_revocations: BTreeSet<_> = Revocations::from_msp(&old_msp).cert_names().collect();
@@ -125,46 +120,51 @@ impl OrgFolderUpdate {
         lines
     }
 
-    /// Writes the folder, and adds the paths of new files to `new_files`. Returns a line that says
-    /// where the old files are, if any were replaced or removed.
+    /// Writes the folder, and adds the paths of new files to `written_paths`. Returns a line that
+    /// says where the old files are, if any were replaced or removed.
     pub(super) fn save(
         &self,
         key_store: &Store,
-        new_files: &mut Vec<String>,
+        written_paths: &mut Vec<String>,
     ) -> Result<Option<String>, Stop> {
-        let mut replacements = Vec::new();
+        let mut replacements_and_removals = Vec::new();
         for (path, old_text) in &self.files_before {
             let new_text = self.files_after.get(path);
             if new_text != Some(old_text) {
-                replacements.push((Path::new(path), new_text.map(String::as_bytes)));
+                replacements_and_removals.push((Path::new(path), new_text.map(String::as_bytes)));
             }
         }
 
         let mut notice = None;
-        if !replacements.is_empty() {
-            let archive_dir = crypto::archive_and_replace(key_store, &self.dir, &replacements)?;
+        if !replacements_and_removals.is_empty() {
+            let archive_dir =
+                crypto::archive_and_replace(key_store, &self.dir, &replacements_and_removals)?;
             notice = Some(format!(
                 "replaced or removed {} of `{}`; the old files are in `{}`",
-                count(replacements.len(), "file"),
+                count(replacements_and_removals.len(), "file"),
                 self.dir.display(),
                 key_store.path(&archive_dir).display()
             ));
         }
 
-        self.add_new_files(key_store, new_files)?;
+        self.add_new_files(key_store, written_paths)?;
         Ok(notice)
     }
 
-    fn add_new_files(&self, key_store: &Store, new_files: &mut Vec<String>) -> Result<(), Stop> {
+    fn add_new_files(
+        &self,
+        key_store: &Store,
+        written_paths: &mut Vec<String>,
+    ) -> Result<(), Stop> {
         let mut files_to_add = Vec::new();
         for (path, text) in &self.files_after {
             if self.files_before.contains_key(path) {
                 continue;
             }
             let (path, bytes) = (Path::new(path), text.as_bytes());
-            let file = self.dir.join(path);
-            new_files.push(key_store.path(&file).display().to_string());
-            if key_store.exists(&file)? {
+            let path_in_store = self.dir.join(path);
+            written_paths.push(key_store.path(&path_in_store).display().to_string());
+            if key_store.exists(&path_in_store)? {
                 // The file exists but was not read as part of the MSP: it may be damaged.
                 crypto::archive_and_replace(key_store, &self.dir, &[(path, Some(bytes))])?;
             } else {
@@ -205,6 +205,16 @@ fn consenter_files(key_store: &Store, dir: &Path) -> Result<Files, Stop> {
     Ok(files)
 }
 
+fn trusted_items_not_in(msp: &MspFolder, baseline: &MspFolder) -> Vec<TrustedItem> {
+    let mut items = msp.trusted_keys_not_in(baseline);
+    if !msp.has_same_ous(baseline)
+        && let Some(ou_config) = msp.trusted_ou_config()
+    {
+        items.push(ou_config);
+    }
+    items
+}
+
 /// The sent files with the stored revocation lists. Revocations add up, so a list never replaces
 /// another one.
 fn with_stored_revocations(sent_files: &Files, stored_files: &Files) -> Files {
@@ -231,17 +241,18 @@ fn with_stored_revocations(sent_files: &Files, stored_files: &Files) -> Files {
 fn with_stored_renewals(sent_files: &Files, stored_files: &Files) -> Files {
     let mut files = sent_files.clone();
     for (path, text) in &mut files {
-        let pick_newer = if path.starts_with("orderers/") {
-            crypto::newer_with_same_subject
-        } else {
-            crypto::newer_with_same_key
-        };
         let Some(stored_text) = stored_files.get(path) else {
             continue;
         };
         let stored_pem = stored_text.as_bytes();
-        let is_stored_newer = pick_newer(stored_pem, text.as_bytes()) == Some(stored_pem);
-        if is_stored_newer {
+        let sent_pem = text.as_bytes();
+        let is_consenter_certificate = path.starts_with("orderers/");
+        let newer_pem = if is_consenter_certificate {
+            crypto::newer_with_same_subject(stored_pem, sent_pem)
+        } else {
+            crypto::newer_with_same_key(stored_pem, sent_pem)
+        };
+        if newer_pem == Some(stored_pem) {
             text.clone_from(stored_text);
         }
     }
@@ -333,11 +344,11 @@ pub(super) fn former_ca_fingerprints(
     for dir in imported_dirs.iter().chain(&archive_dirs) {
         let msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
         let roots = msp.cacerts.iter().chain(&msp.tlscacerts);
-        fingerprints.extend(
-            roots
-                .flat_map(|file| TrustedItem::from_pem("CA", &file.bytes))
-                .map(|ca| ca.fingerprint),
-        );
+        for root in roots {
+            for ca in TrustedItem::from_pem("CA", &root.bytes) {
+                fingerprints.push(ca.fingerprint);
+            }
+        }
     }
     Ok(fingerprints)
 }

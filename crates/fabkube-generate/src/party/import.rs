@@ -78,8 +78,7 @@ impl Import {
             .filter(|org| org.printed_org.is_none());
         for organization in exported_orgs {
             let org_key = lock::folder_key(&organization.dir());
-            let has_addresses = !organization.nodes.is_empty();
-            if !has_addresses {
+            if organization.nodes.is_empty() {
                 let locked_nodes = lock.external_nodes.entry(org_key).or_default();
                 if locked_nodes.is_empty() {
                     let warning = "gives no address for any of its nodes, so channels cannot use \
@@ -94,14 +93,15 @@ impl Import {
             let old_nodes = lock.external_nodes.insert(org_key, new_nodes.clone());
             for (name, old_node) in old_nodes.unwrap_or_default() {
                 let old_address = old_node.at.as_ref().unwrap_or(&old_node.address);
-                let message = match new_nodes.get(&name) {
-                    Some(new_node) if *new_node == old_node => continue,
-                    Some(_) => format!("`{name}` has a new address; the old one was {old_address}"),
-                    None => {
-                        format!("`{name}` is no longer in the file; its address was {old_address}")
-                    }
-                };
-                self.messages.push(message);
+                match new_nodes.get(&name) {
+                    Some(new_node) if *new_node == old_node => {}
+                    Some(_) => self.messages.push(format!(
+                        "`{name}` has a new address; the old one was {old_address}"
+                    )),
+                    None => self.messages.push(format!(
+                        "`{name}` is no longer in the file; its address was {old_address}"
+                    )),
+                }
             }
         }
     }
@@ -109,7 +109,7 @@ impl Import {
     /// Adds certificates and blocks to their stores, and returns the paths of the new files.
     /// Certificates that are replaced or removed are kept as copies.
     pub fn save(&mut self, key_store: &Store, block_store: &Store) -> Result<Vec<String>, Stop> {
-        let mut new_files = Vec::new();
+        let mut written_paths = Vec::new();
         let has_blocks_to_save = !self.genesis_files.is_empty() || self.channels.has_newer_blocks();
         if has_blocks_to_save {
             // Check this before writing the first certificate, so that nothing is imported if a
@@ -118,7 +118,7 @@ impl Import {
         }
 
         for folder in &self.folders {
-            if let Some(notice) = folder.save(key_store, &mut new_files)? {
+            if let Some(notice) = folder.save(key_store, &mut written_paths)? {
                 self.messages.push(notice);
             }
         }
@@ -127,12 +127,12 @@ impl Import {
         for (file, bytes) in &self.genesis_files {
             if !block_store.exists(file)? {
                 block_store.add(file, bytes, FileMode::Public)?;
-                new_files.push(block_store.path(file).display().to_string());
+                written_paths.push(block_store.path(file).display().to_string());
             }
         }
         block_store.sync_to_disk()?;
-        new_files.extend(self.channels.save(block_store)?);
-        Ok(new_files)
+        written_paths.extend(self.channels.save(block_store)?);
+        Ok(written_paths)
     }
 }
 
@@ -164,13 +164,14 @@ pub fn read(
             }
             Content::Block(block) => {
                 import.messages.extend(block.describe());
+                let is_genesis = block.received.content.number == 0;
                 if let Some(problem) = block.conflict_with_own_channel(local)? {
                     problems.push(problem);
-                } else if block.received.content.number > 0 {
-                    later_blocks.push(block);
-                } else {
+                } else if is_genesis {
                     import.add_genesis_block(&block, local, problems)?;
                     genesis_blocks.push(block);
+                } else {
+                    later_blocks.push(block);
                 }
             }
         }
@@ -190,26 +191,28 @@ impl Import {
         block: &SentBlock,
         local: LocalState<'_>,
     ) -> Result<Vec<Problem>, Stop> {
-        let organizations = &self.organizations;
-        let disambiguated =
+        let imported_orgs = &self.organizations;
+        let disambiguated_block =
             &first_blocks::disambiguate_orderer_msp_ids(&block.received.content, local)?;
-        let Some(new_lock_entry) = self.channel_locks.get(&disambiguated.channel) else {
+        let Some(new_lock_entry) = self.channel_locks.get(&disambiguated_block.channel) else {
             return Ok(Vec::new());
         };
         // Members may have replaced their CAs since this party has accepted the block.
         let is_already_accepted = local
             .lock
             .channels
-            .get(&disambiguated.channel)
+            .get(&disambiguated_block.channel)
             .is_some_and(|entry| entry.block == new_lock_entry.block);
         if is_already_accepted {
             return Ok(Vec::new());
         }
 
-        let mut problems = first_blocks::root_ca_problems(disambiguated, local, organizations)?;
+        let mut problems =
+            first_blocks::root_ca_problems(disambiguated_block, local, imported_orgs)?;
         if !problems.is_empty() {
             return Ok(problems);
         }
+
         let previous_block = None;
         problems.extend(control::foreign_rights_problems(
             &block.received.content,
@@ -217,12 +220,13 @@ impl Import {
             previous_block,
             local,
         )?);
+
         if new_lock_entry.unchecked
             && let Some(problem) = trust::unknown_keys_problem(
-                disambiguated,
+                disambiguated_block,
                 &block.fingerprint,
                 local,
-                organizations,
+                imported_orgs,
             )?
         {
             problems.push(problem);
@@ -283,6 +287,7 @@ impl Import {
 
         let mut genesis_blocks = Vec::new();
         for sent_channel in channels {
+            // Invalid base64 becomes an empty block, which `read_checked` reports.
             let sent_bytes = BASE64_STANDARD
                 .decode(&sent_channel.block)
                 .unwrap_or_default();
@@ -317,22 +322,7 @@ impl Import {
 
         let dir = organization.dir();
         if let Some(duplicate) = self.organizations.iter().find(|org| org.dir() == dir) {
-            let is_identical = duplicate.msp_id == organization.msp_id
-                && duplicate.nodes == organization.nodes
-                && duplicate.files == organization.files;
-            if !is_identical {
-                let differing_part = if duplicate.nodes == organization.nodes {
-                    "certificates"
-                } else {
-                    "addresses"
-                };
-                let domain = &organization.domain;
-                let message =
-                    format!("two files contain different {differing_part} for `{domain}`");
-                let help = "import only the newer file; if they describe different organizations, \
-                            import each with its own domain";
-                problems.report_at(Code::InvalidImport, &organization.place, message, help);
-            }
+            check_duplicate_is_identical(&organization, duplicate, problems);
         } else {
             let folder = OrgFolderUpdate::plan(&organization, local, problems)?;
             self.messages
@@ -386,15 +376,8 @@ impl Import {
             );
         }
 
-        let hash = channel::sha256(bytes);
         let old_entry = local.lock.channels.get(name);
-        // The fingerprint is that of the file as it was sent, which may include a peer's metadata.
-        let is_trusted = local.trusts(&hash) || local.trusts(&sent_block.fingerprint);
-        let was_checked = old_entry.is_some_and(|entry| entry.block == hash && !entry.unchecked);
-        let new_entry = ChannelLock {
-            unchecked: !is_trusted && !was_checked,
-            block: hash,
-        };
+        let new_entry = genesis_lock_entry(sent_block, old_entry, local);
         let lock_lists_other_block = old_entry.is_some_and(|entry| entry.block != new_entry.block);
         if lock_lists_other_block && stored_bytes.is_none() {
             problems.push(first_blocks::lock_conflict_problem(content, place));
@@ -446,6 +429,45 @@ fn read_file(party_file: &PartyFile, problems: &mut Problems) -> Option<Content>
             problems.push(*problem);
             None
         }
+    }
+}
+
+fn check_duplicate_is_identical(
+    organization: &Spanned<Organization>,
+    duplicate: &Organization,
+    problems: &mut Problems,
+) {
+    let is_identical = duplicate.msp_id == organization.msp_id
+        && duplicate.nodes == organization.nodes
+        && duplicate.files == organization.files;
+    if is_identical {
+        return;
+    }
+
+    let differing_part = if duplicate.nodes == organization.nodes {
+        "certificates"
+    } else {
+        "addresses"
+    };
+    let domain = &organization.domain;
+    let message = format!("two files contain different {differing_part} for `{domain}`");
+    let help = "import only the newer file; if they describe different organizations, \
+                import each with its own domain";
+    problems.report_at(Code::InvalidImport, &organization.place, message, help);
+}
+
+fn genesis_lock_entry(
+    block: &SentBlock,
+    old_entry: Option<&ChannelLock>,
+    local: LocalState<'_>,
+) -> ChannelLock {
+    let hash = channel::sha256(&block.received.bytes);
+    // The fingerprint is that of the file as it was sent, which may include a peer's metadata.
+    let is_trusted = local.trusts(&hash) || local.trusts(&block.fingerprint);
+    let was_checked = old_entry.is_some_and(|entry| entry.block == hash && !entry.unchecked);
+    ChannelLock {
+        unchecked: !is_trusted && !was_checked,
+        block: hash,
     }
 }
 

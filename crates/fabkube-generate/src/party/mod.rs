@@ -120,11 +120,11 @@ pub(crate) fn export(
     let mut fingerprint_lines: Vec<_> = exported_orgs.iter().flat_map(trust::describe).collect();
     let mut channels = Vec::new();
     for block in &blocks {
-        let is_followed = network
+        let belongs_to_other_party = network
             .channel(&block.channel)
             .is_some_and(|channel| channel.followed.is_some());
         if let Recipients::InOtherClusters(external_access) = recipients
-            && !is_followed
+            && !belongs_to_other_party
         {
             check_addresses(network, block, external_access, problems)?;
         }
@@ -143,19 +143,24 @@ pub(crate) fn export(
         channels,
     };
     let yaml = yaml::to_text(&yaml::to_value(&exported_file).map_err(Stop::Internal)?);
-    if guard::contains_private_key(yaml.as_bytes()) {
-        let leaking_file = blocks
-            .iter()
-            .find(|block| guard::contains_private_key(&block.bytes))
-            .map_or("crypto-config", |block| &block.file);
-        return Err(Problem::key_in_public_text("the export")
-            .at(&Place::cli_option(leaking_file))
-            .into());
-    }
+    check_no_private_key(&yaml, &blocks)?;
     Ok(Export {
         yaml,
         fingerprint_lines,
     })
+}
+
+fn check_no_private_key(yaml: &str, blocks: &[&ChannelBlock]) -> Result<(), Stop> {
+    if !guard::contains_private_key(yaml.as_bytes()) {
+        return Ok(());
+    }
+    let leaking_file = blocks
+        .iter()
+        .find(|block| guard::contains_private_key(&block.bytes))
+        .map_or("crypto-config", |block| &block.file);
+    Err(Problem::key_in_public_text("the export")
+        .at(&Place::cli_option(leaking_file))
+        .into())
 }
 
 /// The genesis block of one channel, or all of them.
@@ -256,16 +261,15 @@ fn export_node(
     }
 
     let address = in_cluster_address(node)?;
-    let resolves_externally = has_same_address_outside(network, node, &address);
+    let real_address = external_access.address_of(node);
+    let has_ip_address = real_address
+        .as_ref()
+        .is_some_and(|real_address| real_address.host.parse::<IpAddr>().is_ok());
     // If external DNS resolves the node's name, only an IP address is worth adding.
-    let is_ip = |address: &HostPort| address.host.parse::<IpAddr>().is_ok();
-    let real_address = external_access
-        .address_of(node)
-        .filter(|real_address| !resolves_externally || is_ip(real_address));
+    if has_same_address_outside(network, node, &address) && !has_ip_address {
+        return Some(party_node(address));
+    }
     let Some(real_address) = real_address else {
-        if resolves_externally {
-            return Some(party_node(address));
-        }
         problems.push(not_exposed_problem(network, node));
         return None;
     };
@@ -274,6 +278,19 @@ fn export_node(
         address,
         real_address,
     };
+    check_can_be_redirected(network, node, &external_node, problems);
+    Some(PartyNode {
+        real_address: Some(external_node.real_address.to_string()),
+        ..party_node(external_node.address)
+    })
+}
+
+fn check_can_be_redirected(
+    network: &Network,
+    node: &Node,
+    external_node: &ExternalNode,
+    problems: &mut Problems,
+) {
     if let Err(reason) = external_node.redirect(&network.name, &network.cluster_domain) {
         let message = format!("others cannot connect to `{}`: {reason}", node.name);
         let help = if is_cluster_internal(&external_node.address.host, &network.cluster_domain) {
@@ -289,10 +306,6 @@ fn export_node(
                 .help(help),
         );
     }
-    Some(PartyNode {
-        real_address: Some(external_node.real_address.to_string()),
-        ..party_node(external_node.address)
-    })
 }
 
 fn not_exposed_problem(network: &Network, node: &Node) -> Problem {

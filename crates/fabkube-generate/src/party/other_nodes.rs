@@ -32,15 +32,16 @@ impl KnownNode<'_> {
         let (Some(address), Some(other_address)) = (&self.address, &other.address) else {
             return None;
         };
-        let ports_overlap = match (self.real_address, other.real_address) {
+        let cannot_share_host = match (self.real_address, other.real_address) {
             // Several nodes can share a host, with different ports.
             (None, None) => address.port == other_address.port,
             // A real address applies to all ports of a host.
             (None, Some(_)) | (Some(_), None) => true,
-            // If two such hosts cannot both be redirected, FK0916 reports it.
+            // If two such hosts cannot both be redirected, that is reported elsewhere (FK0916).
             (Some(_), Some(_)) => false,
         };
-        if ports_overlap && normalize_host(&address.host) == normalize_host(&other_address.host) {
+        if cannot_share_host && normalize_host(&address.host) == normalize_host(&other_address.host)
+        {
             return Some(format!("the same address `{other_address}`"));
         }
 

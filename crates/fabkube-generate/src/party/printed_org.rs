@@ -54,15 +54,8 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
     }
 
     let orderer_endpoints = array_or_empty(&values["Endpoints"]["value"]["addresses"]);
-    let (kind, addresses): (_, Vec<String>) = if orderer_endpoints.is_empty() {
-        // The printed entry has no notation for IPv6, and the company sets its own anchor peers.
-        let has_ipv6_host = |peer: &Value| str_or_empty(&peer["host"]).parse::<Ipv6Addr>().is_ok();
-        let addresses = array_or_empty(&values["AnchorPeers"]["value"]["anchor_peers"])
-            .iter()
-            .filter(|peer| !has_ipv6_host(peer))
-            .map(|peer| format!("{}:{}", str_or_empty(&peer["host"]), peer["port"]))
-            .collect();
-        (OrgKind::Peer, addresses)
+    let (kind, addresses) = if orderer_endpoints.is_empty() {
+        (OrgKind::Peer, anchor_peer_addresses(values))
     } else {
         let addresses = orderer_endpoints
             .iter()
@@ -87,6 +80,17 @@ pub(super) fn read(bytes: &[u8], domain: &str) -> Result<Organization, String> {
             policies: read_policies(&group["policies"])?,
         }),
     })
+}
+
+fn anchor_peer_addresses(org_values: &Value) -> Vec<String> {
+    // The entry that `import` prints for configtx.yaml has no notation for IPv6, and the company
+    // sets its own anchor peers anyway.
+    let has_ipv6_host = |peer: &Value| str_or_empty(&peer["host"]).parse::<Ipv6Addr>().is_ok();
+    array_or_empty(&org_values["AnchorPeers"]["value"]["anchor_peers"])
+        .iter()
+        .filter(|peer| !has_ipv6_host(peer))
+        .map(|peer| format!("{}:{}", str_or_empty(&peer["host"]), peer["port"]))
+        .collect()
 }
 
 fn parse_node(address: &str) -> Result<PartyNode, String> {
@@ -214,7 +218,7 @@ fn parse_policy(policy: &Value) -> Option<Policy> {
     let type_name = match type_number {
         Some(POLICY_SIGNATURE) => "Signature",
         Some(POLICY_IMPLICIT_META) => "ImplicitMeta",
-        _ => "",
+        _ => return None,
     };
     Policy::parse(type_name, &channel::policy_in_json(policy)).ok()
 }

@@ -51,29 +51,16 @@ pub(super) fn check_organization(
     let dir = organization.dir();
     let new_msp = organization.msp();
     let mut known_msps = known_msp_folders(&organization.msp_id, local, earlier_imports)?;
-    known_msps.push(MspFolder::read_unchecked(
-        local.key_store,
-        &dir.join("msp"),
-    )?);
+    let stored_msp = MspFolder::read_unchecked(local.key_store, &dir.join("msp"))?;
+    let is_stored = !stored_msp.cacerts.is_empty();
+    if is_stored {
+        known_msps.push(stored_msp);
+    }
     known_msps.dedup();
-    known_msps.retain(|msp| !msp.cacerts.is_empty());
 
     let msp_id = &organization.msp_id;
     let mut require_consent = |item: &TrustedItem, message: String| {
-        // configtxgen prints no fingerprints, so its JSON is confirmed as a whole file.
-        let printed_org = organization.printed_org.as_ref();
-        let fingerprint = match printed_org {
-            Some(printed_org) => &printed_org.file_fingerprint,
-            None => &item.fingerprint,
-        };
-        if !local.trusts(fingerprint) {
-            let help = match printed_org {
-                Some(_) => confirm_checksum_help(fingerprint),
-                None => format!(
-                    "ask the company that runs `{msp_id}` whether its own `fabkube export` prints \
-                     this fingerprint; if so, add `--trust {fingerprint}`"
-                ),
-            };
+        if let Some(help) = help_unless_trusted(item, organization, local) {
             problems.report_at(Code::NewTrust, &organization.place, message, help);
         }
     };
@@ -114,11 +101,37 @@ pub(super) fn check_organization(
     Ok(())
 }
 
+/// How to confirm `item` with `--trust`; `None` if the user has done so.
+fn help_unless_trusted(
+    item: &TrustedItem,
+    organization: &Organization,
+    local: LocalState<'_>,
+) -> Option<String> {
+    // configtxgen prints no fingerprints, so its JSON is confirmed as a whole file.
+    if let Some(configtxgen_org) = &organization.printed_org {
+        let fingerprint = &configtxgen_org.file_fingerprint;
+        if local.trusts(fingerprint) {
+            return None;
+        }
+        return Some(confirm_checksum_help(fingerprint));
+    }
+
+    let fingerprint = &item.fingerprint;
+    if local.trusts(fingerprint) {
+        return None;
+    }
+    let msp_id = &organization.msp_id;
+    Some(format!(
+        "ask the company that runs `{msp_id}` whether its own `fabkube export` prints this \
+         fingerprint; if so, add `--trust {fingerprint}`"
+    ))
+}
+
 /// The problem of a genesis block that lets others act for a partner that this party knows;
-/// `None` if it does not. The help offers `hash` for `--trust`.
+/// `None` if it does not. The help offers `block_fingerprint` for `--trust`.
 pub(super) fn unknown_keys_problem(
     block: &BlockContent,
-    hash: &str,
+    block_fingerprint: &str,
     local: LocalState<'_>,
     imported_orgs: &[Spanned<Organization>],
 ) -> Result<Option<Problem>, Stop> {
@@ -145,7 +158,7 @@ pub(super) fn unknown_keys_problem(
     );
     let help = format!(
         "ask the company that created the channel; only if all of this is intended, add `--trust \
-         {hash}`:\n{}",
+         {block_fingerprint}`:\n{}",
         lines.join("\n")
     );
     Ok(Some(Problem::new(Code::NewTrust, message).help(help)))
@@ -163,8 +176,8 @@ pub(super) fn describe(organization: &Organization) -> Vec<String> {
     }
 
     let mut lines = vec![format!("{}:", organization.msp_id)];
-    if let Some(printed_org) = &organization.printed_org {
-        lines.push(format!("  the file ({})", printed_org.file_fingerprint));
+    if let Some(configtxgen_org) = &organization.printed_org {
+        lines.push(format!("  the file ({})", configtxgen_org.file_fingerprint));
     }
     lines.extend(trusted_items.iter().map(|item| format!("  {item}")));
     lines.extend(address_lines(organization));

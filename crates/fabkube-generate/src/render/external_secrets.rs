@@ -38,7 +38,8 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
     let fields = secret.to_value();
     let labels = &fields["metadata"]["labels"];
     let mut annotations = json!(fields["metadata"]["annotations"].as_mapping());
-    // `apply` deletes no ExternalSecret, so controllers must be able to withdraw the keys of users.
+    // `fabkube apply` never deletes an ExternalSecret, so Argo CD and Flux must be allowed to prune
+    // those with the keys of users.
     if !is_node_secret(secret)
         && let Some(entries) = annotations.as_object_mut()
     {
@@ -46,7 +47,7 @@ fn to_external_secret(secret: &Manifest, settings: &ExternalSecrets) -> Result<M
             |key: &str| names::KEEP_ANNOTATIONS.iter().any(|(name, _)| *name == key);
         entries.retain(|key, _| !is_keep_annotation(key));
     }
-    // The operator reads the store again when this changes.
+    // The External Secrets Operator reads the store again when this changes.
     annotations["checksum/data"] = json!(hex::encode(Sha256::digest(secret.text())));
 
     let external_secret = json!({

@@ -15,13 +15,14 @@ pub(super) fn add_sync_annotations(object: &mut Value, template_name: &str) {
         object["kind"].as_str(),
         Some("Namespace" | "PersistentVolumeClaim" | "Secret")
     );
-    // `apply` cannot find the objects of users' templates that lack this label.
+    // `fabkube apply` finds obsolete objects by this label, so it cannot remove those without it.
     let is_managed_by_fabkube =
         object["metadata"]["labels"]["app.kubernetes.io/managed-by"] == "fabkube";
     let runs_once = template_name.starts_with("job/")
         || matches!(object["kind"].as_str(), Some("Job" | "Workflow"));
+    let is_removed_by_apply = is_managed_by_fabkube && !runs_once;
 
-    if holds_irreplaceable_data || (is_managed_by_fabkube && !runs_once) {
+    if holds_irreplaceable_data || is_removed_by_apply {
         for (key, value) in names::KEEP_ANNOTATIONS {
             annotate(object, key, value);
         }

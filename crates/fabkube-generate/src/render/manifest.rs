@@ -65,11 +65,11 @@ impl Manifest {
     /// Adds the annotation [`names::MANIFEST_CHECKSUM`].
     pub(super) fn add_checksum(&mut self, checksum: &str) {
         let metadata_range = self.section_range("metadata:\n");
-        let mut metadata_section = yaml::parse_documents(&self.text[metadata_range.clone()])
-            .unwrap_or_default()
-            .pop()
-            .unwrap_or_default();
+        let metadata_text = &self.text[metadata_range.clone()];
+        let mut documents = yaml::parse_documents(metadata_text).unwrap_or_default();
+        let mut metadata_section = documents.pop().unwrap_or_default();
         super::metadata::annotate(&mut metadata_section, names::MANIFEST_CHECKSUM, checksum);
+
         let annotated_text = yaml::to_text(&metadata_section);
         self.text = [
             &self.text[..metadata_range.start],
@@ -82,6 +82,7 @@ impl Manifest {
     /// The byte range of a top-level map in the text: `first_line` and the indented lines below it.
     fn section_range(&self, first_line: &str) -> Range<usize> {
         let mut lines = self.text.split_inclusive('\n');
+        // `take_while` also consumes `first_line`, so `lines` continues with the body.
         let start: usize = lines
             .by_ref()
             .take_while(|line| *line != first_line)

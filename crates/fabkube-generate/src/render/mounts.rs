@@ -27,9 +27,13 @@ pub(super) fn check(network: &Network, objects: &[Object], problems: &mut Proble
 
         let defined_volumes = volume_names(workload);
         for mounted_volume in &node.pod.expected_volumes {
+            let volume_name = &mounted_volume.value;
+            if defined_volumes.contains(volume_name) {
+                continue;
+            }
             // Nodes can share a setting, which is reported only once.
-            let mount = (mounted_volume, &mounted_volume.place);
-            if defined_volumes.contains(&mounted_volume.value) || reported_mounts.contains(&mount) {
+            let mount = (volume_name, &mounted_volume.place);
+            if reported_mounts.contains(&mount) {
                 continue;
             }
             reported_mounts.push(mount);

@@ -54,17 +54,19 @@ impl Object {
 
         // A custom resource can also be called `Secret`, but lacks the protection of a real one.
         let is_core_api = fields["apiVersion"] == "v1";
-        let mut secret_data = SecretData::default();
-        if is_core_api
+        let secret_data = if is_core_api
             && fields["kind"] == "Secret"
             && let Value::Mapping(secret) = &mut fields
         {
-            secret_data = SecretData::take(secret, supplied, salt)?;
-        }
-        let mut supplied_files = Vec::new();
-        if is_core_api && fields["kind"] == "ConfigMap" {
-            supplied_files = supplied_file_names(&fields, supplied)?;
-        }
+            SecretData::take(secret, supplied, salt)?
+        } else {
+            SecretData::default()
+        };
+        let supplied_files = if is_core_api && fields["kind"] == "ConfigMap" {
+            supplied_file_names(&fields, supplied)?
+        } else {
+            Vec::new()
+        };
 
         let manifest = Manifest::new(&fields, template.name.clone(), template.place())?;
         let mut redundant_values = supplied

@@ -10,11 +10,10 @@ pub(super) fn overlay(base: &mut Value, overrides: Value) {
     match (base, overrides) {
         (Value::Mapping(base), Value::Mapping(overrides)) => {
             for (key, value) in overrides {
-                let base_key = base
-                    .keys()
-                    .find(|base_key| eq_ignore_case(base_key, &key))
-                    .cloned();
-                if let Some(base_value) = base_key.and_then(|base_key| base.get_mut(&base_key)) {
+                let base_entry = base
+                    .iter_mut()
+                    .find(|(base_key, _)| eq_ignore_case(base_key, &key));
+                if let Some((_, base_value)) = base_entry {
                     overlay(base_value, value);
                 } else {
                     // A new map can also have one key in two spellings, which this merges.

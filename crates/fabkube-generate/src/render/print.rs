@@ -111,34 +111,43 @@ fn fits_last_applied_annotation(object: &Object, size: usize) -> bool {
 fn check_sizes(objects: &[Object], problems: &mut Problems) {
     for object in objects {
         let size = object.manifest.text().len() + object.secret_data.size;
-        let is_too_large = size > MAX_OBJECT_SIZE;
-        if !is_too_large && fits_last_applied_annotation(object, size) {
-            continue;
+        if size > MAX_OBJECT_SIZE {
+            problems.push(too_large_problem(&object.manifest, size));
+        } else if !fits_last_applied_annotation(object, size) {
+            problems.push(needs_server_side_apply_problem(&object.manifest, size));
         }
-
-        let Manifest {
-            kind, name, place, ..
-        } = &object.manifest;
-        let size_text = format!("the {kind} `{name}` has {} KiB", size / 1024);
-        let problem = if is_too_large {
-            let message = format!("{size_text}, but Kubernetes accepts at most 1024");
-            let help = if object.manifest.belongs_to_job() {
-                advice!(
-                    "write `jobs: {{enabled: false}}` in values.yaml, and deploy with {}",
-                    command::apply()
-                )
-            } else {
-                advice!("make it smaller, or split it into several objects")
-            };
-            Problem::new(Code::ObjectTooLarge, message).help(help)
-        } else {
-            let message = format!("{size_text}, so a plain `kubectl apply` refuses it");
-            let help = advice!(
-                "use {}, which accepts larger objects",
-                command::kubectl("apply --server-side")
-            );
-            Problem::new(Code::LargeObject, message).help(help)
-        };
-        problems.push(problem.at(place));
     }
+}
+
+fn too_large_problem(manifest: &Manifest, size: usize) -> Problem {
+    let size_text = describe_size(manifest, size);
+    let message = format!("{size_text}, but Kubernetes accepts at most 1024");
+    let help = if manifest.belongs_to_job() {
+        advice!(
+            "write `jobs: {{enabled: false}}` in values.yaml, and deploy with {}",
+            command::apply()
+        )
+    } else {
+        advice!("make it smaller, or split it into several objects")
+    };
+    Problem::new(Code::ObjectTooLarge, message)
+        .at(&manifest.place)
+        .help(help)
+}
+
+fn needs_server_side_apply_problem(manifest: &Manifest, size: usize) -> Problem {
+    let size_text = describe_size(manifest, size);
+    let message = format!("{size_text}, so a plain `kubectl apply` refuses it");
+    let help = advice!(
+        "use {}, which accepts larger objects",
+        command::kubectl("apply --server-side")
+    );
+    Problem::new(Code::LargeObject, message)
+        .at(&manifest.place)
+        .help(help)
+}
+
+fn describe_size(manifest: &Manifest, size: usize) -> String {
+    let Manifest { kind, name, .. } = manifest;
+    format!("the {kind} `{name}` has {} KiB", size / 1024)
 }

@@ -38,7 +38,7 @@ impl Redactor {
 
 /// Replaces the supplied files of a ConfigMap by a note or a description. These files give Jobs
 /// and operators what the other manifests say, so their diff would only repeat a change.
-fn shorten_files(config_map: &mut Value, supplied_keys: &[String]) {
+fn shorten_files(config_map: &mut Value, supplied_files: &[String]) {
     let Value::Mapping(fields) = config_map else {
         return;
     };
@@ -49,12 +49,12 @@ fn shorten_files(config_map: &mut Value, supplied_keys: &[String]) {
     let mut text_files = take_field("data");
     let mut binary_files = take_field("binaryData");
 
-    for key in supplied_keys {
-        let was_text_file = text_files.shift_remove(key).is_some();
+    for file_name in supplied_files {
+        let was_text_file = text_files.shift_remove(file_name).is_some();
         if was_text_file {
             // The note is not base64, so in `binaryData` it keeps anyone from applying the object.
-            binary_files.insert(key.as_str().into(), REPETITION_NOTE.into());
-        } else if let Some(Value::String(encoded)) = binary_files.get_mut(key) {
+            binary_files.insert(file_name.as_str().into(), REPETITION_NOTE.into());
+        } else if let Some(Value::String(encoded)) = binary_files.get_mut(file_name) {
             *encoded = describe_file(encoded);
         }
     }
@@ -76,7 +76,7 @@ fn describe_file(encoded: &str) -> String {
     let is_unprintable = |c: char| c.is_control() && !c.is_whitespace();
     match str::from_utf8(&bytes) {
         Ok(text) if !text.contains(is_unprintable) => {
-            // Kubernetes would accept a short word such as `Org1` as base64.
+            // A redacted value must not be valid base64, as `Org1` is, or it could be applied.
             let looks_like_base64 = text
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || "+/=\r\n".contains(c));

@@ -123,10 +123,7 @@ impl SecretValue {
     ) -> Result<Self, String> {
         let is_base64 = field == DATA;
         let decoded_text = if is_base64 {
-            BASE64_STANDARD
-                .decode(raw_text)
-                .ok()
-                .and_then(|bytes| String::from_utf8(bytes).ok())
+            decode_base64_text(raw_text)
         } else {
             None
         };
@@ -167,6 +164,11 @@ impl SecretValue {
             real: real_value.map(Zeroizing::new),
         })
     }
+}
+
+fn decode_base64_text(encoded: &str) -> Option<String> {
+    let bytes = BASE64_STANDARD.decode(encoded).ok()?;
+    String::from_utf8(bytes).ok()
 }
 
 fn missing_key_problem(secret: &Manifest, key: &str) -> Problem {

@@ -183,8 +183,9 @@ impl Templates {
             name.ends_with(TEMPLATE_EXTENSION)
                 || ScopeKind::ALL.iter().any(|kind| kind.folder() == name)
         });
-        // Helm charts share files through links, which fabkube would refuse.
-        let is_for_other_tool = !has_fabkube_templates && dir.walk(root).is_err();
+        // Helm charts share files through links, on which `walk` fails.
+        let is_unreadable = || dir.walk(root).is_err();
+        let is_for_other_tool = !has_fabkube_templates && is_unreadable();
         if is_for_other_tool {
             return Ok(Self::built_in());
         }
@@ -269,8 +270,8 @@ impl Templates {
             "jinja" | "jinja2" => Some(standard_name),
             "yaml" | "yml" => {
                 let origin = &self.get(&standard_name)?.origin;
-                let is_built_in = matches!(origin, TemplateOrigin::BuiltIn(_));
-                is_built_in.then_some(standard_name)
+                let would_replace_built_in = matches!(origin, TemplateOrigin::BuiltIn(_));
+                would_replace_built_in.then_some(standard_name)
             }
             "j2" | "sh" | "jq" if self.get(name).is_none() => self
                 .files

@@ -25,8 +25,8 @@ enum Part {
 impl Part {
     /// Reads what is between braces. `None` if it does not look like a placeholder, as in JSON.
     fn parse_placeholder(text: &str) -> Option<Result<Self, String>> {
-        let (name, number) = match text.split_once(':') {
-            Some((name, number)) => (name, Some(number.parse::<u64>())),
+        let (name, parsed_argument) = match text.split_once(':') {
+            Some((name, argument)) => (name, Some(argument.parse::<u64>())),
             None => (text, None),
         };
         let is_word = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphabetic());
@@ -34,14 +34,14 @@ impl Part {
             return None;
         }
 
-        let part = match (name, number) {
+        let part = match (name, parsed_argument) {
             // The clock counts faster than any run, so a later run repeats no number.
             ("counter", None) => Some(Self::Counter {
                 first: microseconds(UNIX_EPOCH.elapsed().unwrap_or_default()),
             }),
             ("counter", Some(Ok(first))) => Some(Self::Counter { first }),
             ("random", Some(Ok(bound))) => {
-                NonZeroU64::new(bound).map(|bound| Self::Random { below: bound })
+                NonZeroU64::new(bound).map(|below| Self::Random { below })
             }
             ("payload", Some(Ok(bytes))) if bytes <= MAX_PAYLOAD_BYTES => {
                 bytes.try_into().ok().map(|bytes| Self::Payload { bytes })

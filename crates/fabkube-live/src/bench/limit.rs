@@ -152,7 +152,10 @@ impl Bottleneck {
         let (cause, seconds) = seconds_by_cause(tally, evidence)
             .into_iter()
             .max_by(|(_, left), (_, right)| left.total_cmp(right))?;
-        (seconds > 0.0).then(|| Self::new(cause, ratio(seconds, mean_call_seconds), evidence))
+        (seconds > 0.0).then(|| {
+            let share_of_call_time = ratio(seconds, mean_call_seconds);
+            Self::new(cause, share_of_call_time, evidence)
+        })
     }
 
     fn new(cause: BottleneckCause, fraction: f64, evidence: &Evidence) -> Self {
@@ -236,7 +239,7 @@ impl Bottleneck {
 /// Divides the seconds of a mean call among their causes. The metrics are those of Fabric's
 /// `docs/source/metrics_reference.rst`.
 fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause, f64)> {
-    let call_seconds = tally.total_latency.mean() / MICROSECONDS_PER_SECOND;
+    let mean_call_seconds = tally.total_latency.mean() / MICROSECONDS_PER_SECOND;
     let estimated_batch_seconds = batch_wait_seconds(tally, evidence);
     let is_query_run = tally.calls_by_block.is_empty();
     let endorsements = evidence.gateway_requests(if is_query_run { "Evaluate" } else { "Endorse" });
@@ -245,7 +248,7 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
     let lacks_gateway_metrics = endorsements.count < completed_calls / 2.0;
     if lacks_gateway_metrics {
         // Only an obvious cause can be named.
-        if estimated_batch_seconds > call_seconds / 2.0 {
+        if estimated_batch_seconds > mean_call_seconds / 2.0 {
             return vec![(BottleneckCause::BatchTimeout, estimated_batch_seconds)];
         }
         return Vec::new();
@@ -267,14 +270,14 @@ fn seconds_by_cause(tally: &Tally, evidence: &Evidence) -> Vec<(BottleneckCause,
         + commit_wait_seconds;
     let database_seconds = state_read_seconds + state_write_seconds;
     let chaincode_seconds = endorse_seconds - state_read_seconds;
-    let connection_seconds = call_seconds - gateway_seconds;
-    let remaining_seconds = gateway_seconds - batch_seconds - state_write_seconds - endorse_seconds;
+    let connection_seconds = mean_call_seconds - gateway_seconds;
+    let node_seconds = gateway_seconds - batch_seconds - state_write_seconds - endorse_seconds;
     vec![
         (BottleneckCause::BatchTimeout, batch_seconds),
         (BottleneckCause::StateDatabase, database_seconds),
         (BottleneckCause::Chaincode, chaincode_seconds),
         (BottleneckCause::Connection, connection_seconds),
-        (BottleneckCause::Nodes, remaining_seconds),
+        (BottleneckCause::Nodes, node_seconds),
     ]
 }
 
@@ -303,6 +306,10 @@ fn database_share_of_commits(evidence: &Evidence) -> f64 {
 
 /// The seconds that a mean transaction waits for the timeout of its block.
 fn batch_wait_seconds(tally: &Tally, evidence: &Evidence) -> f64 {
+    if tally.calls_by_block.is_empty() {
+        return 0.0;
+    }
+
     let timeout_nanos =
         fabkube_model::network::parse_go_duration(&evidence.config.batch_timeout).unwrap_or(0);
     let timeout_seconds = timeout_nanos as f64 / NANOSECONDS_PER_SECOND;
@@ -311,7 +318,7 @@ fn batch_wait_seconds(tally: &Tally, evidence: &Evidence) -> f64 {
     let seconds_if_cut_by_timeout = gaps_between_blocks * timeout_seconds;
     let tolerance = 1.1;
     let is_cut_by_bytes = seconds_if_cut_by_timeout > tally.elapsed.as_secs_f64() * tolerance;
-    if tally.calls_by_block.is_empty() || is_cut_by_bytes {
+    if is_cut_by_bytes {
         return 0.0;
     }
 

@@ -78,8 +78,8 @@ impl BenchReport {
         let seconds = tally.elapsed.as_secs_f64();
         let committed_calls = tally.total_latency.len();
         let block_count = tally.calls_by_block.len();
-        let max_block_size = tally.calls_by_block.values().max();
-        let blocks = max_block_size.map(|&max_size| BlockStatistics {
+        let max_calls_per_block = tally.calls_by_block.values().max();
+        let blocks = max_calls_per_block.map(|&max_size| BlockStatistics {
             count: block_count,
             mean_size: committed_calls as f64 / block_count as f64,
             max_size,
@@ -122,18 +122,19 @@ fn latency_buckets(histogram: &Histogram<u64>) -> Vec<LatencyBucket> {
     let bucket_width = histogram.max().saturating_sub(min_latency) / MAX_BUCKETS + 1;
 
     let mut buckets = Vec::new();
-    for value in histogram.iter_recorded() {
-        let bucket_index = (value.value_iterated_to() - min_latency) / bucket_width;
-        let first_missing_index = buckets.len() as u64;
-        for new_index in first_missing_index..=bucket_index {
+    for recorded in histogram.iter_recorded() {
+        let latency = recorded.value_iterated_to();
+        let buckets_needed = (latency - min_latency) / bucket_width + 1;
+        while (buckets.len() as u64) < buckets_needed {
+            let bucket_number = buckets.len() as u64 + 1;
             buckets.push(LatencyBucket {
-                up_to: milliseconds(min_latency + (new_index + 1) * bucket_width),
+                up_to: milliseconds(min_latency + bucket_number * bucket_width),
                 calls: 0,
             });
         }
         // Values come in ascending order.
         if let Some(bucket) = buckets.last_mut() {
-            bucket.calls += value.count_at_value();
+            bucket.calls += recorded.count_at_value();
         }
     }
     buckets

@@ -78,13 +78,17 @@ impl Default for Tally {
 }
 
 impl Tally {
-    /// Counts an answered query, or a transaction with its commit. `elapsed` is the time since the
-    /// start of the benchmark.
-    pub fn count_completed(&mut self, times: CallTimes, commit: Option<Commit>, elapsed: Duration) {
+    /// Counts an answered query, or a transaction with its commit.
+    pub fn count_completed(
+        &mut self,
+        times: CallTimes,
+        commit: Option<Commit>,
+        since_run_start: Duration,
+    ) {
         record_latency(&mut self.total_latency, times.until_ended);
         let Some(Commit { block, code }) = commit else {
             // Queries are not committed.
-            self.count_valid(elapsed);
+            self.count_valid(since_run_start);
             return;
         };
 
@@ -96,7 +100,7 @@ impl Tally {
         *self.calls_by_block.entry(block).or_default() += 1;
 
         if code == ValidationCode::VALID {
-            self.count_valid(elapsed);
+            self.count_valid(since_run_start);
             return;
         }
 
@@ -106,8 +110,8 @@ impl Tally {
         ) {
             self.conflicts += 1;
         }
-        let empty_example_message = String::new;
-        self.count_failure(&code.to_string(), empty_example_message);
+        // A validation code comes without an error message to show as an example.
+        self.count_failure(&code.to_string(), String::new);
     }
 
     fn count_valid(&mut self, elapsed: Duration) {
@@ -117,6 +121,7 @@ impl Tally {
 
     /// Counts a call that no orderer has accepted.
     pub fn count_error(&mut self, error: &Error) {
+        // A refusal counts both as a refused request and as a failed call.
         self.count_if_refusal(error);
         if error.exceeded_limit().is_some() {
             self.count_failure("refused by a concurrency limit", || error.to_string());

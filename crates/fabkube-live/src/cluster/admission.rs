@@ -56,7 +56,7 @@ impl Cluster {
             Err(Error::Forbidden(message)) => {
                 let reason = message
                     .split_once("is forbidden: ")
-                    .map_or(&*message, |(_, reason)| reason);
+                    .map_or(message.as_str(), |(_, reason)| reason);
                 let is_admission_refusal = ADMISSION_REFUSALS
                     .iter()
                     .any(|phrase| reason.contains(phrase));
@@ -65,7 +65,8 @@ impl Cluster {
                 (is_admission_refusal || is_new_and_over_quota).then(|| reason.to_owned())
             }
             Err(error) if error.is_transient() => return Err(error),
-            _ => None,
+            // Other errors do not show that the real pods would be refused.
+            Ok(_) | Err(_) => None,
         })
     }
 }

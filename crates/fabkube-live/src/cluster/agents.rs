@@ -72,7 +72,7 @@ impl Cluster {
         let now = OffsetDateTime::now_utc()
             .format(&Rfc3339)
             .unwrap_or_default();
-        let truncated_message = format!("{message:.1000}");
+        let truncated_message: String = message.chars().take(1000).collect();
         let event = json!({
             "apiVersion": "v1",
             "kind": "Event",

@@ -114,10 +114,11 @@ impl Cluster {
                 resize_error: None,
             };
 
-            if let Some(desired_size) = desired_sizes.get(&key)
-                && parse_quantity(desired_size) > parse_quantity(&claim.size)
-            {
-                claim.resize_error = self.resize_refusal_reason(&key, desired_size).await?;
+            let larger_desired_size = desired_sizes
+                .get(&key)
+                .filter(|desired_size| parse_quantity(desired_size) > parse_quantity(&claim.size));
+            if let Some(new_size) = larger_desired_size {
+                claim.resize_error = self.resize_refusal_reason(&key, new_size).await?;
             }
             claims.insert(key, claim);
         }

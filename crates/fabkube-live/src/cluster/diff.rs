@@ -101,30 +101,37 @@ fn collect_changes<'a>(
             collect_changes(&field_path(path, key), &old[key], &new[key], changes);
         }
     } else if let (Value::Array(old_items), Value::Array(new_items)) = (old, new) {
-        if let Some(old_names) = unique_names(old_items)
-            && let Some(new_names) = unique_names(new_items)
-        {
-            for &name in old_names.union(&new_names) {
-                let old_item = item_by_name(old_items, name);
-                let new_item = item_by_name(new_items, name);
-                collect_changes(&format!("{path}[{name}]"), old_item, new_item, changes);
-            }
-        } else {
-            for index in 0..old_items.len().max(new_items.len()) {
-                collect_changes(
-                    &format!("{path}[{index}]"),
-                    &old[index],
-                    &new[index],
-                    changes,
-                );
-            }
-        }
+        collect_item_changes(path, old_items, new_items, changes);
     } else if !is_empty(old) || !is_empty(new) {
         changes.push(FieldChange {
             path: path.to_owned(),
             old,
             new,
         });
+    }
+}
+
+/// Compares the items of two lists by name if they have unique names, and otherwise by position.
+fn collect_item_changes<'a>(
+    path: &str,
+    old_items: &'a [Value],
+    new_items: &'a [Value],
+    changes: &mut Vec<FieldChange<'a>>,
+) {
+    if let Some(old_names) = unique_names(old_items)
+        && let Some(new_names) = unique_names(new_items)
+    {
+        for &name in old_names.union(&new_names) {
+            let old_item = item_by_name(old_items, name);
+            let new_item = item_by_name(new_items, name);
+            collect_changes(&format!("{path}[{name}]"), old_item, new_item, changes);
+        }
+    } else {
+        for index in 0..old_items.len().max(new_items.len()) {
+            let old_item = old_items.get(index).unwrap_or(&Value::Null);
+            let new_item = new_items.get(index).unwrap_or(&Value::Null);
+            collect_changes(&format!("{path}[{index}]"), old_item, new_item, changes);
+        }
     }
 }
 
@@ -155,7 +162,11 @@ fn find_leftovers<'a>(
     manifest: &Value,
     leftovers: &mut Vec<FieldChange<'a>>,
 ) {
-    for (key, managed_children) in managed_fields.as_object().into_iter().flatten() {
+    let Some(managed_fields) = managed_fields.as_object() else {
+        return;
+    };
+
+    for (key, managed_children) in managed_fields {
         // In `fieldsV1`, `f:` names a field, and `k:` gives the keys of a list item.
         let (child_path, live_value, manifest_value) = match key.split_once(':') {
             Some(("f", name)) => (field_path(path, name), &live[name], manifest.get(name)),

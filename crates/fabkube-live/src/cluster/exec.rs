@@ -87,6 +87,8 @@ impl<T: AsyncRead + Unpin> Stream<'_, T> {
                 std::future::pending::<()>().await;
             }
         };
+
+        // A failed read disables the first branch, so the second one reports it.
         tokio::select! {
             Ok(Ok(_)) = timeout(STALL_TIMEOUT, reader.read_to_end(&mut bytes)) => Ok(bytes),
             _ = timeout(STALL_TIMEOUT, connection_lost) => {
@@ -114,13 +116,13 @@ impl<'a, T> Stream<'a, T> {
         mut process: AttachedProcess,
         pipe: Option<T>,
     ) -> Result<Self, Error> {
-        let (Some(status), Some(pipe)) = (process.take_status(), pipe) else {
+        let (Some(status_future), Some(pipe)) = (process.take_status(), pipe) else {
             return Err(super::unexpected_error("a stream is missing"));
         };
         Ok(Self {
             script,
             process,
-            exit: status.map(ScriptExit::from_status).boxed().shared(),
+            exit: status_future.map(ScriptExit::from_status).boxed().shared(),
             pipe,
         })
     }
@@ -143,18 +145,21 @@ impl<'a, T> Stream<'a, T> {
 
     async fn wait_for_exit(&mut self) -> Result<(), Error> {
         let pod = self.script.pod;
-        match timeout(STALL_TIMEOUT, self.exit.clone()).await {
-            Ok(ScriptExit::Succeeded) => Ok(()),
-            Ok(ScriptExit::Failed(message)) => {
+        let exit = timeout(STALL_TIMEOUT, self.exit.clone())
+            .await
+            .unwrap_or(ScriptExit::ConnectionLost);
+        match exit {
+            ScriptExit::Succeeded => Ok(()),
+            ScriptExit::Failed(message) => {
                 let reason = self.read_stderr().await.unwrap_or(message);
                 Err(Error::Rejected(format!(
                     "a command in `{pod}` failed: {reason}"
                 )))
             }
-            Ok(ScriptExit::RuntimeError(message)) => Err(Error::Conflict(format!(
+            ScriptExit::RuntimeError(message) => Err(Error::Conflict(format!(
                 "cannot run a command in `{pod}`: {message:.500}"
             ))),
-            Ok(ScriptExit::ConnectionLost) | Err(_) => Err(Error::Disconnected(pod.clone())),
+            ScriptExit::ConnectionLost => Err(Error::Disconnected(pod.clone())),
         }
     }
 
@@ -220,8 +225,8 @@ impl Cluster {
         let mut process = self
             .start_script(script, AttachParams::default().stdin(true))
             .await?;
-        let pipe = process.stdout();
-        let mut stream = Stream::new(script, process, pipe)?;
+        let stdout = process.stdout();
+        let mut stream = Stream::new(script, process, stdout)?;
 
         // The script prints something when it is ready.
         let first_byte = stream.read(1).await?;
@@ -262,16 +267,16 @@ impl Cluster {
         let mut sender = Stream::new(from, process, sender_stdin)?;
         let mut receiver = self.exec_writer(to).await?;
 
-        let end_of_output = 0;
         let mut buffer = vec![0; BUFFER_BYTES];
         loop {
             let bytes_read = tokio::select! {
                 _ = receiver.exit.clone() => break,
-                _ = sender.exit.clone() => end_of_output,
+                _ = sender.exit.clone() => 0,
                 Ok(bytes_read) = sender_stdout.read(&mut buffer) => bytes_read,
                 () = sleep(STALL_TIMEOUT) => return Err(Error::Disconnected(from.pod.clone())),
             };
-            if bytes_read == end_of_output {
+            let has_sender_ended = bytes_read == 0;
+            if has_sender_ended {
                 // The sender must outlive the receiver, so it has ended too early.
                 sender.finish().await?;
                 return Err(Error::Disconnected(from.pod.clone()));

@@ -42,12 +42,13 @@ impl Dialer for PortForwardDialer {
             let ports = [self.port];
             let request = self.pods.portforward(&self.pod, &ports);
             let open_forwarder = self.cluster.with_deadline(&description, request);
-            let Ok(forwarder) = tokio::time::timeout(DIAL_DEADLINE, open_forwarder).await else {
+            let Ok(forwarder_result) = tokio::time::timeout(DIAL_DEADLINE, open_forwarder).await
+            else {
                 let reason = "a port-forward gets no answer".to_owned();
                 return Err(self.no_route_error(self.cluster.unreachable_error(reason)));
             };
 
-            let stream = forwarder
+            let stream = forwarder_result
                 .map_err(|error| self.no_route_error(error))?
                 .take_stream(self.port)
                 .ok_or_else(|| Error::NoRoute("the port-forward has no stream".to_owned()))?;

@@ -45,7 +45,7 @@ impl Cluster {
         let stored_entries = self.history_texts(network, namespace).await?;
         let is_config_map_missing = stored_entries.is_none();
         if is_config_map_missing {
-            // The merge patch below cannot create it.
+            // The merge patch below cannot create the ConfigMap, but writing any key does.
             self.write_note(network, &config_map, "network", &network)
                 .await?;
         }
@@ -53,6 +53,7 @@ impl Cluster {
         // The padding makes the keys sort by time.
         let timestamp = entry.time.unix_timestamp_nanos();
         let entry_key = format!("{ENTRY_KEY_PREFIX}{timestamp:020}");
+
         let mut other_entries = stored_entries.unwrap_or_default();
         other_entries.remove(&entry_key);
         // In a merge patch, null deletes a key.

@@ -29,6 +29,9 @@ pub struct SearchedNamespaces<'a> {
     pub required: BTreeSet<&'a str>,
 }
 
+/// The value of an object's `component` label.
+pub type ComponentLabel = String;
+
 /// The result of a search for a network's objects.
 #[derive(Default)]
 pub struct FoundObjects<T> {
@@ -66,8 +69,8 @@ fn find_owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a>
     let part_of_label = label_value(live, PART_OF);
     let has_fabkube_labels = !network_label.is_empty()
         && (label_value(live, MANAGED_BY) == MANAGER_NAME || part_of_label == network_label);
-    let [primary_network, alternative_network] = tools::network_names(live);
-    let is_labelled_for_network = primary_network == network || alternative_network == network;
+    let [likely_network, possible_network] = tools::network_names(live);
+    let is_labelled_for_network = likely_network == network || possible_network == network;
     let belongs_to_other_network = has_fabkube_labels
         && !is_labelled_for_network
         && label_value(manifest, NETWORK_LABEL) == network;
@@ -84,7 +87,7 @@ fn find_owner<'a>(live: &'a Value, manifest: &Value, network: &str) -> Owner<'a>
     // Objects of the user's own templates may have no labels.
     let is_applied_by_fabkube = field_managers(live).any(|entry| entry["manager"] == MANAGER_NAME);
     if belongs_to_other_network {
-        Owner::OtherNetwork(primary_network)
+        Owner::OtherNetwork(likely_network)
     } else if has_fabkube_labels || is_applied_by_fabkube {
         Owner::ThisNetwork
     } else {
@@ -172,6 +175,7 @@ impl Cluster {
             .compare_with_manifest(network, manifests, object, listed_object)
             .await?;
 
+        // Only a new or changed workload starts pods that admission could refuse.
         let existence = match state {
             ObjectState::Missing if object.is_workload() => Existence::New,
             ObjectState::Changed(_) if object.is_workload() => Existence::Existing,
@@ -190,16 +194,16 @@ impl Cluster {
         }
     }
 
-    /// The objects with a network's labels, including those of flows, but without its notes and
-    /// objects that have an owner. Each is mapped to the value of its label `component`.
+    /// The objects with a network's labels, including those of flows, but without its bookkeeping
+    /// and objects that have an owner. Each is mapped to the value of its label `component`.
     pub async fn components_by_object(
         &self,
         network: &str,
         namespaces: &SearchedNamespaces<'_>,
-    ) -> Result<FoundObjects<String>, Error> {
-        let labelled_objects = self.list_labelled_objects(network, namespaces).await?;
+    ) -> Result<FoundObjects<ComponentLabel>, Error> {
+        let inventory = self.list_labelled_objects(network, namespaces).await?;
         let mut components = BTreeMap::new();
-        for (key, object) in labelled_objects.objects {
+        for (key, object) in inventory.objects {
             let component = label_value(&object, names::COMPONENT_LABEL);
             let has_owner = !object["metadata"]["ownerReferences"].is_null();
             if component != NOTE_COMPONENT && !has_owner {
@@ -209,9 +213,9 @@ impl Cluster {
 
         Ok(FoundObjects {
             objects: components,
-            copied_objects: labelled_objects.copied_objects,
-            helm_release_object: labelled_objects.helm_release_object,
-            unlistable_kinds: labelled_objects.unlistable_kinds,
+            copied_objects: inventory.copied_objects,
+            helm_release_object: inventory.helm_release_object,
+            unlistable_kinds: inventory.unlistable_kinds,
         })
     }
 
@@ -247,15 +251,14 @@ impl Cluster {
             };
 
             for item in items {
-                // Nodes outlive their release, but the ConfigMaps of Jobs do not.
+                let key = ObjectKey::new(kind, namespace, name_of(&item));
+                // Only a ConfigMap proves that a Helm release exists: nodes outlive their release.
                 if kind == "ConfigMap" && tools::is_in_helm_release(&item, network) {
-                    inventory.helm_release_object =
-                        Some(ObjectKey::new(kind, namespace, name_of(&item)));
+                    inventory.helm_release_object = Some(key.clone());
                 }
                 if !tools::is_deletable(&item, network) {
                     continue;
                 }
-                let key = ObjectKey::new(kind, namespace, name_of(&item));
                 if tools::is_manual_copy(&item) {
                     inventory.copied_objects.insert(key);
                 } else {
@@ -335,11 +338,12 @@ impl Cluster {
         }
 
         let is_kept_current_by_tool = match tools::as_applied_by_tool(manifest, &live) {
-            Some(AppliedManifest::Known(applied_manifest)) => matches!(
-                self.compare_by_dry_run(manifests, object, &applied_manifest, &live)
-                    .await?,
-                ObjectState::Same | ObjectState::Unadopted
-            ),
+            Some(AppliedManifest::Known(applied_manifest)) => {
+                let state = self
+                    .compare_by_dry_run(manifests, object, &applied_manifest, &live)
+                    .await?;
+                matches!(state, ObjectState::Same | ObjectState::Unadopted)
+            }
             Some(AppliedManifest::Unrecorded) => true,
             None => false,
         };
@@ -415,7 +419,10 @@ impl Cluster {
             return Ok(unchanged_state);
         }
 
-        let (changed_claim_templates, dry_run_manifest) = keep_live_claim_templates(live, manifest);
+        let DryRunInput {
+            dry_run_manifest,
+            changed_claim_templates,
+        } = keep_live_claim_templates(live, manifest);
         let dry_run = match self
             .server_side_apply(manifests, object, &dry_run_manifest, WriteMode::DryRun)
             .await
@@ -431,14 +438,16 @@ impl Cluster {
             result => result.map(Some),
         };
         let patched_object = match dry_run {
-            Ok(object) => object,
+            Ok(patched_object) => patched_object,
             Err(error) => return state_from_error(error),
         };
         if let Some(patched_object) = &patched_object {
             // The dry run shows all changes except those of claim templates.
-            let has_claim_changes = changed_claim_templates.is_some();
-            changed_fields
-                .retain(|field| has_claim_changes && field.path.contains(CLAIM_TEMPLATES));
+            if changed_claim_templates.is_some() {
+                changed_fields.retain(|field| field.path.contains(CLAIM_TEMPLATES));
+            } else {
+                changed_fields.clear();
+            }
             changed_fields.extend(diff::changed_fields(live, patched_object));
         }
 
@@ -480,15 +489,23 @@ impl Cluster {
     }
 }
 
+struct DryRunInput {
+    dry_run_manifest: Value,
+    /// The names of the live claim templates, if the manifest changes these templates.
+    changed_claim_templates: Option<Vec<String>>,
+}
+
 /// Prepares a manifest for a dry run, in which claim templates cannot change. If they differ from
-/// those of the live StatefulSet, returns the names of the live ones, and the manifest with the
-/// live ones. Otherwise, returns `None` and the unchanged manifest.
-fn keep_live_claim_templates(live: &Value, manifest: &Value) -> (Option<Vec<String>>, Value) {
-    let mut dry_run_manifest = manifest.clone();
+/// those of the live StatefulSet, the live ones replace them.
+fn keep_live_claim_templates(live: &Value, manifest: &Value) -> DryRunInput {
+    let mut input = DryRunInput {
+        dry_run_manifest: manifest.clone(),
+        changed_claim_templates: None,
+    };
     let old_claims = live["spec"][CLAIM_TEMPLATES].as_array();
     let new_claims = manifest["spec"][CLAIM_TEMPLATES].as_array();
     let (Some(old_claims), Some(new_claims)) = (old_claims, new_claims) else {
-        return (None, dry_run_manifest);
+        return input;
     };
     let is_unchanged = old_claims.len() == new_claims.len()
         && old_claims
@@ -496,10 +513,10 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> (Option<Vec<Stri
             .zip(new_claims)
             .all(|(old, new)| is_same_claim(old, new));
     if is_unchanged {
-        return (None, dry_run_manifest);
+        return input;
     }
 
-    dry_run_manifest["spec"][CLAIM_TEMPLATES] = old_claims.clone().into();
+    input.dry_run_manifest["spec"][CLAIM_TEMPLATES] = old_claims.clone().into();
     // The new pod template may mount volumes that the old templates lack.
     let old_names: Vec<_> = old_claims
         .iter()
@@ -507,9 +524,10 @@ fn keep_live_claim_templates(live: &Value, manifest: &Value) -> (Option<Vec<Stri
         .collect();
     let new_names: Vec<_> = new_claims.iter().map(name_of).collect();
     if old_names != new_names {
-        dry_run_manifest["spec"]["template"] = live["spec"]["template"].clone();
+        input.dry_run_manifest["spec"]["template"] = live["spec"]["template"].clone();
     }
-    (Some(old_names), dry_run_manifest)
+    input.changed_claim_templates = Some(old_names);
+    input
 }
 
 /// The fields that an earlier server-side apply has set, and that the manifest no longer has.

@@ -81,6 +81,7 @@ impl Cluster {
         let jobs: Vec<Value> = self.list_jobs(network, namespace).await?;
         while self.current_job_name(network, namespace).await?.as_ref() != Some(&this_job.name) {
             if !backoff.wait_for_retry().await {
+                // The ConfigMap has not named this Job in time, so the Job is outdated.
                 self.delete_job(namespace, &this_job.name).await?;
                 return Ok(false);
             }

@@ -18,7 +18,7 @@ pub(super) const PART_OF: &str = "app.kubernetes.io/part-of";
 /// deletes its StatefulSet. Claim templates cannot change, so claims do not have it from the start.
 pub(super) const CLAIM_OWNER_LABEL: &str = "fabkube/network";
 
-/// The value of the label `component` on notes: the ConfigMaps in which fabkube keeps records,
+/// The value of the label `component` on the ConfigMaps in which fabkube keeps records,
 /// history and markers. They are never rendered or pruned.
 pub(super) const NOTE_COMPONENT: &str = fabkube_model::network::names::RECORD;
 

@@ -158,12 +158,13 @@ impl Cluster {
         let mut last_seen: Option<(Lease, Instant)> = None;
         loop {
             let lease = self.read_lease(namespace).await?;
-            let unchanged_for = last_seen
+            let is_new_version = last_seen
                 .as_ref()
-                .filter(|(seen_lease, _)| seen_lease.version() == lease.version())
-                .map(|(_, seen_at)| seen_at.elapsed());
-            let is_new_version = unchanged_for.is_none();
-            let is_expired = unchanged_for.is_some_and(|duration| duration > LEASE_DURATION);
+                .is_none_or(|(seen_lease, _)| seen_lease.version() != lease.version());
+            let is_expired = !is_new_version
+                && last_seen
+                    .as_ref()
+                    .is_some_and(|(_, seen_at)| seen_at.elapsed() > LEASE_DURATION);
             let is_available =
                 lease.holder().is_empty() || lease.holder() == self.lease_identity || is_expired;
 
@@ -202,7 +203,7 @@ impl Cluster {
             sleep(RENEWAL_PERIOD).await;
             let renewal = self.renew_with_retries(held_namespaces);
             renewed_at = match timeout_at(renewed_at + RENEW_DEADLINE, renewal).await {
-                Ok(Ok(started_at)) => started_at,
+                Ok(Ok(renewal_started_at)) => renewal_started_at,
                 Ok(Err(error)) => return error,
                 Err(_elapsed) => return Error::LeaseNotRenewed,
             };
@@ -225,6 +226,7 @@ impl Cluster {
             match timeout(ATTEMPT_DEADLINE, try_join_all(renewals)).await {
                 Ok(Ok(_)) => return Ok(started_at),
                 Ok(Err(lease_lost @ Error::LeaseTakenOver(_))) => return Err(lease_lost),
+                // Any other failure, or a timeout, is retried.
                 Ok(Err(_)) | Err(_) => {}
             }
             // The caller enforces the deadline.
@@ -251,9 +253,11 @@ impl Cluster {
     /// the Lease has changed since `live_lease` was read.
     async fn write_lease(&self, namespace: &str, live_lease: &Lease) -> Result<(), Error> {
         let now = OffsetDateTime::now_utc();
-        let (hour, minute, second) = now.to_hms();
+        let (hour, minute, second, microsecond) = now.to_hms_micro();
         let date = now.date();
-        let microsecond = now.microsecond();
+        // Kubernetes requires exactly six fractional digits.
+        let renew_time = format!("{date}T{hour:02}:{minute:02}:{second:02}.{microsecond:06}Z");
+
         // Without the UID, a delayed renewal would create a Lease that another run has released.
         let uid = &live_lease.0["metadata"]["uid"];
         let manifest = json!({
@@ -263,7 +267,7 @@ impl Cluster {
             "spec": {
                 "holderIdentity": self.lease_identity,
                 "leaseDurationSeconds": LEASE_DURATION.as_secs(),
-                "renewTime": format!("{date}T{hour:02}:{minute:02}:{second:02}.{microsecond:06}Z"),
+                "renewTime": renew_time,
             },
         });
 

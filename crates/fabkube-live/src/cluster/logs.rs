@@ -66,15 +66,15 @@ impl ContainerRun {
         }
 
         let is_running = status.state.running.is_some();
+        let previous_crash =
+            last_termination.filter(|termination| is_running && termination.exit_code != 0);
         Some(Self {
             namespace: namespace.to_owned(),
             pod: pod.metadata.name.clone(),
             uid: pod.metadata.uid.clone(),
             container: container.clone(),
             restarts: status.restart_count,
-            crashed_at: last_termination
-                .filter(|termination| termination.exit_code != 0 && is_running)
-                .map(|termination| termination.finished_at.clone().unwrap_or_default()),
+            crashed_at: previous_crash.map(|crash| crash.finished_at.clone().unwrap_or_default()),
         })
     }
 
@@ -84,6 +84,13 @@ impl ContainerRun {
             ..self
         }
     }
+}
+
+/// Whether more lines can be printed.
+#[derive(PartialEq, Eq)]
+enum OutputState {
+    Open,
+    Closed,
 }
 
 /// Which run of a container to read the log of.
@@ -107,8 +114,7 @@ impl Cluster {
             .map(|run| self.print_log(run, request.tail, request));
         if !request.follow {
             for print_task in print_tasks {
-                let is_output_closed = print_task.await?.is_err();
-                if is_output_closed {
+                if print_task.await? == OutputState::Closed {
                     break;
                 }
             }
@@ -127,10 +133,10 @@ impl Cluster {
                 tokio::select! {
                     latest_runs = &mut next_poll => break latest_runs,
                     Some(result) = running_tasks.next() => match result {
-                        Ok(Err(_print_error)) => return Ok(seen_runs.len()),
+                        Ok(OutputState::Closed) => return Ok(seen_runs.len()),
                         Err(error @ Error::Forbidden(_)) => return Err(error),
-                        // The pod has gone.
-                        _ => {}
+                        // The log has ended, or the pod has gone.
+                        Ok(OutputState::Open) | Err(_) => {}
                     },
                 }
             };
@@ -174,14 +180,13 @@ impl Cluster {
         Ok(runs)
     }
 
-    /// Prints the log of one run, after that of the crashed run before it, if any. The outer error
-    /// is from the cluster, and the inner one from printing.
+    /// Prints the log of one run, after that of the crashed run before it, if any.
     async fn print_log(
         &self,
         run: ContainerRun,
         tail: Option<u32>,
         log_request: &LogRequest<'_>,
-    ) -> Result<io::Result<()>, Error> {
+    ) -> Result<OutputState, Error> {
         if let Some(time) = &run.crashed_at {
             let mut crashed_run_lines = self
                 .read_run_log(&run, WhichRun::Previous, tail.map(i64::from))
@@ -194,7 +199,7 @@ impl Cluster {
                 .iter()
                 .try_for_each(|line| (log_request.print)(&run.pod, line));
             if print_result.is_err() {
-                return Ok(print_result);
+                return Ok(OutputState::Closed);
             }
         }
 
@@ -217,11 +222,11 @@ impl Cluster {
             let print_result =
                 (log_request.print)(&run.pod, String::from_utf8_lossy(&line).trim_end());
             if print_result.is_err() {
-                return Ok(print_result);
+                return Ok(OutputState::Closed);
             }
             line.clear();
         }
-        Ok(Ok(()))
+        Ok(OutputState::Open)
     }
 }
 
@@ -285,8 +290,8 @@ impl Cluster {
 
     /// The stack trace of the Go program that has crashed last in these pods; empty if there is
     /// none.
-    pub async fn last_stack_trace(&self, pods: &BTreeSet<PodSelector<'_>>) -> Vec<String> {
-        let mut runs = Vec::from_iter(self.latest_runs(pods).await.unwrap_or_default());
+    pub async fn last_stack_trace(&self, selectors: &BTreeSet<PodSelector<'_>>) -> Vec<String> {
+        let mut runs = Vec::from_iter(self.latest_runs(selectors).await.unwrap_or_default());
         // The most recent crash comes first.
         runs.sort_by(|left, right| right.crashed_at.cmp(&left.crashed_at));
         // Until its restart, the crashed run is the current one.

@@ -151,10 +151,13 @@ impl Manifests {
             if object.kind != "StatefulSet" || !workloads.contains(&&object.key) {
                 continue;
             }
-            let volumes = Vec::deserialize(&manifest["spec"]["template"]["spec"]["volumes"]);
-            for (kind, name) in objects::required_mounts(&volumes.unwrap_or_default()) {
+            let pod_spec = &manifest["spec"]["template"]["spec"];
+            let volumes =
+                Vec::<objects::Volume>::deserialize(&pod_spec["volumes"]).unwrap_or_default();
+            for (kind, name) in objects::required_mounts(&volumes) {
                 mounted_objects.insert(ObjectKey::new(kind, &object.key.namespace, &name));
             }
+
             let mut stopped_workload = manifest.clone();
             stopped_workload["spec"]["replicas"] = 0.into();
             needed_manifests.insert(object.clone(), stopped_workload);

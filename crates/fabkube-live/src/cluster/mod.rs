@@ -32,7 +32,7 @@ mod write;
 pub use agents::EventKind;
 pub use backoff::Backoff;
 pub use exec::{Script, Stream};
-pub use inventory::{FoundObjects, SearchedNamespaces};
+pub use inventory::{ComponentLabel, FoundObjects, SearchedNamespaces};
 pub use jobs::OutdatedJobs;
 pub use logs::{LogRequest, PodSelector};
 pub use manifests::Manifests;
@@ -257,14 +257,14 @@ impl Cluster {
         config.default_retry = false;
 
         // The URL may contain a password, which messages must not show.
-        let mut server = without_credentials(&config.cluster_url);
+        let mut server_description = without_credentials(&config.cluster_url);
         if let Some(proxy) = &config.proxy_url {
-            server += &format!(" through the proxy {}", without_credentials(proxy));
+            server_description += &format!(" through the proxy {}", without_credentials(proxy));
         }
 
         Ok(Self {
             explicit_context,
-            ..Self::with_client(context, server, log_in(config).await?)
+            ..Self::with_client(context, server_description, log_in(config).await?)
         })
     }
 
@@ -365,8 +365,8 @@ impl Cluster {
                 )
                 .await;
             // A server that has never answered gets only one retry.
-            let may_retry = response.as_ref().is_err_and(is_retryable)
-                && (is_first_attempt || self.has_answered.load(Ordering::Relaxed));
+            let has_retries_left = is_first_attempt || self.has_answered.load(Ordering::Relaxed);
+            let may_retry = has_retries_left && response.as_ref().is_err_and(is_retryable);
             if !may_retry || !backoff.wait_for_retry().await {
                 return response;
             }

@@ -100,15 +100,22 @@ pub(super) struct Workload {
 }
 
 impl Workload {
+    /// Whether this is a Deployment. Only StatefulSets have an update revision.
+    pub(super) fn is_deployment(&self) -> bool {
+        self.status.update_revision.is_none()
+    }
+
     /// Digests of the workload's manifest checksum, its pod annotations, and the variables and
     /// image tag of its first container. They show whether a manifest was applied, even if other
     /// tools have added to it.
     pub(super) fn setting_digests(&self) -> BTreeSet<String> {
         let template = &self.spec.template;
         let main_container = template.spec.containers.first();
-        let variables = main_container
+        let main_env = main_container
+            .map(|container| container.env.as_slice())
+            .unwrap_or_default();
+        let variables = main_env
             .iter()
-            .flat_map(|container| &container.env)
             .map(|variable| (variable.name.as_str(), variable.value.as_str()));
         let annotations = template
             .metadata

@@ -72,14 +72,16 @@ fn bypasses_proxy(server: &Uri, no_proxy: &str) -> bool {
 
     // Unlike Go, the matcher knows neither ports nor `*.example.com`.
     let port_suffix = format!(":{}", server.port_u16().unwrap_or(443));
-    let entries: Vec<_> = entries
+    let normalized_entries: Vec<_> = entries
         .map(|entry| entry.strip_suffix(&port_suffix).unwrap_or(entry))
         .map(|entry| entry.trim_start_matches('*'))
         .collect();
+
+    // The matcher only applies `NO_PROXY` if it has some proxy to choose.
     let placeholder_proxy = "proxy";
     let matcher = Matcher::builder()
         .all(placeholder_proxy)
-        .no(entries.join(","))
+        .no(normalized_entries.join(","))
         .build();
     let uses_proxy = matcher.intercept(server).is_some();
     !uses_proxy

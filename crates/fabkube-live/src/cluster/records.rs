@@ -1,5 +1,5 @@
-//! What fabkube notes in ConfigMaps: the record of each channel, the signatures of agents, and the
-//! markers of backups and restores.
+//! fabkube's bookkeeping in ConfigMaps: the record of each channel, the signatures of agents, and
+//! the markers of backups and restores.
 
 use super::labels::{MANAGED_BY, MANAGER_NAME, NETWORK_LABEL, NOTE_COMPONENT};
 use super::manifests::resource_api;
@@ -14,8 +14,8 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The version of the notes' format. Raise it when an older fabkube would misread a note, or lose a
-/// part of it.
+/// The version of the bookkeeping's format. Raise it when an older fabkube would misread an entry,
+/// or lose a part of it.
 const FORMAT_VERSION: &str = "1";
 
 const RECORD_FILE: &str = "record.json";
@@ -27,19 +27,20 @@ const GENESIS_HASHES_FILE: &str = "first-blocks";
 const STOPPED_FILE: &str = "stopped.json";
 const RESTORE_FILE: &str = "restore";
 
-/// The note in the cluster that a restore has begun, and has not ended yet.
+/// Shows in the cluster that a restore has begun, and has not ended yet.
 #[derive(serde::Serialize, serde::Deserialize)]
 pub struct RestoreMarker {
     /// The name of the backup that is being restored.
     pub backup: String,
     /// The StatefulSets whose volumes the restore replaces.
+    #[serde(rename = "sets")]
     pub sets: BTreeSet<Key>,
 }
 
-/// What fabkube has noted in the ConfigMaps of one namespace, for all networks.
+/// What fabkube has stored in the ConfigMaps of one namespace, for all networks.
 #[derive(Default)]
 pub struct Notes {
-    /// The names of the networks that have any note in the namespace.
+    /// The names of the networks that have any bookkeeping in the namespace.
     pub networks: BTreeSet<String>,
     /// The records of channels, each with the name of its network.
     pub records: Vec<(String, Record)>,
@@ -65,6 +66,7 @@ impl Notes {
         desired: &Desired,
         claims: &BTreeMap<Key, Claim>,
     ) -> Self {
+        // Without its genesis blocks, this network cannot be told from an abandoned one.
         if desired.genesis_fingerprints.is_empty() {
             return self;
         }
@@ -76,12 +78,12 @@ impl Notes {
             .chain(&desired.genesis_fingerprints)
             .map(String::as_str)
             .collect();
-        let is_in_use = |note_name: &str| {
-            match self.genesis_hashes.get(note_name) {
+        let is_in_use = |config_map_name: &str| {
+            match self.genesis_hashes.get(config_map_name) {
                 Some(hashes) if !hashes.is_empty() => {
                     hashes.split(' ').any(|hash| hashes_in_use.contains(hash))
                 }
-                // Without hashes, nothing shows that the note is from an abandoned network.
+                // Without hashes, nothing shows that the ConfigMap is from an abandoned network.
                 _ => true,
             }
         };
@@ -114,20 +116,23 @@ fn parse_note<T: DeserializeOwned>(config_map: &objects::DataObject, file: &str)
 }
 
 impl Cluster {
-    /// Reads the notes of all networks in a namespace. Fails with [`Error::UnreadableRecord`] if a
-    /// record cannot be read: without it, old files could undo revocations.
+    /// Reads the bookkeeping of all networks in a namespace.
+    ///
+    /// Fails with [`Error::UnreadableRecord`] if a record cannot be read: without it, old files
+    /// could undo revocations.
     pub async fn read_notes(&self, namespace: &str) -> Result<Notes, Error> {
         let selector =
             format!("{MANAGED_BY}={MANAGER_NAME},app.kubernetes.io/component={NOTE_COMPONENT}");
         let path = resource_api("v1", "ConfigMap", namespace).url_path;
         let list_params = ListParams::default().labels(&selector);
 
-        let mut notes = Notes::default();
+        let mut bookkeeping = Notes::default();
         for config_map in self.list::<objects::DataObject>(path, &list_params).await? {
+            let key = Key::new(namespace, &config_map.metadata.name);
             let network = config_map.metadata.label(NETWORK_LABEL).to_owned();
-            notes.networks.insert(network.clone());
+            bookkeeping.networks.insert(network.clone());
             if let Some(hashes) = config_map.data.get(GENESIS_HASHES_FILE) {
-                notes
+                bookkeeping
                     .genesis_hashes
                     .insert(config_map.metadata.name.clone(), hashes.clone());
             }
@@ -135,16 +140,15 @@ impl Cluster {
             if config_map.data.contains_key(SIGNATURES_FILE) {
                 // If the signatures cannot be read, their agent signs again.
                 let signatures = parse_note(&config_map, SIGNATURES_FILE).unwrap_or_default();
-                notes.signatures.push((network, signatures));
+                bookkeeping.signatures.push((network, signatures));
             } else if let Some(text) = config_map.data.get(DIGESTS_FILE) {
-                let key = Key::new(namespace, &config_map.metadata.name);
-                notes.digests.insert(key, Digests::parse(text));
+                bookkeeping.digests.insert(key, Digests::parse(text));
             } else if config_map.data.contains_key(STOPPED_FILE) {
                 // A damaged marker only leaves the nodes stopped until `apply` starts them.
                 let stopped_workloads: BTreeMap<String, Revision> =
                     parse_note(&config_map, STOPPED_FILE).unwrap_or_default();
                 for (name, revision) in stopped_workloads {
-                    notes
+                    bookkeeping
                         .stopped_by_backup
                         .insert(Key::new(namespace, &name), revision);
                 }
@@ -153,13 +157,11 @@ impl Cluster {
                 let record = parse_note::<Record>(&config_map, RECORD_FILE)
                     .filter(|record| check_channel_name(&record.channel).is_ok())
                     .map(Record::without_unusable_digests)
-                    .ok_or_else(|| {
-                        Error::UnreadableRecord(Key::new(namespace, &config_map.metadata.name))
-                    })?;
-                notes.records.push((network, record));
+                    .ok_or(Error::UnreadableRecord(key))?;
+                bookkeeping.records.push((network, record));
             }
         }
-        Ok(notes)
+        Ok(bookkeeping)
     }
 
     /// Creates or replaces the ConfigMap with a channel's record in a namespace.
@@ -214,19 +216,20 @@ impl Cluster {
             return Ok(());
         }
 
-        let noted_hashes = self.read_notes(namespace).await?.genesis_hashes;
+        let recorded_hashes = self.read_notes(namespace).await?.genesis_hashes;
         let config_maps = resource_api("v1", "ConfigMap", namespace);
         let patch =
             Patch::Merge(json!({"data": {GENESIS_HASHES_FILE: joined_genesis_hashes(desired)}}));
         for channel in &desired.channels {
-            for name in [
+            for config_map_name in [
                 names::channel_record(&desired.name, &channel.name),
                 names::digests_config_map(&desired.name, &channel.name),
             ] {
-                if let Some(hashes) = noted_hashes.get(&name)
+                if let Some(hashes) = recorded_hashes.get(&config_map_name)
                     && hashes.split(' ').any(|hash| wrong_hashes.contains(hash))
                 {
-                    let request = config_maps.patch(&name, &PatchParams::default(), &patch);
+                    let request =
+                        config_maps.patch(&config_map_name, &PatchParams::default(), &patch);
                     self.send::<IgnoredAny>(request).await?;
                 }
             }
@@ -255,13 +258,13 @@ impl Cluster {
     ) -> Result<(), Error> {
         data["format"] = FORMAT_VERSION.into();
         let no_org = None;
-        let note_labels = names::labels(network, "fabkube", NOTE_COMPONENT, no_org);
+        let labels = names::labels(network, "fabkube", NOTE_COMPONENT, no_org);
         let manifest = json!({
             "apiVersion": "v1",
             "kind": "ConfigMap",
             "metadata": {
                 "name": key.name,
-                "labels": note_labels,
+                "labels": labels,
                 "annotations": BTreeMap::from(names::KEEP_ANNOTATIONS),
             },
             "data": data,
@@ -287,7 +290,7 @@ impl Cluster {
             .await
     }
 
-    /// Notes that a backup is about to stop StatefulSets in a namespace. `newly_stopped` maps their
+    /// Records that a backup is about to stop StatefulSets in a namespace. `newly_stopped` maps their
     /// names to the revisions that they will have once they are stopped.
     pub async fn mark_stopped(
         &self,
@@ -302,11 +305,9 @@ impl Cluster {
             .iter()
             .map(|(workload, revision)| (workload.name.as_str(), revision))
             .collect();
-        revisions.extend(
-            newly_stopped
-                .iter()
-                .map(|(name, revision)| (*name, revision)),
-        );
+        for (&name, revision) in newly_stopped {
+            revisions.insert(name, revision);
+        }
         self.write_note(network, &key, STOPPED_FILE, &revisions)
             .await
     }
@@ -314,23 +315,23 @@ impl Cluster {
     /// Deletes a network's history, digests, markers and records in a namespace.
     pub async fn delete_notes(&self, network: &str, namespace: &str) -> Result<(), Error> {
         let digests_name_prefix = format!("{network}-record-");
-        let notes = self.read_notes(namespace).await?;
-        for key in notes.digests.keys() {
+        let bookkeeping = self.read_notes(namespace).await?;
+        for key in bookkeeping.digests.keys() {
             if key.name.starts_with(&digests_name_prefix) {
                 self.delete_config_map(namespace, &key.name).await?;
             }
         }
 
-        let note_names = [
+        let config_map_names = [
             names::history_config_map(network),
             names::stop_marker(network),
             names::restore_marker(network),
         ];
-        for name in note_names {
+        for name in config_map_names {
             self.delete_config_map(namespace, &name).await?;
         }
 
-        for (record_network, record) in &notes.records {
+        for (record_network, record) in &bookkeeping.records {
             if record_network == network {
                 self.delete_record(network, namespace, &record.channel)
                     .await?;
@@ -339,8 +340,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Notes in each namespace that a restore has begun, or with `None` that it has ended. Unlike a
-    /// Lease, this does not expire.
+    /// Records in each namespace that a restore has begun, or with `None` that it has ended. Unlike
+    /// a Lease, this does not expire.
     pub async fn set_or_clear_restore_marker(
         &self,
         network: &str,
@@ -368,9 +369,9 @@ impl Cluster {
             let config_maps = resource_api("v1", "ConfigMap", namespace);
             let key = Key::new(namespace, &names::restore_marker(network));
             if let Some(config_map) = self.get_optional(&config_maps, &key.name).await? {
-                return parse_note(&config_map, RESTORE_FILE)
-                    .map(Some)
-                    .ok_or(Error::UnreadableRecord(key));
+                let marker =
+                    parse_note(&config_map, RESTORE_FILE).ok_or(Error::UnreadableRecord(key))?;
+                return Ok(Some(marker));
             }
         }
         Ok(None)

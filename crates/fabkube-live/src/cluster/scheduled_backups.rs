@@ -29,7 +29,7 @@ impl Cluster {
         else {
             return Ok(None);
         };
-        let unsuccessful_since = cron_job
+        let no_success_since = cron_job
             .status
             .last_successful_time
             .or(cron_job.metadata.creation_timestamp)
@@ -39,7 +39,7 @@ impl Cluster {
         let mut unresolved_jobs = Vec::new();
         for job in jobs_newest_first
             .iter()
-            .filter(|job| is_unresolved(job, unsuccessful_since))
+            .filter(|job| is_unresolved(job, no_success_since))
         {
             let state = self
                 .incomplete_job_state(&key.namespace, job, first_error_line)
@@ -51,7 +51,7 @@ impl Cluster {
         Ok(Some(ObservedCronJob {
             schedule: cron_job.spec.schedule,
             is_suspended: cron_job.spec.suspend,
-            unsuccessful_since,
+            unsuccessful_since: no_success_since,
             last_run: jobs_newest_first
                 .first()
                 .and_then(|job| job.metadata.creation_timestamp),

@@ -31,7 +31,8 @@ pub(super) fn controlled_secret_state(
     live: &Value,
 ) -> Option<ObjectState> {
     let controller = owning_controller(object, live)?;
-    if decoded_data(live) == decoded_data(manifests.by_key.get(object)?) {
+    let desired_secret = manifests.by_key.get(object)?;
+    if decoded_data(live) == decoded_data(desired_secret) {
         return Some(ObjectState::Same);
     }
 

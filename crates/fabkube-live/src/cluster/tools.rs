@@ -79,16 +79,19 @@ pub(super) fn is_manual_copy(live: &Value) -> bool {
     if differs_from_applied("name") || differs_from_applied("namespace") {
         return true;
     }
+
     let is_written_by_fabkube = field_managers(live).any(|entry| entry["manager"] == MANAGER_NAME);
     if is_written_by_fabkube {
         return false;
     }
+
     let has_applied_manifest = !applied_manifest.is_null();
     if has_applied_manifest {
         // No manifest has these, but the output of `kubectl get` does.
         return differs_from_applied("uid") || differs_from_applied("creationTimestamp");
     }
 
+    // Without an applied manifest, the only evidence is who has set fabkube's label.
     let label_field = format!("f:{MANAGED_BY}");
     let label_managers: Vec<_> = field_managers(live)
         .filter(|entry| entry["fieldsV1"]["f:metadata"]["f:labels"][&label_field].is_object())
@@ -135,13 +138,15 @@ pub(super) fn as_applied_by_tool(manifest: &Value, live: &Value) -> Option<Appli
         None => return None,
     };
 
-    let mut manifest = manifest.clone();
-    let labels = manifest.pointer_mut("/metadata/labels")?.as_object_mut()?;
+    let mut applied_manifest = manifest.clone();
+    let labels = applied_manifest
+        .pointer_mut("/metadata/labels")?
+        .as_object_mut()?;
     labels.insert(
         replaced_label.to_owned(),
         label_value(live, replaced_label).into(),
     );
-    Some(AppliedManifest::Known(manifest))
+    Some(AppliedManifest::Known(applied_manifest))
 }
 
 /// The result of the overlay that was applied to `live`; `None` unless the checksums show that it
@@ -175,7 +180,7 @@ pub(super) fn with_autoscaled_replicas<'a>(manifest: &'a Value, live: &Value) ->
             && !manager.starts_with("kubectl")
     });
 
-    let has_replicas = |object: &Value| {
+    let is_scaled_above_zero = |object: &Value| {
         object["spec"]["replicas"]
             .as_u64()
             .is_some_and(|count| count > 0)
@@ -183,8 +188,8 @@ pub(super) fn with_autoscaled_replicas<'a>(manifest: &'a Value, live: &Value) ->
     let mut manifest = Cow::Borrowed(manifest);
     if manifest["kind"] == "Deployment"
         && has_autoscaler
-        && has_replicas(live)
-        && has_replicas(&manifest)
+        && is_scaled_above_zero(live)
+        && is_scaled_above_zero(&manifest)
     {
         manifest.to_mut()["spec"]["replicas"] = live["spec"]["replicas"].clone();
     }

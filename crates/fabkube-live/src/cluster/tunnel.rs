@@ -87,6 +87,8 @@ impl Cluster {
             .await
             .map_err(|_| format!("no answer from the pod `{pod}`"))?
             .map_err(|error| error.to_string())?;
+
+        // Reading the server name has consumed the ClientHello, so it is sent first.
         if server.write_all(&hello_bytes).await.is_ok() {
             let _ = tokio::io::copy_bidirectional(&mut client, &mut server).await;
         }

@@ -121,16 +121,17 @@ impl StatefulSet {
         let node_selector = pod_spec.remove("nodeSelector").unwrap_or_default();
         let affinity = pod_spec.remove("affinity").unwrap_or_default();
 
-        let required = &affinity["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
-        let mut terms: Vec<_> = array_items(&required["nodeSelectorTerms"])
+        let required_affinity =
+            &affinity["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+        let mut required_terms: Vec<_> = array_items(&required_affinity["nodeSelectorTerms"])
             .cloned()
             .collect();
         for (label, value) in node_selector.as_object().into_iter().flatten() {
             let expression = json!({"key": label, "operator": "In", "values": [value]});
-            terms.push(json!({"matchExpressions": [expression]}));
+            required_terms.push(json!({"matchExpressions": [expression]}));
         }
 
-        let preferences: Vec<_> = terms
+        let preferences: Vec<_> = required_terms
             .iter()
             .map(|term| json!({"weight": 100, "preference": term}))
             .collect();
@@ -155,6 +156,8 @@ impl StatefulSet {
         let container = owning_container(pod_spec, volume);
         let network = label_value(&self.object["spec"]["template"], NETWORK_LABEL);
         let no_org = None;
+        // The script reads this as `$0`.
+        let idle_seconds = idle_timeout.as_secs().to_string();
 
         json!({
             "apiVersion": "v1",
@@ -190,7 +193,7 @@ impl StatefulSet {
                     "imagePullPolicy": container["imagePullPolicy"],
                     "securityContext": container["securityContext"],
                     "resources": container["resources"],
-                    "command": ["sh", "-c", EXIT_WHEN_IDLE_SCRIPT, idle_timeout.as_secs().to_string()],
+                    "command": ["sh", "-c", EXIT_WHEN_IDLE_SCRIPT, idle_seconds],
                     "volumeMounts": [{"name": VOLUME_HELPER, "mountPath": "/volume"}],
                 }],
                 "volumes": [{"name": VOLUME_HELPER, "persistentVolumeClaim": {"claimName": claim}}],
@@ -284,11 +287,11 @@ impl Cluster {
             Err(error) => return Err(error),
         }
 
-        let has_left_pending = |live_pod: Option<&objects::Pod>| {
+        let is_started_or_gone = |live_pod: Option<&objects::Pod>| {
             live_pod.is_none_or(|live_pod| live_pod.status.phase != "Pending")
         };
         if let Err(error) = self
-            .wait_for_pod(&pod, start_timeout, has_left_pending)
+            .wait_for_pod(&pod, start_timeout, is_started_or_gone)
             .await
         {
             let no_wait = Duration::ZERO;

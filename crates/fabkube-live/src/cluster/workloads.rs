@@ -77,12 +77,14 @@ impl Cluster {
             }
 
             let workload = match metadata.owner_references.first() {
+                // A pod without an owner is listed, but has no workload.
                 None => None,
                 Some(owner) if owner.kind == "StatefulSet" => Some(owner.name.as_str()),
                 Some(owner) if owner.kind == "ReplicaSet" => owner
                     .name
                     .rsplit_once('-')
                     .map(|(deployment, _hash)| deployment),
+                // Pods of other owners, such as Jobs, are not listed.
                 Some(_) => continue,
             };
             let is_active = metadata.deletion_timestamp.is_none()
@@ -118,9 +120,8 @@ impl Cluster {
         live_workload: &objects::Workload,
         namespace_pods: &[objects::Pod],
     ) -> ObservedWorkload {
-        let revision = live_workload.status.update_revision.as_ref();
-        // Only StatefulSets have a revision.
-        let is_deployment = revision.is_none();
+        let update_revision = live_workload.status.update_revision.as_ref();
+        let is_deployment = live_workload.is_deployment();
         let main_container_name = live_workload
             .spec
             .template
@@ -154,7 +155,7 @@ impl Cluster {
                 still_serves_old_image = true;
             }
 
-            let mut pod = to_observed_pod(live_pod, main_container_name, revision);
+            let mut pod = to_observed_pod(live_pod, main_container_name, update_revision);
             self.add_pod_details(namespace, live_pod, &mut pod).await;
             pods.push(pod);
         }
@@ -228,30 +229,31 @@ impl Cluster {
         live_pod: &objects::Pod,
         pod: &mut ObservedPod,
     ) {
-        // This reason may be outdated, because the scheduler keeps it until it tries again.
+        // The scheduler keeps this message until it tries again, so only the claims are reliable.
         if pod.mentions(&["unbound immediate PersistentVolumeClaims"]) {
             pod.state = PodState::Starting;
             pod.details = Vec::new();
         }
 
         let mut unbound_claims = Vec::new();
-        for name in live_pod.claim_names() {
+        for claim_name in live_pod.claim_names() {
             let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
-            let list_params = ListParams::default().fields(&format!("metadata.name={name}"));
+            let list_params = ListParams::default().fields(&format!("metadata.name={claim_name}"));
             let claims: Vec<PersistentVolumeClaim> =
                 self.list(path, &list_params).await.unwrap_or_default();
-            let Some(claim) = claims.iter().find(|claim| claim.status.phase == "Pending") else {
+            let Some(pending_claim) = claims.iter().find(|claim| claim.status.phase == "Pending")
+            else {
                 continue;
             };
 
             // Events outlive an earlier claim with the same name.
-            let selector = format!("involvedObject.uid={}", claim.metadata.uid);
-            let events = self.list_events(namespace, name, &selector).await;
+            let selector = format!("involvedObject.uid={}", pending_claim.metadata.uid);
+            let events = self.list_events(namespace, claim_name, &selector).await;
             let Some(event) = most_relevant_claim_event(&events) else {
                 continue;
             };
             if is_permanent_claim_failure(event) {
-                unbound_claims.push(name.to_owned());
+                unbound_claims.push(claim_name.to_owned());
                 pod.details = vec![event.message.clone()];
             } else if pod.details.is_empty() {
                 pod.details.push(event.message.clone());
@@ -342,9 +344,8 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
         .labels
         .get(NETWORK_LABEL)
         .map_or(metadata.label(NETWORK_LABEL), String::as_str);
-    // Only StatefulSets have a revision. Their pods say themselves whether they are outdated.
-    let is_deployment = status.update_revision.is_none();
-    let is_rolling_out = is_deployment
+    // The pods of a StatefulSet say themselves whether they are outdated.
+    let is_rolling_out = workload.is_deployment()
         && (status.replicas != spec.replicas || status.updated_replicas != spec.replicas);
 
     ObservedWorkload {
@@ -369,11 +370,11 @@ fn to_observed_workload(workload: &objects::Workload, pods: Vec<ObservedPod>) ->
 }
 
 /// Derives the state of a pod from its status. `main_container` is the name of its main container,
-/// and `current_revision` the newest revision of its StatefulSet, or `None` for other pods.
+/// and `update_revision` the newest revision of its StatefulSet, or `None` for other pods.
 fn to_observed_pod(
     pod: &objects::Pod,
     main_container: &str,
-    current_revision: Option<&String>,
+    update_revision: Option<&String>,
 ) -> ObservedPod {
     let status = &pod.status;
     let is_running = !pod.is_machine_down()
@@ -414,7 +415,7 @@ fn to_observed_pod(
             .containers()
             .map(|container| container.restart_count)
             .fold(0, u32::saturating_add),
-        is_outdated: current_revision.is_some_and(|revision| pod_revision != Some(revision)),
+        is_outdated: update_revision.is_some_and(|revision| pod_revision != Some(revision)),
         details: status_message(status).into_iter().collect(),
     }
 }
@@ -425,6 +426,7 @@ pub(super) fn status_message(status: &objects::PodStatus) -> Option<String> {
         .containers()
         .filter_map(|container| match &container.state.waiting {
             Some(waiting) if waiting.reason == "CrashLoopBackOff" => {
+                // The waiting message only mentions the back-off, and not its cause.
                 container.last_state.terminated.as_ref()
             }
             Some(waiting) => Some(waiting),
@@ -448,13 +450,16 @@ fn container_failure(status: &ContainerStatus) -> Option<PodState> {
         .waiting
         .as_ref()
         .map(|waiting| waiting.reason.as_str());
+    if wait_reason.is_some_and(|reason| IMAGE_ERRORS.contains(&reason)) {
+        return Some(PodState::NoImage {
+            image: status.image.clone(),
+        });
+    }
+    if wait_reason == Some("CreateContainerConfigError") {
+        return Some(PodState::Misconfigured);
+    }
+
     let termination = match wait_reason {
-        Some(reason) if IMAGE_ERRORS.contains(&reason) => {
-            return Some(PodState::NoImage {
-                image: status.image.clone(),
-            });
-        }
-        Some("CreateContainerConfigError") => return Some(PodState::Misconfigured),
         Some("CrashLoopBackOff" | "RunContainerError") => status.last_state.terminated.as_ref()?,
         // An exit code of 0 is not a failure, because init containers end that way.
         _ => status

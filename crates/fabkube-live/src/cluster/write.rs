@@ -39,22 +39,34 @@ impl Cluster {
             return Ok(());
         }
 
-        if let Some(managers) = managers_after_adoption(&live) {
-            let version = &live["metadata"]["resourceVersion"];
-            let patch =
-                json!({"metadata": {"managedFields": managers, "resourceVersion": version}});
-            let request = manifests.api_for(object).patch(
-                &object.key.name,
-                &PatchParams::default(),
-                &Patch::Merge(patch),
-            );
-            self.send_conditional::<IgnoredAny>(request).await?;
-        }
+        self.take_over_kubectl_fields(manifests, object, &live)
+            .await?;
 
         let manifest = with_autoscaled_replicas(manifest, &live);
         self.server_side_apply(manifests, object, &manifest, WriteMode::Write)
             .await?;
         Ok(())
+    }
+
+    /// Makes fabkube the manager of the fields that kubectl has set, if there are any.
+    async fn take_over_kubectl_fields(
+        &self,
+        manifests: &Manifests,
+        object: &ObjectKey,
+        live: &Value,
+    ) -> Result<(), Error> {
+        let Some(managers) = managers_after_adoption(live) else {
+            return Ok(());
+        };
+
+        let version = &live["metadata"]["resourceVersion"];
+        let patch = json!({"metadata": {"managedFields": managers, "resourceVersion": version}});
+        let request = manifests.api_for(object).patch(
+            &object.key.name,
+            &PatchParams::default(),
+            &Patch::Merge(patch),
+        );
+        self.send_conditional::<IgnoredAny>(request).await.map(drop)
     }
 
     /// Creates the objects of `manifests` that do not exist, except namespaces. StatefulSets come
@@ -158,7 +170,7 @@ impl Cluster {
         let patch = json!({"metadata": {"labels": {CLAIM_OWNER_LABEL: network}}});
         let claim_api = resource_api("v1", "PersistentVolumeClaim", &stateful_set.key.namespace);
 
-        let list_params = ListParams::default().labels(&format!("app={}", stateful_set.key));
+        let list_params = ListParams::default().labels(&format!("app={}", stateful_set.key.name));
         let claims: Vec<objects::PersistentVolumeClaim> =
             self.list(claim_api.url_path.clone(), &list_params).await?;
         for claim in claims {
@@ -223,7 +235,7 @@ impl Cluster {
                 .delete_by_selector(workflows, network_selector(network))
                 .await
             {
-                // Most clusters do not have this kind. If a Workflow stays, so do its pods.
+                // Most clusters lack Argo Workflows. A Workflow that stays shows as remaining pods.
                 Err(Error::NotFound(_) | Error::Forbidden(_)) => {}
                 result => result?,
             }
@@ -255,6 +267,7 @@ impl Cluster {
                 return Ok(());
             };
 
+            // No controller deletes a pod that has no owner.
             for pod in &remaining_pods {
                 let metadata = &pod.metadata;
                 let is_orphan = metadata.owner_references.is_empty();

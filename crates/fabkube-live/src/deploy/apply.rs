@@ -25,17 +25,18 @@ pub async fn plan(
     target.adopt_cluster_ca_stages().await?;
     for proposal in received_proposals {
         let observed = target.observe_own_network().await?;
-        let proposals = Proposals::new(&target.live, &target.deployment, &observed);
-        proposals::review(&proposals, proposal, user).await?;
+        let handler = Proposals::new(&target.live, &target.deployment, &observed);
+        proposals::review(&handler, proposal, user).await?;
     }
 
     loop {
         let (plan, _unbuilt_servers) = target.plan().await?;
-        let has_entered_next_stage = plan.is_empty() && target.advance_ca_stage()?;
-        if !has_entered_next_stage {
-            target.announce_ca_stage(user);
-            return Ok(plan);
+        // If this stage of a CA rotation has nothing to do, the next one is planned instead.
+        if plan.is_empty() && target.advance_ca_stage()? {
+            continue;
         }
+        target.announce_ca_stage(user);
+        return Ok(plan);
     }
 }
 
@@ -103,6 +104,11 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             }
         }
 
+        self.report_outcome(foreign_rights_problems)
+    }
+
+    /// Records and reports how the run has ended, after its last stage.
+    fn report_outcome(&mut self, foreign_rights_problems: Vec<Problem>) -> Result<(), Error> {
         if !self.waiting_proposals.is_empty() {
             let plan = Plan {
                 foreign_rights: foreign_rights_problems,
@@ -121,8 +127,8 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         }
 
         self.state.set_done();
-        let name = &network.name;
-        let message = match &options.org {
+        let name = &self.target.network.name;
+        let message = match &self.target.options.org {
             Some(org) => format!("{org}'s part of the network `{name}` equals your files"),
             None => format!("the network `{name}` equals your files"),
         };
@@ -139,14 +145,14 @@ impl<U: UserInterface> ApplyRun<'_, U> {
             ..
         } = self;
         let observed = target.observe_own_network().await?;
-        let proposals = Proposals::new(&target.live, &target.deployment, &observed);
-        let Some(review) = proposals::review(&proposals, &proposal, *user).await? else {
+        let handler = Proposals::new(&target.live, &target.deployment, &observed);
+        let Some(review) = proposals::review(&handler, &proposal, *user).await? else {
             return Ok(());
         };
 
         user.confirm(Question::Proposal(&review)).await?;
         let waiting_proposal =
-            proposals::sign_and_submit_or_save(target, &proposals, proposal, &state.journal, *user)
+            proposals::sign_and_submit_or_save(target, &handler, proposal, &state.journal, *user)
                 .await?;
         if let Some(waiting_proposal) = waiting_proposal {
             self.waiting_proposals.push(waiting_proposal);
@@ -163,6 +169,7 @@ impl<U: UserInterface> ApplyRun<'_, U> {
         if plan.is_empty() && self.target.is_replacing_ca() {
             return Ok(plan.foreign_rights);
         }
+
         self.target.announce_ca_stage(user);
         self.report_problems(&plan)?;
         let mut consent = user.confirm_plan(&self.target, &plan).await?;

@@ -73,13 +73,13 @@ impl BackupSession {
             *path = options.project.environment_path(&path);
         }
         let mut store = match &location {
-            settings::BackupLocation::Folder { path }
-                if access != BackupAccess::Create && !path.exists() =>
-            {
-                BackupStore::empty()
-            }
             settings::BackupLocation::Folder { path } => {
-                BackupStore::open_folder(&options.project.user_path(path))?
+                let may_create_folder = access == BackupAccess::Create;
+                if may_create_folder || path.exists() {
+                    BackupStore::open_folder(&options.project.user_path(path))?
+                } else {
+                    BackupStore::empty()
+                }
             }
             _ => BackupStore::open(&location, &input.desired, &cluster).await?,
         };
@@ -128,11 +128,7 @@ impl BackupSession {
     /// Generates the project's key for backups. Fails if the store already has a complete backup:
     /// the key was then probably lost, as can happen after each run in CI.
     async fn generate_first_key(&self, user: &impl UserInterface) -> Result<BackupKey, Error> {
-        for name in self.store.backup_names().await? {
-            let is_incomplete = self.readable_index(&name).await?.is_none();
-            if is_incomplete {
-                continue;
-            }
+        if let Some(name) = self.first_complete_backup().await? {
             let message = format!("the project has no key for backups, but `{name}` is encrypted");
             let help = advice!(
                 "get `backup.key` and `backup.pub` from whoever has saved it; if it is of another \
@@ -154,6 +150,16 @@ impl BackupSession {
             command::fabkube("crypto seal")
         )));
         Ok(key)
+    }
+
+    /// The name of the first backup in the store that has a readable index.
+    async fn first_complete_backup(&self) -> Result<Option<String>, Error> {
+        for name in self.store.backup_names().await? {
+            if self.readable_index(&name).await?.is_some() {
+                return Ok(Some(name));
+            }
+        }
+        Ok(None)
     }
 
     /// Reads a whole backup, and checks that it is intact and fits the files.
@@ -189,7 +195,9 @@ impl BackupSession {
         if !stored_names.iter().any(|stored_name| stored_name == name) {
             return Err(BackupIndex::unusable_problem(name, "was not found").into());
         }
+
         let index = self.readable_index(name).await?;
+        // A backup writes its index last.
         let may_be_under_way = index.is_none();
         let is_offline = self.live.is_err();
         if may_be_under_way && is_offline {
@@ -208,11 +216,13 @@ impl BackupSession {
         }
         user.confirm(Question::DataLoss(&format!("delete the backup `{name}`")))
             .await?;
+
         let deletion = Box::pin(self.store.delete_backup(name));
         if is_offline {
             deletion.await?;
         } else {
-            let cluster = &self.announce_network(user)?.cluster;
+            let live = self.announce_network(user)?;
+            let cluster = &live.cluster;
 
             let namespaces = self.input.scope().managed_namespaces();
             let restore = cluster
@@ -334,19 +344,21 @@ async fn check_backup_key(live: &Live, store: &BackupStore) -> Result<(), Error>
         }
     }
 
-    let store_key = store
+    let current_public_key = store
         .key
         .as_ref()
         .map(BackupKey::recipient)
         .unwrap_or_default();
-    let Some(recorded_key) = latest_key_by_channel
+    let Some(recorded_public_key) = latest_key_by_channel
         .values()
-        .find(|recorded_key| **recorded_key != store_key)
+        .find(|recorded_public_key| **recorded_public_key != current_public_key)
     else {
         return Ok(());
     };
 
-    let message = format!("the key for backups has changed from {recorded_key} to {store_key}");
+    let message = format!(
+        "the key for backups has changed from {recorded_public_key} to {current_public_key}"
+    );
     let help = advice!(
         "if you have replaced it, confirm that with {}; otherwise, find out who has changed \
          `backup.pub`, and undo that",
@@ -386,19 +398,9 @@ pub async fn run_scheduled_backup(
 
     match create_backup(live, input, &store, &name, user).await {
         Ok(index) => {
-            // The Job repeats a run after any error except a refusal, and stops all nodes again.
-            let prune_result = match prune_backups(live, &store, &prefix, keep_count, user).await {
-                Err(Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error))) => {
-                    user.note(&format!(
-                        "warning: expired backups stay until the next run: {error}"
-                    ));
-                    Ok(())
-                }
-                Err(Error::Backup(backup::Error::Store(reason))) => {
-                    Err(failed_expiry_problem(&name, &reason).into())
-                }
-                result => result,
-            };
+            let prune_result = prune_backups(live, &store, &prefix, keep_count, user)
+                .await
+                .or_else(|error| handle_prune_error(error, &name, user));
             check_no_flaws(&index)?;
             prune_result
         }
@@ -411,6 +413,27 @@ pub async fn run_scheduled_backup(
             Err(error)
         }
         Err(error) => Err(error),
+    }
+}
+
+/// Turns a failure to prune after a complete backup into a warning or a refusal. The Job repeats a
+/// run after any error except a refusal, and would stop all nodes again.
+fn handle_prune_error(
+    error: Error,
+    backup_name: &str,
+    user: &impl UserInterface,
+) -> Result<(), Error> {
+    match error {
+        Error::Cluster(error) | Error::Backup(backup::Error::Cluster(error)) => {
+            user.note(&format!(
+                "warning: expired backups stay until the next run: {error}"
+            ));
+            Ok(())
+        }
+        Error::Backup(backup::Error::Store(reason)) => {
+            Err(failed_expiry_problem(backup_name, &reason).into())
+        }
+        error => Err(error),
     }
 }
 
@@ -433,8 +456,10 @@ async fn prune_backups(
 ) -> Result<(), Error> {
     let namespaces = live.scope().managed_namespaces();
     let prune_and_free = async {
-        let origin = store.origin(live).await?;
-        let pruned = store.prune(prefix, keep_count, &origin).await?;
+        let current_series_origin = store.origin(live).await?;
+        let pruned = store
+            .prune(prefix, keep_count, &current_series_origin)
+            .await?;
         if !pruned.deleted.is_empty() {
             VolumeRun::new(live, store, user.timeout(), &user.copy_progress())
                 .free_parts()

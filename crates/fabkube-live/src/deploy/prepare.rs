@@ -7,7 +7,7 @@ use crate::reconcile::{CliRun, PlanInput, RunLimits, RunMode};
 use fabkube_generate::crypto::{self, Credentials, RetiredKeys, Wallet};
 use fabkube_generate::desired::{Desired, Key, ProjectFacts, SettingDigests, WorkloadSettings};
 use fabkube_generate::pipeline::{self, Build, Generated};
-use fabkube_generate::render::{SecretsMode, Templates};
+use fabkube_generate::render::{Manifest, SecretsMode, Templates};
 use fabkube_model::clock;
 use fabkube_model::diag::{Code, Problem, Problems, Stop};
 use fabkube_model::fs::FileMode;
@@ -152,20 +152,15 @@ pub fn rendered_files(
         .iter()
         .filter(|manifest| manifest.is_workload())
         .map(|manifest| {
-            let workload = manifest.to_value();
-            // Only the checksum is compared, because overlays can change all other settings.
-            let checksum_only = WorkloadSettings {
-                image: "",
-                variables: Vec::new(),
-                annotations: Vec::new(),
-                checksum: WorkloadSettings::from_manifest(&workload).checksum,
-            };
             let namespace = manifest.namespace.as_deref().unwrap_or_default();
-            (Key::new(namespace, &manifest.name), checksum_only.digests())
+            (
+                Key::new(namespace, &manifest.name),
+                checksum_only_digests(manifest),
+            )
         })
         .collect();
 
-    let jobs = build.job_names().map(str::to_owned).collect();
+    let job_names = build.job_names().map(str::to_owned).collect();
     let input = prepare_from_build(build, options, problems)?.input;
     Ok(RenderedFiles {
         desired: input.desired,
@@ -173,8 +168,20 @@ pub fn rendered_files(
             by_workload: digests_by_workload,
         },
         channel_digests: input.channels.digests,
-        job_names: jobs,
+        job_names,
     })
+}
+
+/// The setting digests of a workload, limited to its checksum: overlays can change all the rest.
+fn checksum_only_digests(manifest: &Manifest) -> BTreeSet<String> {
+    let workload = manifest.to_value();
+    let settings = WorkloadSettings {
+        image: "",
+        variables: Vec::new(),
+        annotations: Vec::new(),
+        checksum: WorkloadSettings::from_manifest(&workload).checksum,
+    };
+    settings.digests()
 }
 
 /// Derives the wallets, the [`PlanInput`] and the [`Deployment`] from a build.
@@ -205,12 +212,7 @@ fn prepare_from_build(
 
     let secrets_mode = options.applied_by.secrets_mode();
     let rendered_manifests = build.manifests_without_jobs(secrets_mode, problems)?;
-    let is_selected = |namespace: &str, org_label: Option<&str>| match (selected_org, org_label) {
-        (None, _) => true,
-        (Some(org), Some(org_name)) => org.name == org_name,
-        (Some(org), None) => org.namespace == namespace,
-    };
-    let manifests = Manifests::new(&rendered_manifests, is_selected);
+    let manifests = select_manifests(&rendered_manifests, selected_org);
     let (mode, setting_digests) = match options.applied_by {
         AppliedBy::Fabkube => (
             RunMode::WithManifests(manifests.keys()),
@@ -250,13 +252,13 @@ fn prepare_from_build(
         creation_problems: channel_creation_refusals(&build, desired, &options),
         chaincodes: None,
     };
-    let run = CliRun {
+    let cli_run = CliRun {
         limits,
         project: ProjectFacts::new(network, &wallets),
         settings: setting_digests,
         backup_key,
     };
-    let input = PlanInput::for_cli(&bundle, channel_facts, run);
+    let input = PlanInput::for_cli(&bundle, channel_facts, cli_run);
 
     let deployment = Deployment {
         ca_fingerprints: ca_fingerprints(&stores.old_lock, desired),
@@ -271,6 +273,17 @@ fn prepare_from_build(
         wallets,
         input,
         deployment,
+    })
+}
+
+/// The manifests of the selected org, or all if none is selected.
+fn select_manifests(manifests: &[Manifest], selected_org: Option<&Org>) -> Manifests {
+    Manifests::new(manifests, |namespace, org_label| {
+        match (selected_org, org_label) {
+            (None, _) => true,
+            (Some(org), Some(org_name)) => org.name == org_name,
+            (Some(org), None) => org.namespace == namespace,
+        }
     })
 }
 
@@ -346,10 +359,7 @@ fn valid_additional_admins(
         .flat_map(|(org, wallet)| {
             org.users
                 .iter()
-                .filter(|user| {
-                    let is_main_admin = user.is_default_admin;
-                    user.has_admin_rights() && !is_main_admin
-                })
+                .filter(|user| user.has_admin_rights() && !user.is_default_admin)
                 .filter_map(|user| wallet.users.get(&user.common_name))
                 .filter(|admin| !wallet.revocations.is_revoked(&admin.certificate))
         })

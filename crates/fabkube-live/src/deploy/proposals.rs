@@ -31,11 +31,11 @@ pub struct WaitingProposal {
 /// Shows what a proposal would do, and returns that review; `None` if the channel already has its
 /// changes. Fails if the proposal is outdated, or would break the channel.
 pub(super) async fn review(
-    proposals: &Proposals<'_>,
+    handler: &Proposals<'_>,
     proposal: &SignableUpdate,
     user: &impl UserInterface,
 ) -> Result<Option<Review>, Error> {
-    let review = review_if_open(proposals.review(proposal).await?, proposal, user)?;
+    let review = review_if_open(handler.review(proposal).await?, proposal, user)?;
     if let Some(review) = &review {
         user.show(Message::Review(proposal, review));
         check_not_fatal(proposal, review)?;
@@ -91,7 +91,7 @@ fn review_if_open(
 /// changes.
 pub(super) async fn sign_and_submit_or_save(
     target: &DeployTarget,
-    proposals: &Proposals<'_>,
+    handler: &Proposals<'_>,
     mut proposal: SignableUpdate,
     journal: &Journal,
     user: &impl UserInterface,
@@ -107,7 +107,7 @@ pub(super) async fn sign_and_submit_or_save(
         proposal.try_merge_signatures(&saved_proposal);
     }
 
-    let state = proposals.sign(&mut proposal).await?;
+    let state = handler.sign(&mut proposal).await?;
     let Some(review) = review_if_open(state, &proposal, user)? else {
         return Ok(None);
     };
@@ -116,7 +116,7 @@ pub(super) async fn sign_and_submit_or_save(
 
     let Some(missing_signers) = review.missing_signers() else {
         let on_wait = |holder: &str| user.show(Message::WaitingForLease(holder));
-        Box::pin(proposals.submit(&proposal, journal, on_wait)).await?;
+        Box::pin(handler.submit(&proposal, journal, on_wait)).await?;
         user.note(&format!(
             "submitted the proposal to `{}`, signed by {}",
             proposal.channel,
@@ -128,20 +128,29 @@ pub(super) async fn sign_and_submit_or_save(
     fs::named::write(&proposal_file, &proposal.to_envelope(), FileMode::Public)
         .map_err(Stop::from)?;
     let missing_signers: BTreeSet<_> = missing_signers.into_iter().map(str::to_owned).collect();
-    let mut missing_own_signers: BTreeSet<_> = missing_signers
-        .intersection(&target.live.limits.signers)
-        .cloned()
-        .collect();
-    // Another company's orderers can have the same MSP ID as ours.
-    if let Some(channel) = target.live.desired.channel(&proposal.channel) {
-        missing_own_signers.retain(|msp_id| !channel.external_msp_ids.contains(msp_id));
-    }
     Ok(Some(WaitingProposal {
-        missing_own_signers,
+        missing_own_signers: own_signers_among(&missing_signers, target, &proposal.channel),
         missing_signers,
         changes: review.changes,
         file: proposal_file.to_path_buf(),
     }))
+}
+
+/// The MSP IDs among `msp_ids` that this run can sign for in a channel.
+fn own_signers_among(
+    msp_ids: &BTreeSet<String>,
+    target: &DeployTarget,
+    channel_name: &str,
+) -> BTreeSet<String> {
+    let mut own_signers: BTreeSet<_> = msp_ids
+        .intersection(&target.live.limits.signers)
+        .cloned()
+        .collect();
+    // Another company's orderers can have the same MSP ID as ours.
+    if let Some(channel) = target.live.desired.channel(channel_name) {
+        own_signers.retain(|msp_id| !channel.external_msp_ids.contains(msp_id));
+    }
+    own_signers
 }
 
 /// Writes a signed proposal for each channel whose next update waits for other companies, and adds
@@ -154,25 +163,25 @@ pub(super) async fn write_for_other_orgs(
     user: &impl UserInterface,
 ) -> Result<(), Error> {
     let observed = target.live.observe_for_plan(&target.deployment).await?;
-    let proposals = Proposals::new(&target.live, &target.deployment, &observed);
+    let handler = Proposals::new(&target.live, &target.deployment, &observed);
 
     let mut seen_channels = BTreeSet::new();
     for step in &plan.steps {
         if step.wait != Some(Wait::OtherOrgs) {
             continue;
         }
-        let Some(mut proposal) = proposals.unsigned_proposal(step).await? else {
+        let Some(mut proposal) = handler.unsigned_proposal(step).await? else {
             continue;
         };
 
         // Signing first makes the review show what the others will see. The signature is saved or
         // submitted only after the review.
-        proposals.sign(&mut proposal).await?;
+        handler.sign(&mut proposal).await?;
         let is_first_for_channel = seen_channels.insert(proposal.channel.clone());
         if !is_first_for_channel {
             continue;
         }
-        let Some(review) = review(&proposals, &proposal, user).await? else {
+        let Some(review) = review(&handler, &proposal, user).await? else {
             continue;
         };
 
@@ -183,7 +192,7 @@ pub(super) async fn write_for_other_orgs(
             continue;
         }
         if let Some(waiting_proposal) =
-            sign_and_submit_or_save(target, &proposals, proposal, journal, user).await?
+            sign_and_submit_or_save(target, &handler, proposal, journal, user).await?
         {
             waiting_proposals.push(waiting_proposal);
         }

@@ -46,7 +46,7 @@ async fn repair_until_healthy(
 ) -> Result<RepairEnding, Error> {
     let input = Rc::clone(&target.input);
     let mut applied_cures = Vec::new();
-    let mut failed_ending = None;
+    let mut previous_failure = None;
     // The user may know of damage that nothing shows, such as a changed value in CouchDB.
     let mut suspected_node = selected_node;
     loop {
@@ -57,21 +57,21 @@ async fn repair_until_healthy(
             return Err(Error::Refused(plan.refusals));
         }
         // A crashing pod shows no damage while it starts again.
-        if let Some(Ending::Refused(last_plan)) = &failed_ending {
+        if let Some(Ending::Refused(last_plan)) = &previous_failure {
             plan.damage.clone_from(&last_plan.damage);
         }
 
         let damage = damage_to_cure(&plan, selected_node, suspected_node.take());
         let cures = damage::next_cures(input.scope(), &observed, &damage, &applied_cures)?;
         if cures.is_empty() {
-            if let Some(ending) = failed_ending {
+            if let Some(ending) = previous_failure {
                 return Err(Error::NotConverged(ending.into(), user.timeout()));
             }
             if plan.is_empty() {
                 break;
             }
         }
-        failed_ending = None;
+        previous_failure = None;
 
         let confirmation = confirm_repair(target, &plan, &cures, user);
         match run_until(user.interrupted(), confirmation).await {
@@ -93,7 +93,7 @@ async fn repair_until_healthy(
         };
         match result? {
             Ending::Done => break,
-            ending => failed_ending = Some(ending),
+            ending => previous_failure = Some(ending),
         }
     }
 
@@ -117,9 +117,11 @@ fn damage_to_cure(
         Some(node) => item.concerns(node),
         None => item.is_certain(),
     });
+
     if damage.is_empty()
         && let Some(node) = suspected_node
     {
+        // Nothing shows what is wrong with the node, so its database is suspected first.
         damage.push(Damage::Node {
             node: node.clone(),
             fault: NodeFault::Database,
@@ -165,6 +167,7 @@ async fn apply_cures(
     state: &CommandState,
     user: &impl UserInterface,
 ) -> Result<RepairOutcome, Error> {
+    // A `VolumeRun` needs a store, but cures do not use backups.
     let unused_store = BackupStore::empty();
     let progress = user.copy_progress();
     let mut overall_outcome = RepairOutcome::Repaired;

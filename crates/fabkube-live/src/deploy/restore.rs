@@ -13,7 +13,7 @@ use crate::engine::backup::{
 use crate::reconcile::backup::{self, BackupIndex};
 use crate::reconcile::history::RunKind;
 use crate::reconcile::progress::Ending;
-use fabkube_generate::desired::{CouchDbLocation, Desired};
+use fabkube_generate::desired::{CouchDbLocation, Desired, Key};
 use fabkube_model::network::names;
 use fabkube_model::words::list_at_most;
 use fabkube_model::{advice, command};
@@ -59,12 +59,7 @@ impl BackupSession {
         let deploys_missing_workloads =
             !missing_workloads.is_empty() && matches!(applied_by, AppliedBy::Fabkube);
         if deploys_missing_workloads {
-            let max_listed = 3;
-            user.note(&format!(
-                "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or \
-                 Flux, add `--skip-manifests`",
-                list_at_most(max_listed, missing_workloads.iter().map(|key| &key.name))
-            ));
+            announce_missing_workloads(&missing_workloads, user);
         }
 
         let has_changed_image = input.scope().stateful_sets().any(|stateful_set| {
@@ -73,16 +68,17 @@ impl BackupSession {
                 .get(&stateful_set.key)
                 .is_some_and(|workload| workload.image != stateful_set.image)
         });
-        // Otherwise, a restore needs neither the keys of nodes nor the right to apply manifests.
-        let updates_manifests = !adjustments.retired_keys.is_empty() || has_changed_image;
-        let full_build =
-            if deploys_missing_workloads || updates_manifests || adjustments.accepts_old_keys {
-                Some(self.prepare_with_manifests()?)
-            } else {
-                None
-            };
+        // Manifests are only updated if necessary: that needs the keys of nodes, and more rights.
+        let must_update_manifests = !adjustments.retired_keys.is_empty() || has_changed_image;
+        let needs_full_build =
+            deploys_missing_workloads || must_update_manifests || adjustments.accepts_old_keys;
+        let full_build = if needs_full_build {
+            Some(self.prepare_with_manifests()?)
+        } else {
+            None
+        };
         let mut updated_manifests = match &full_build {
-            Some(full_build) if updates_manifests => full_build.deployment.manifests.clone(),
+            Some(full_build) if must_update_manifests => full_build.deployment.manifests.clone(),
             _ => Manifests::default(),
         };
         for (orderer, keys) in &adjustments.retired_keys {
@@ -207,6 +203,15 @@ async fn replace_old_keys(target: &DeployTarget, user: &impl UserInterface) -> R
     }
 }
 
+fn announce_missing_workloads(workloads: &BTreeSet<&Key>, user: &impl UserInterface) {
+    let max_listed = 3;
+    user.note(&format!(
+        "note: the restore first deploys {}; to leave that to Helm, Kustomize, Argo CD or Flux, \
+         add `--skip-manifests`",
+        list_at_most(max_listed, workloads.iter().map(|key| &key.name))
+    ));
+}
+
 /// The names of the Fabric CAs whose databases a restore replaces.
 fn fabric_ca_names<'a>(targets: &'a [backup::RestoreTarget<'_>]) -> impl Iterator<Item = &'a str> {
     targets
@@ -248,7 +253,8 @@ fn describe_data_loss(
     }
 
     let heights = index.channel_heights();
-    if !backup::restores_orderers(targets) || heights.is_empty() {
+    let loses_blocks = backup::restores_orderers(targets) && !heights.is_empty();
+    if !loses_blocks {
         return text;
     }
 

@@ -75,13 +75,13 @@ impl DeployTarget {
             };
         }
 
-        // Older manifests can overwrite a Secret, so a later stage in the inventory wins.
         if !rotations.is_empty() {
             let inventory = self.live.read_inventory().await?;
             rotations = rotations
                 .into_iter()
                 .filter_map(|(lock_key, rotation)| {
-                    Some((lock_key, inventory.advance_rotation(rotation)?))
+                    let unfinished_rotation = inventory.advance_rotation(rotation)?;
+                    Some((lock_key, unfinished_rotation))
                 })
                 .collect();
         }
@@ -97,11 +97,16 @@ impl DeployTarget {
 
         let mut rotations = self.ca_rotations.clone();
         for (lock_key, _) in managed_orgs_with_lock_keys(self) {
-            if finished_stage == RotationStage::Switch {
-                // The last stage drops the old CA, and has no entry.
-                rotations.remove(&lock_key);
-            } else if let Some(rotation) = rotations.get_mut(&lock_key) {
-                rotation.stage = RotationStage::Switch;
+            match finished_stage {
+                RotationStage::Trust => {
+                    if let Some(rotation) = rotations.get_mut(&lock_key) {
+                        rotation.stage = RotationStage::Switch;
+                    }
+                }
+                RotationStage::Switch => {
+                    // The last stage drops the old CA, and has no entry.
+                    rotations.remove(&lock_key);
+                }
             }
         }
         self.rebuild_for_stages(rotations)?;
@@ -113,12 +118,12 @@ impl DeployTarget {
     pub(super) fn announce_ca_stage(&self, user: &impl UserInterface) {
         let stage = match earliest_stage(self) {
             None => return,
-            Some(RotationStage::Switch) => "2 of 3: nodes and administrators get their new keys",
             Some(RotationStage::Trust) => {
                 "1 of 3: nodes and channels get the new CA beside the old one"
             }
+            Some(RotationStage::Switch) => "2 of 3: nodes and administrators get their new keys",
         };
-        let users: Vec<_> = managed_orgs_with_lock_keys(self)
+        let affected_identities: Vec<_> = managed_orgs_with_lock_keys(self)
             .filter(|(_, org)| org.is_replacing_ca())
             .flat_map(|(_, org)| &org.users)
             .collect();
@@ -126,7 +131,7 @@ impl DeployTarget {
         user.note(&format!(
             "note: replacing a CA, stage {stage}. Stage 3 drops the old CA, and needs consent. \
              From stage 2 on, give applications the new certificates and keys of {}",
-            list_at_most(max_listed, users.iter())
+            list_at_most(max_listed, affected_identities.iter())
         ));
     }
 }

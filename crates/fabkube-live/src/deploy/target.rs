@@ -131,7 +131,7 @@ impl DeployTarget {
 
     /// The servers of chaincodes that fabkube builds, and that do not run with their image yet.
     fn unbuilt_servers(&self, observed: &Observed) -> impl Iterator<Item = &ChaincodeServer> {
-        let managed_keys: BTreeSet<_> = self
+        let managed_workloads: BTreeSet<_> = self
             .live
             .scope()
             .managed_workloads()
@@ -144,7 +144,7 @@ impl DeployTarget {
                     && workload.is_ready()
                     && !workload.is_changing
             });
-            managed_keys.contains(&key) && !runs_current_image
+            managed_workloads.contains(&key) && !runs_current_image
         })
     }
 

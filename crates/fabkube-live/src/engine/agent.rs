@@ -241,7 +241,8 @@ impl AgentLoop {
     }
 
     async fn reconcile_forever(&self) -> Infallible {
-        // If the user switches back to Jobs, a Job must run again to delete the operator.
+        // If the user switches back to Jobs, a finished Job would not run again, and so would not
+        // delete the operator.
         while let Err(error) = self.live.delete_jobs(OutdatedJobs::Finished).await {
             self.log_if_stalled(Reason::Waiting, vec![error.to_string()]);
             sleep(SHORT_PAUSE).await;
@@ -262,15 +263,19 @@ impl AgentLoop {
                 self.log_once(Reason::Failed, failure_reason);
                 sleep(FAILURE_PAUSE).await;
             } else {
-                // Forget all other lines, so that a problem that returns is logged again.
-                self.logged_lines
-                    .borrow_mut()
-                    .retain(|line| line.reason == Reason::InSync);
-                self.last_progress.set(Instant::now());
-                self.log_once(Reason::InSync, "the network equals the files".to_owned());
+                self.report_in_sync();
                 sleep(IDLE_PAUSE).await;
             }
         }
+    }
+
+    fn report_in_sync(&self) {
+        // Forget all other lines, so that a problem that returns is logged again.
+        self.logged_lines
+            .borrow_mut()
+            .retain(|line| line.reason == Reason::InSync);
+        self.last_progress.set(Instant::now());
+        self.log_once(Reason::InSync, "the network equals the files".to_owned());
     }
 
     /// Runs until the network equals the files, or cannot, or `timeout` has passed. Returns `None`
@@ -345,18 +350,20 @@ impl AgentLoop {
         let mut forbidden_since: Option<Instant> = None;
         while !run.time_left(&state).is_zero() {
             let result = run.converge(&mut state).await;
-            if !matches!(result, Err(cluster::Error::Forbidden(_))) {
-                forbidden_since = None;
-            } else if forbidden_since.is_none() {
-                forbidden_since = Some(Instant::now());
-            }
+            forbidden_since = match &result {
+                Err(cluster::Error::Forbidden(_)) => {
+                    forbidden_since.or_else(|| Some(Instant::now()))
+                }
+                _ => None,
+            };
             let is_forbidden_too_long =
                 forbidden_since.is_some_and(|since| since.elapsed() > RETRY_TIME_LIMIT);
 
-            let foreign_rights = &state.plan.foreign_rights;
+            // A run is not a success while other companies have rights over our orgs.
+            let rights_problems = &state.plan.foreign_rights;
             let result = result.map(|ending| match ending {
-                Ending::Done if !foreign_rights.is_empty() => Ending::Refused(Plan {
-                    obstacles: foreign_rights.clone(),
+                Ending::Done if !rights_problems.is_empty() => Ending::Refused(Plan {
+                    obstacles: rights_problems.clone(),
                     ..Plan::default()
                 }),
                 ending => ending,
@@ -416,6 +423,7 @@ impl AgentLoop {
     }
 
     fn report_change(&self, step: &Step) {
+        // After a change, earlier lines are worth logging again.
         self.logged_lines.borrow_mut().clear();
         let failure_reason = None;
         self.queue_outcome(RunOutcome::Unfinished, failure_reason);
@@ -463,6 +471,7 @@ impl AgentLoop {
                 obstacles.insert(format!("{}: needs {awaited_orgs}", step.label()));
             }
         }
+        // If no step says what it waits for, the pending changes are listed instead.
         if obstacles.is_empty() {
             obstacles.extend(plan.changes().map(Step::label));
         }
@@ -531,8 +540,8 @@ impl AgentLoop {
         let live = &self.live;
         loop {
             self.publisher_wakeup.notified().await;
-            if let Some((outcome, reason)) = self.pending_outcome.take() {
-                self.journal.write(live, outcome, reason).await;
+            if let Some((outcome, failure_reason)) = self.pending_outcome.take() {
+                self.journal.write(live, outcome, failure_reason).await;
             }
             for Line { reason, message } in self.unsent_events.take() {
                 // The operator's Deployment has the name of its bundle.

@@ -89,6 +89,7 @@ impl<'a> Bench<'a> {
         let mut call_number = 0;
         loop {
             match bench.endorse(&gateway.peer, call_number).await {
+                // The chaincode may reject only the arguments of some calls.
                 Err(Error::Chaincode(_)) if call_number + 1 < TRIAL_CALLS => call_number += 1,
                 Err(Error::NoEndorsers(_)) if created_at.elapsed() < TIME_TO_DISCOVER => {
                     sleep(POLL_PERIOD).await;
@@ -207,8 +208,8 @@ impl<'a> Bench<'a> {
         due_at: Instant,
     ) -> Result<(), Error> {
         let transaction = self.endorse(&gateway.peer, call_number).await?;
-        let endorsed_after = due_at.elapsed();
-        let mut submitted_after = endorsed_after;
+        let until_endorsed = due_at.elapsed();
+        let mut until_submitted = until_endorsed;
         let mut commit = None;
         // A query has no transaction to submit.
         if let Some(transaction) = transaction {
@@ -219,7 +220,7 @@ impl<'a> Bench<'a> {
                 // After any other error, an orderer may have the transaction.
                 result => result.err(),
             };
-            submitted_after = due_at.elapsed();
+            until_submitted = due_at.elapsed();
             match self.wait_for_commit(&transaction).await {
                 Ok(observed_commit) => commit = Some(observed_commit),
                 Err(commit_error) => {
@@ -233,8 +234,8 @@ impl<'a> Bench<'a> {
         }
 
         let times = CallTimes {
-            until_endorsed: endorsed_after,
-            until_submitted: submitted_after,
+            until_endorsed,
+            until_submitted,
             until_ended: due_at.elapsed(),
         };
         self.tally

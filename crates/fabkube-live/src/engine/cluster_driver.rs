@@ -44,11 +44,9 @@ impl Driver for ClusterDriver<'_> {
                 .is_some_and(|observed_node| observed_node.ledgers.is_ok())
         });
         let has_deployed_channels = !observed.inventory.digests.is_empty();
-        // The domain is checked once a node runs, since no channel can start earlier.
-        if !has_deployed_channels
-            && self.needs_domain_check.get()
-            && let Some(node) = running_node
-        {
+        // A deployed channel proves that the domain is right. The check needs a running node.
+        let is_domain_unproven = !has_deployed_channels && self.needs_domain_check.get();
+        if is_domain_unproven && let Some(node) = running_node {
             self.needs_domain_check.set(false);
             self.live
                 .cluster

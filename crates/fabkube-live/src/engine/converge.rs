@@ -79,7 +79,8 @@ impl<O: Driver> Run<'_, O> {
             return Ok(failure);
         }
 
-        let mut transition = if state.plan.has_ready_steps() && !self.is_agent() {
+        let needs_lease_at_once = state.plan.has_ready_steps() && !self.is_agent();
+        let mut transition = if needs_lease_at_once {
             Transition::TakeLease
         } else {
             self.run_rounds_with_timeout(state, Lease::NotHeld).await?
@@ -174,11 +175,7 @@ impl<O: Driver> Run<'_, O> {
                 continue;
             }
 
-            state.note_lags(input.scope(), &observed, self.elapsed());
-            let status = Status::new(input.scope(), &input.project, &observed, clock::now());
-            for fault in state.note_pods(input.scope(), status.problems, self.elapsed()) {
-                (self.report)(RunEvent::Fault(&fault));
-            }
+            self.track_lags_and_pod_faults(state, &observed);
             if state.plan.has_ready_steps() && lease == Lease::NotHeld {
                 return Ok(Transition::TakeLease);
             }
@@ -191,16 +188,8 @@ impl<O: Driver> Run<'_, O> {
                 continue;
             }
 
-            // An agent keeps other agents from restarting their nodes until its own is back.
-            let is_agent_with_lease = lease == Lease::Held && self.is_agent();
-            let must_keep_lease = is_agent_with_lease && state.awaits_restart(self.elapsed());
-            if !must_keep_lease {
-                if let Some(ending) = state.ending_if_stuck(self.elapsed()) {
-                    return Ok(Transition::End(ending));
-                }
-                if is_agent_with_lease {
-                    return Ok(Transition::ReleaseLease);
-                }
+            if let Some(transition) = self.transition_while_idle(state, lease) {
+                return Ok(transition);
             }
 
             let wait_reasons = state
@@ -211,6 +200,30 @@ impl<O: Driver> Run<'_, O> {
             (self.report)(RunEvent::Waiting(wait_reasons));
             sleep(retry::delay(state.idle_time(self.elapsed()))).await;
         }
+    }
+
+    fn track_lags_and_pod_faults(&self, state: &mut RunState, observed: &Observed) {
+        let input = self.driver.input();
+        state.note_lags(input.scope(), observed, self.elapsed());
+
+        let status = Status::new(input.scope(), &input.project, observed, clock::now());
+        let faults_to_report = state.note_pods(input.scope(), status.problems, self.elapsed());
+        for fault in faults_to_report {
+            (self.report)(RunEvent::Fault(&fault));
+        }
+    }
+
+    /// What to do after a round without progress. `None` means to keep waiting.
+    fn transition_while_idle(&self, state: &RunState, lease: Lease) -> Option<Transition> {
+        let is_agent_with_lease = lease == Lease::Held && self.is_agent();
+        // An agent keeps other agents from restarting their nodes until its own is back.
+        if is_agent_with_lease && state.awaits_restart(self.elapsed()) {
+            return None;
+        }
+        if let Some(ending) = state.ending_if_stuck(self.elapsed()) {
+            return Some(Transition::End(ending));
+        }
+        is_agent_with_lease.then_some(Transition::ReleaseLease)
     }
 
     /// Notes the results of ended steps in `state`, and reports them. Returns whether any step

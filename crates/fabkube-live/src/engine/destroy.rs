@@ -1,7 +1,7 @@
 //! Removes a network from the cluster.
 
 use super::Live;
-use crate::cluster::{Error, FoundObjects, SearchedNamespaces, run_concurrently};
+use crate::cluster::{ComponentLabel, Error, FoundObjects, SearchedNamespaces, run_concurrently};
 use crate::reconcile::observed::Inventory;
 use crate::reconcile::{self, Observed};
 use fabkube_generate::desired::{Desired, Key, ObjectKey};
@@ -39,7 +39,7 @@ pub struct Teardown {
     /// Why the deployed network is not that of the files, although it has the same name; `None` if
     /// it is the same network.
     pub other_network_problem: Option<Problem>,
-    /// The namespaces in which the network has objects, volume claims or notes to delete.
+    /// The namespaces in which the network has objects, volume claims or bookkeeping to delete.
     namespaces: BTreeSet<String>,
 }
 
@@ -77,9 +77,9 @@ impl Live {
         let desired = &self.desired;
         let scope = self.scope();
         let observed = self.observe_without_nodes().await?;
-        let desired_with_marked_cas = observed.with_marked_authorities(desired);
+        let desired_with_all_cas = observed.with_marked_authorities(desired);
         let other_network_problem =
-            reconcile::other_network_problem(&desired_with_marked_cas, &observed);
+            reconcile::other_network_problem(&desired_with_all_cas, &observed);
         let refusal = match volume_fate {
             VolumeFate::Keep => other_network_problem.clone(),
             // The user confirms a deletion by the network's name, so only the name must match.
@@ -127,7 +127,7 @@ impl Live {
         Ok(Ok(teardown))
     }
 
-    /// The namespaces that have objects or claims of `teardown`, or notes of this network.
+    /// The namespaces that have objects or claims of `teardown`, or bookkeeping of this network.
     fn used_namespaces(&self, teardown: &Teardown, inventory: &Inventory) -> BTreeSet<String> {
         let mut namespaces: BTreeSet<_> = teardown
             .objects
@@ -196,7 +196,7 @@ impl Live {
     }
 
     /// The objects of this project in the namespaces that the files name.
-    async fn find_deletable_objects(&self) -> Result<FoundObjects<String>, Error> {
+    async fn find_deletable_objects(&self) -> Result<FoundObjects<ComponentLabel>, Error> {
         let desired = &self.desired;
         let scope = self.scope();
         let namespaces = SearchedNamespaces {
@@ -215,7 +215,7 @@ impl Live {
     }
 
     /// Deletes the objects of a teardown, and waits until their pods are gone. With
-    /// [`VolumeFate::Delete`], it then deletes the volume claims and fabkube's notes. `timeout`
+    /// [`VolumeFate::Delete`], it then deletes the volume claims and the bookkeeping. `timeout`
     /// limits each wait, and `on_wait` gets the name of another run that holds a Lease.
     pub async fn destroy(
         &self,
@@ -239,9 +239,11 @@ impl Live {
                 .collect();
             objects.extend(teardown.objects.iter().cloned());
             self.delete_all(objects.iter()).await?;
+
+            let kept_workloads = &teardown.copied_objects;
             for namespace in &namespaces {
                 cluster
-                    .wait_for_no_pods(network_name, namespace, &teardown.copied_objects, timeout)
+                    .wait_for_no_pods(network_name, namespace, kept_workloads, timeout)
                     .await?;
             }
 

@@ -30,14 +30,14 @@ impl Caller {
             result => result.map_err(at_node(node))?,
         };
 
-        let endorsers = transaction.endorsers().map_err(at_node(node))?;
-        let endorsers: Vec<_> = endorsers.iter().map(String::as_str).collect();
+        let endorser_msp_ids = transaction.endorsers().map_err(at_node(node))?;
+        let endorser_msp_ids: Vec<_> = endorser_msp_ids.iter().map(String::as_str).collect();
         match self
             .read_endorsement_rule(peer, &invocation.chaincode)
             .await
         {
-            Some(rule) if is_wrong_endorser_choice(&rule, &endorsers) => {
-                let layouts = self.layouts_for_rule(&rule, invocation, &endorsers);
+            Some(rule) if is_wrong_endorser_choice(&rule, &endorser_msp_ids) => {
+                let layouts = self.layouts_for_rule(&rule, invocation, &endorser_msp_ids);
                 if layouts.is_empty() {
                     return Err(NodeFailure::new(node, wrong_endorsers_error(&rule)));
                 }
@@ -77,10 +77,10 @@ impl Caller {
         chaincode: &str,
         transaction: &EndorsedTransaction,
     ) -> Result<(), Error> {
-        let endorsers = transaction.endorsers()?;
-        let endorsers: Vec<_> = endorsers.iter().map(String::as_str).collect();
+        let endorser_msp_ids = transaction.endorsers()?;
+        let endorser_msp_ids: Vec<_> = endorser_msp_ids.iter().map(String::as_str).collect();
         match self.read_endorsement_rule(peer, chaincode).await {
-            Some(rule) if is_wrong_endorser_choice(&rule, &endorsers) => {
+            Some(rule) if is_wrong_endorser_choice(&rule, &endorser_msp_ids) => {
                 Err(wrong_endorsers_error(&rule))
             }
             _ => Ok(()),
@@ -144,11 +144,12 @@ impl Caller {
         let mut endorsements = Ok(Vec::new());
         for layout in layouts {
             endorsements = self.endorse_layout(gateway, layout, proposal).await;
-            let Err(failure) = &endorsements else {
-                break;
+            let is_final = match &endorsements {
+                Ok(_) => true,
+                // Other endorsers would get the same error from the chaincode.
+                Err(failure) => matches!(failure.error, Error::Chaincode(_)),
             };
-            // Other endorsers would get the same error from the chaincode.
-            if matches!(failure.error, Error::Chaincode(_)) {
+            if is_final {
                 break;
             }
         }

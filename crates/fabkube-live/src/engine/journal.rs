@@ -114,10 +114,13 @@ impl Journal {
     /// Writes the entry, unless it says the same already. After [`RunOutcome::Done`], a new one
     /// begins. A failure is only logged: the network matters more than its history.
     pub(super) async fn write(&self, live: &Live, outcome: RunOutcome, reason: Option<String>) {
-        if self.last_outcome() == Some(RunOutcome::Done) && outcome == RunOutcome::Done {
+        let is_still_done =
+            self.last_outcome() == Some(RunOutcome::Done) && outcome == RunOutcome::Done;
+        if is_still_done {
             return;
         }
 
+        // Until a run is done, it overwrites its entry, which is identified by its time.
         let last_entry = self.last_entry.borrow().clone();
         let entry_to_update = last_entry
             .as_ref()

@@ -109,12 +109,12 @@ impl Caller {
         while !remaining_blocks.is_empty() {
             let source = match self.best_source(missing_block).await {
                 Ok(source) => source,
-                Err(failure)
-                    if missing_block.is_some() || last_answer_at.elapsed() > RECONNECT_TIMEOUT =>
-                {
-                    return Err(failure.into());
-                }
-                Err(_) => {
+                Err(failure) => {
+                    let is_block_unavailable = missing_block.is_some();
+                    let has_timed_out = last_answer_at.elapsed() > RECONNECT_TIMEOUT;
+                    if is_block_unavailable || has_timed_out {
+                        return Err(failure.into());
+                    }
                     tokio::time::sleep(POLL_PERIOD).await;
                     continue;
                 }
@@ -190,6 +190,7 @@ impl Caller {
             }
         };
 
+        // Slower nodes get a little more time, in case one has a higher ledger.
         let deadline = tokio::time::Instant::now() + LATE_ANSWER_TIMEOUT;
         while let Ok(Some(answer)) = tokio::time::timeout_at(deadline, answers.next()).await {
             if let Ok(source) = answer
@@ -208,25 +209,25 @@ impl Caller {
         node: &'a DesiredNode,
         needed_block: Option<BlockPosition>,
     ) -> fabric_client::Result<BlockSource<'a>> {
-        let (height, blocks, peer) = match node.role {
+        let (height_result, blocks, peer) = match node.role {
             Role::Peer => {
                 let peer = self.live.peer_client(node, &self.user)?;
-                let height = peer.height(&self.channel).await;
-                (height, peer.blocks(&self.channel), Some(peer))
+                let height_result = peer.height(&self.channel).await;
+                (height_result, peer.blocks(&self.channel), Some(peer))
             }
             Role::Orderer => {
                 let blocks = self
                     .live
                     .orderer_client(node, &self.user)?
                     .blocks(&self.channel);
-                let height = blocks
+                let height_result = blocks
                     .get(BlockPosition::Newest)
                     .await
                     .map(|block| block.number().saturating_add(1));
-                (height, blocks, None)
+                (height_result, blocks, None)
             }
         };
-        let height = height.map_err(|error| match error {
+        let height = height_result.map_err(|error| match error {
             Error::NotFound(_) => Error::NotFound(format!("it has not joined `{}`", self.channel)),
             error => error,
         })?;

@@ -418,7 +418,9 @@ impl Live {
                 &self.desired.cluster_domain,
             );
             // The dot at the end prevents DNS from searching other domains.
-            Arc::new(format!("{host}.:{}", port.service_port))
+            let address = format!("{host}.:{}", port.service_port);
+            // An address is itself a dialer, which connects by TCP.
+            Arc::new(address)
         } else {
             self.cluster
                 .port_forward_dialer(&pod.namespace, pod.name, port.pod_port)

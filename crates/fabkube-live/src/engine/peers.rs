@@ -2,6 +2,7 @@
 
 use super::ledger::{Caller, at_node};
 use crate::ledger::{self, BlockSource, NodeFailure};
+use fabkube_generate::desired::DesiredNode;
 use fabric_client::Error;
 use fabric_client::deliver::BlockPosition;
 use fabric_client::peer::PeerClient;
@@ -55,17 +56,28 @@ impl Peers {
             }
         }
 
+        let (node, peer) = self.choose_peer(needed_block).await?;
+        call(&peer).await.map_err(at_node(node))
+    }
+
+    /// Connects to the best peer that has the `needed_block`, and makes it the current peer.
+    async fn choose_peer(
+        &self,
+        needed_block: Option<u64>,
+    ) -> Result<(&DesiredNode, PeerClient), NodeFailure> {
         let source = self
             .caller
             .best_source(needed_block.map(BlockPosition::Number))
             .await?;
-        let peer = source.peer.ok_or_else(|| {
+        let Some(peer) = source.peer else {
+            // The source is an orderer.
             let reason = "only peers know which transactions are valid";
-            NodeFailure::new(source.node, Error::Unsupported(reason.to_owned()))
-        })?;
+            let error = Error::Unsupported(reason.to_owned());
+            return Err(NodeFailure::new(source.node, error));
+        };
         self.current_peer.replace(Some(peer.clone()));
         self.chosen_at.set(Instant::now());
-        call(&peer).await.map_err(at_node(source.node))
+        Ok((source.node, peer))
     }
 
     /// Makes a call like [`Self::call_peer`], but returns `None` if the block or transaction is not
@@ -77,9 +89,8 @@ impl Peers {
     ) -> Result<Option<T>, NodeFailure> {
         if self.current_peer.borrow().is_none() {
             // Choose a peer first, so that a missing channel is not taken for a missing block.
-            let do_nothing = async |_: &PeerClient| Ok(());
             let no_needed_block = None;
-            self.call_peer(no_needed_block, do_nothing).await?;
+            self.choose_peer(no_needed_block).await?;
         }
         match self.call_peer(Some(needed_block), call).await {
             Err(failure) if matches!(failure.error, Error::NotFound(_)) => Ok(None),
@@ -128,8 +139,8 @@ impl BlockSource for Peers {
     ) -> Result<(), ledger::Error> {
         let current_peer = self.current_peer.borrow().clone();
         if let Some(peer) = current_peer {
-            let stream = peer.blocks(&self.caller.channel);
-            let mut blocks = stream.follow(remaining_blocks.start);
+            let deliver_service = peer.blocks(&self.caller.channel);
+            let mut blocks = deliver_service.follow(remaining_blocks.start);
             while !remaining_blocks.is_empty()
                 && let Some(Ok(block)) = blocks.next().await
             {

@@ -69,33 +69,21 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
             .collect();
         for step in startable_steps {
             let id = step.id();
-            let kind = step.action.kind();
             if self.steps.contains_key(&id) {
                 continue;
             }
             self.steps.insert(id.clone(), step.clone());
 
-            let slots = if kind.is_slow() {
-                &self.slow_slots
+            let slots = if step.action.kind().is_slow() {
+                Rc::clone(&self.slow_slots)
             } else {
-                &self.quick_slots
+                Rc::clone(&self.quick_slots)
             };
             let driver = self.driver;
             let observed = Rc::clone(observed);
-            let slots = slots.clone();
             self.tasks.push(Box::pin(async move {
                 let _slot = slots.acquire().await;
-                let started_at = Instant::now();
-                debug!("starting: {}", step.label());
-                let result = timeout(kind.time_limit(), driver.execute(&step, &observed))
-                    .await
-                    .unwrap_or(Err(Error::TimedOut(kind.time_limit())));
-                let outcome = if result.is_ok() { "done" } else { "failed" };
-                debug!(
-                    "{outcome} after {:.0?}: {}",
-                    started_at.elapsed(),
-                    step.label()
-                );
+                let result = execute_with_time_limit(driver, &step, &observed).await;
                 (id, result)
             }));
         }
@@ -131,10 +119,14 @@ impl<'a, O: Driver> RunningSteps<'a, O> {
                 () = &mut grace_period, if quick_steps_left == 0 => break,
             }
         }
-        std::mem::take(&mut self.results)
-            .into_iter()
-            .filter_map(|(id, result)| Some((self.steps.remove(&id)?, result)))
-            .collect()
+
+        let mut ended_steps = Vec::new();
+        for (id, result) in std::mem::take(&mut self.results) {
+            if let Some(step) = self.steps.remove(&id) {
+                ended_steps.push((step, result));
+            }
+        }
+        ended_steps
     }
 }
 
@@ -151,4 +143,26 @@ fn conflicts_with(step: &Step, running_step: &Step) -> bool {
             .required_nodes()
             .iter()
             .any(|node| busy_nodes.contains(node))
+}
+
+async fn execute_with_time_limit(
+    driver: &impl Driver,
+    step: &Step,
+    observed: &Observed,
+) -> Result<(), Error> {
+    let started_at = Instant::now();
+    debug!("starting: {}", step.label());
+
+    let time_limit = step.action.kind().time_limit();
+    let result = timeout(time_limit, driver.execute(step, observed))
+        .await
+        .unwrap_or(Err(Error::TimedOut(time_limit)));
+
+    let outcome = if result.is_ok() { "done" } else { "failed" };
+    debug!(
+        "{outcome} after {:.0?}: {}",
+        started_at.elapsed(),
+        step.label()
+    );
+    result
 }

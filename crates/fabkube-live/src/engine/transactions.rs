@@ -7,7 +7,7 @@ use fabkube_model::network::Role;
 use fabric_client::Error;
 use fabric_client::deliver::Commit;
 use fabric_client::peer::PeerClient;
-use fabric_client::proposal::{EndorsedTransaction, Invocation};
+use fabric_client::proposal::{EndorsedTransaction, Invocation, Proposal};
 use std::time::{Duration, Instant};
 
 /// How long peers of a new channel may take to find each other.
@@ -51,6 +51,8 @@ impl Caller {
     ) -> Result<Reply, NodeFailure> {
         let Gateway { node, peer, .. } = self.connect_gateway(timeout).await?;
         let proposal = invocation.sign(&*self.user).map_err(at_node(node))?;
+
+        // Unlike an evaluation, an endorsement shows whether the call tries to write.
         let reply = match peer.endorse(&proposal).await {
             Ok(endorsed) => Ok(Reply {
                 write_count: endorsed.effects().unwrap_or_default().writes.len(),
@@ -84,27 +86,9 @@ impl Caller {
         let proposal = invocation
             .sign(&*self.user)
             .map_err(at_node(gateway.node))?;
-
-        let discovery_deadline = Instant::now() + TIME_TO_DISCOVER.min(timeout);
-        let mut has_announced_wait = false;
-        let transaction = loop {
-            match self
-                .endorse_transaction(&gateway, invocation, &proposal)
-                .await
-            {
-                Err(NodeFailure {
-                    error: Error::NoEndorsers(_),
-                    ..
-                }) if Instant::now() < discovery_deadline => {
-                    if !has_announced_wait {
-                        notify("waiting until the peer has found enough endorsers");
-                        has_announced_wait = true;
-                    }
-                    tokio::time::sleep(POLL_PERIOD).await;
-                }
-                result => break result?,
-            }
-        };
+        let transaction = self
+            .endorse_waiting_for_discovery(&gateway, invocation, &proposal, notify)
+            .await?;
 
         let commit_deadline = Instant::now() + timeout;
         let submission = match gateway.peer.submit(&transaction).await {
@@ -131,6 +115,36 @@ impl Caller {
         })
     }
 
+    /// Endorses the proposal, and tries again while the peer has not discovered enough endorsers.
+    async fn endorse_waiting_for_discovery(
+        &self,
+        gateway: &Gateway<'_>,
+        invocation: &Invocation,
+        proposal: &Proposal,
+        notify: fn(&str),
+    ) -> Result<EndorsedTransaction, NodeFailure> {
+        let deadline = Instant::now() + TIME_TO_DISCOVER.min(gateway.timeout);
+        let mut has_announced_wait = false;
+        loop {
+            match self
+                .endorse_transaction(gateway, invocation, proposal)
+                .await
+            {
+                Err(NodeFailure {
+                    error: Error::NoEndorsers(_),
+                    ..
+                }) if Instant::now() < deadline => {
+                    if !has_announced_wait {
+                        notify("waiting until the peer has found enough endorsers");
+                        has_announced_wait = true;
+                    }
+                    tokio::time::sleep(POLL_PERIOD).await;
+                }
+                result => return result,
+            }
+        }
+    }
+
     /// Connects anew to the org's peer with the highest ledger. Fails if no node of the org answers
     /// for the channel, or if the chosen node is an orderer.
     pub(super) async fn connect_gateway(
@@ -138,9 +152,10 @@ impl Caller {
         timeout: Duration,
     ) -> Result<Gateway<'_>, NodeFailure> {
         let needed_block = None;
-        let source = self.best_source(needed_block).await?;
-        let BlockSource { node, height, .. } = source;
-        let peer = source.peer.ok_or_else(|| {
+        let BlockSource {
+            node, height, peer, ..
+        } = self.best_source(needed_block).await?;
+        let peer = peer.ok_or_else(|| {
             NodeFailure::new(
                 node,
                 Error::Unsupported("orderers run no chaincodes".to_owned()),
@@ -167,6 +182,7 @@ impl Caller {
             let time_left = deadline.saturating_duration_since(Instant::now());
             let request_timeout = time_left.clamp(POLL_PERIOD, crate::cluster::REQUEST_DEADLINE);
             let peer = gateway.peer.clone().with_timeout(request_timeout);
+            // After a reconnect, the gateway may be a peer that is behind the first one.
             let start_block = initial_height.min(gateway.height);
             match peer.wait_for_commit(transaction, start_block).await {
                 Err(error) if error.is_transient() && Instant::now() < deadline => {}
@@ -191,11 +207,14 @@ impl Caller {
     async fn broadcast(
         &self,
         transaction: &EndorsedTransaction,
-        peer: &DesiredNode,
+        gateway_node: &DesiredNode,
     ) -> Result<(), NodeFailure> {
-        let reason = "the orderers belong to other companies, and fabkube reaches them only \
-                      through the gateway of Fabric 2.4 or later";
-        let mut last_failure = NodeFailure::new(peer, Error::Unsupported(reason.to_owned()));
+        let no_orderer_reason = "the orderers belong to other companies, and fabkube reaches \
+                                 them only through the gateway of Fabric 2.4 or later";
+        let mut last_failure = NodeFailure::new(
+            gateway_node,
+            Error::Unsupported(no_orderer_reason.to_owned()),
+        );
         for node in self.channel_nodes(Role::Orderer) {
             let orderer = self
                 .live

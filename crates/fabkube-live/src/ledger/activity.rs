@@ -93,21 +93,15 @@ impl ChannelActivity {
         let clamped_time = |group: &TransactionGroup| group.time.clamp(0, now.max(0));
         let start_time = groups.first().map_or(0, clamped_time);
         let end_time = groups.iter().map(clamped_time).max().unwrap_or(0);
-        let [.., longest_period] = PERIOD_LENGTHS;
-        let (period_secs, period_name) = PERIOD_LENGTHS
-            .into_iter()
-            .find(|(period_secs, _)| {
-                end_time / period_secs - start_time / period_secs < MAX_PERIODS
-            })
-            .unwrap_or(longest_period);
+        let (period_secs, period_name) = choose_period_length(start_time, end_time);
         let last_period = end_time / period_secs;
         let first_period = (start_time / period_secs).max(last_period + 1 - MAX_PERIODS);
 
         let mut activity = Self {
             period: period_name,
             periods: (first_period..=last_period)
-                .map(|number| ActivityPeriod {
-                    start: format_rfc3339(number * period_secs),
+                .map(|period_number| ActivityPeriod {
+                    start: format_rfc3339(period_number * period_secs),
                     count: Count::default(),
                 })
                 .collect(),
@@ -149,6 +143,18 @@ fn cap_names_without_valid_transactions(counts: &mut BTreeMap<String, Count>) {
         invalid_only_names += 1;
         invalid_only_names <= MAX_INVALID_ONLY_NAMES
     });
+}
+
+/// The seconds and name of the shortest period that covers this time in at most [`MAX_PERIODS`].
+fn choose_period_length(start_time: i64, end_time: i64) -> (i64, &'static str) {
+    let [.., longest_period] = PERIOD_LENGTHS;
+    PERIOD_LENGTHS
+        .into_iter()
+        .find(|(period_secs, _)| {
+            let period_count = end_time / period_secs - start_time / period_secs + 1;
+            period_count <= MAX_PERIODS
+        })
+        .unwrap_or(longest_period)
 }
 
 #[cfg(test)]

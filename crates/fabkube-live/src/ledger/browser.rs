@@ -9,6 +9,7 @@ use super::summary::Summary;
 use super::transaction::TransactionDetails;
 use super::value::Value;
 use super::{policy, run_blocking};
+use fabkube_generate::channel::{ConfigChange, changes_between};
 use fabkube_model::diag::Progress;
 use fabkube_model::fs::Dir;
 use fabkube_model::words::list_at_most;
@@ -65,10 +66,7 @@ impl LocatedTransaction {
     /// all before it.
     fn values_before(&self, index_path: &Path) -> Result<Vec<Option<Value>>, Error> {
         let index = LedgerIndex::open(index_path, self.block.number())?;
-        let has_full_history = index.has_block(&self.block)?
-            && index.oldest_block()? == 0
-            && index.unreadable_transactions_warning()?.is_none();
-        if !has_full_history {
+        if !index.has_complete_history_to(&self.block)? {
             return Ok(Vec::new());
         }
 
@@ -105,24 +103,25 @@ impl<S: BlockSource> LedgerBrowser<S> {
     /// Fails with [`Error::NotFound`] if no transaction matches, or several do.
     pub async fn find_transaction(
         &self,
-        id: &str,
+        reference: &str,
         progress: &dyn Progress,
     ) -> Result<TransactionDetails, Error> {
-        if let Some(height) = parse_height(id) {
+        if let Some(height) = parse_height(reference) {
             return self.transaction(height, progress).await;
         }
-        if id.len() >= TX_ID_LENGTH {
-            return match self.locate(id).await? {
+        let is_full_id = reference.len() >= TX_ID_LENGTH;
+        if is_full_id {
+            return match self.locate(reference).await? {
                 Some(located) => self.describe(located, progress).await,
-                None => Err(self.unknown_transaction_error(id).await),
+                None => Err(self.unknown_transaction_error(reference).await),
             };
         }
 
         let candidates = self
-            .with_index(progress, |index| index.find_by_id_prefix(id))
+            .with_index(progress, |index| index.find_by_id_prefix(reference))
             .await?;
         match candidates.as_slice() {
-            [] => Err(self.unknown_transaction_error(id).await),
+            [] => Err(self.unknown_transaction_error(reference).await),
             [summary] => self.transaction(summary.height, progress).await,
             summaries => {
                 let short_ids = summaries
@@ -130,7 +129,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
                     .map(|summary| format!("{:.16}", summary.id));
                 let max_listed = 3;
                 Err(Error::NotFound(format!(
-                    "several transactions begin with `{id}`: {}",
+                    "several transactions begin with `{reference}`: {}",
                     list_at_most(max_listed, short_ids)
                 )))
             }
@@ -190,6 +189,7 @@ impl<S: BlockSource> LedgerBrowser<S> {
         // The previous values are optional, so the index is not built for them.
         let has_index = self.cache.exists(&self.index_file_name()).unwrap_or(false);
         let index_path = self.cache.real_path().join(self.index_file_name());
+        // The blocking task must own its inputs, so it hands them back.
         let (mut details, located, config) = run_blocking(move || {
             let mut details = TransactionDetails::new(&located.transaction, &config);
             if has_index && let Ok(old_values) = located.values_before(&index_path) {
@@ -205,14 +205,12 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let transaction = &located.transaction;
         if transaction.is_config
             && let Some(old_group) = &config.channel_group
-            && let Some(new_group) = block
-                .config()
-                .ok()
-                .and_then(|new_config| new_config.channel_group)
+            && let Ok(new_config) = block.config()
+            && let Some(new_group) = &new_config.channel_group
         {
-            details.changes = fabkube_generate::channel::changes_between(old_group, &new_group)
+            details.changes = changes_between(old_group, new_group)
                 .iter()
-                .map(fabkube_generate::channel::ConfigChange::to_plan_line)
+                .map(ConfigChange::to_plan_line)
                 .collect();
         }
 
@@ -272,11 +270,15 @@ impl<S: BlockSource> LedgerBrowser<S> {
         if block.number() == 0 {
             return Ok(None);
         }
-        let config_block_number = match block.last_config_number() {
-            // A config block names itself as the last one.
-            Ok(number) if number == block.number() => self.last_config_number(number - 1).await?,
-            Ok(number) => Some(number),
-            Err(_) => None,
+        let Ok(last_config_number) = block.last_config_number() else {
+            return Ok(None);
+        };
+        // A config block names itself as the last one.
+        let is_config_block = last_config_number == block.number();
+        let config_block_number = if is_config_block {
+            self.last_config_number(block.number() - 1).await?
+        } else {
+            Some(last_config_number)
         };
         let Some(config_block_number) = config_block_number else {
             return Ok(None);
@@ -323,9 +325,10 @@ impl<S: BlockSource> LedgerBrowser<S> {
         read: impl Fn(&LedgerIndex) -> Result<T, Error>,
     ) -> Result<T, Error> {
         let attempt = async || {
-            let index = self.update_index(progress).await;
+            let update_result = self.update_index(progress).await;
+            // The update may have begun a progress bar, even if it has failed.
             progress.end();
-            read(&index?)
+            read(&update_result?)
         };
         match attempt().await {
             Err(Error::Index(_) | Error::DamagedIndex | Error::BrokenChain(_)) => {
@@ -340,15 +343,15 @@ impl<S: BlockSource> LedgerBrowser<S> {
     async fn update_index(&self, progress: &dyn Progress) -> Result<LedgerIndex, Error> {
         let height = self.source.height().await?;
         let index = self.open_index(height)?;
-        let indexed_blocks = index.block_range()?;
-        let (first_block, next_block) = if indexed_blocks.is_empty() {
-            let first_block = self.first_block(height).await?;
-            (first_block, first_block)
+        let mut indexed_blocks = index.block_range()?;
+        if indexed_blocks.is_empty() {
+            let oldest_block = self.first_block(height).await?;
+            indexed_blocks = oldest_block..oldest_block;
         } else {
             self.check_same_ledger(&index, &indexed_blocks, height)
                 .await?;
-            (indexed_blocks.start, indexed_blocks.end)
-        };
+        }
+        let next_block = indexed_blocks.end;
         if next_block >= height {
             return Ok(index);
         }
@@ -356,7 +359,18 @@ impl<S: BlockSource> LedgerBrowser<S> {
         let missing_block_count = usize::try_from(height - next_block).unwrap_or(usize::MAX);
         let task = format!("reading the blocks of `{}`", self.channel);
         progress.begin(&task, missing_block_count);
+        self.index_in_batches(next_block..height, indexed_blocks.start, progress)
+            .await?;
+        Ok(index)
+    }
 
+    /// Fetches `missing_blocks` and appends them to the index, which begins at `index_start`.
+    async fn index_in_batches(
+        &self,
+        missing_blocks: Range<u64>,
+        index_start: u64,
+        progress: &dyn Progress,
+    ) -> Result<(), Error> {
         let mut batch = Vec::new();
         let mut batch_bytes = 0;
         let mut saved_at = Instant::now();
@@ -365,16 +379,15 @@ impl<S: BlockSource> LedgerBrowser<S> {
             batch_bytes += block.size();
             batch.push(block);
             if batch_bytes > BATCH_BYTES || saved_at.elapsed() > BATCH_TIME {
-                self.append_to_index(std::mem::take(&mut batch), first_block)
+                self.append_to_index(std::mem::take(&mut batch), index_start)
                     .await?;
                 batch_bytes = 0;
                 saved_at = Instant::now();
             }
             Ok(())
         };
-        self.source.stream(next_block..height, add_block).await?;
-        self.append_to_index(batch, first_block).await?;
-        Ok(index)
+        self.source.stream(missing_blocks, add_block).await?;
+        self.append_to_index(batch, index_start).await
     }
 
     /// Checks that the peers have the last block of the index, and none before its first.
@@ -392,13 +405,13 @@ impl<S: BlockSource> LedgerBrowser<S> {
                 self.source.block(indexed_blocks.start - 1).await,
                 Ok(Some(_))
             );
-        if let Some(block) = last_common_block
-            && !peers_have_older_blocks
-            && index.has_block(&block)?
-        {
-            Ok(())
-        } else {
-            Err(Error::BrokenChain(last_common_number))
+        if peers_have_older_blocks {
+            return Err(Error::BrokenChain(last_common_number));
+        }
+
+        match last_common_block {
+            Some(block) if index.has_block(&block)? => Ok(()),
+            _ => Err(Error::BrokenChain(last_common_number)),
         }
     }
 

@@ -78,23 +78,25 @@ impl<'a> ConflictSearch<'a> {
     fn explain_stale_read(&mut self, write_height: Height, write: &Write) -> Option<Explanation> {
         let read_version = *self.suspect_reads.get(&write.key)?;
         // A read has no version if the key did not exist.
-        let conflict_verb = match (read_version, &write.update) {
-            (None, ValueUpdate::Keep) => return None,
-            (None, ValueUpdate::Put(_)) => Some("created"),
+        let is_stale = match (read_version, &write.update) {
+            (Some(read_version), _) => read_version < write_height,
+            (None, ValueUpdate::Put(_)) => true,
             // Within a block, even the deletion of a missing key is a conflict.
-            (None, ValueUpdate::Delete) => {
-                (write_height.block == self.loser.height.block).then_some("deleted")
-            }
-            (Some(read_version), _) if read_version >= write_height => None,
-            (Some(_), ValueUpdate::Delete) => Some("deleted"),
-            (Some(_), _) => Some("changed"),
+            (None, ValueUpdate::Delete) => write_height.block == self.loser.height.block,
+            // A change of metadata does not show whether the key exists, so it stays a suspect.
+            (None, ValueUpdate::Keep) => return None,
         };
-        let Some(verb) = conflict_verb else {
+        if !is_stale {
             // The read agrees with the key's latest write, so older writes do not matter.
             self.suspect_reads.remove(&write.key);
             return None;
-        };
+        }
 
+        let verb = match (read_version, &write.update) {
+            (_, ValueUpdate::Delete) => "deleted",
+            (None, _) => "created",
+            (Some(_), _) => "changed",
+        };
         let name = LedgerKey::new(&write.key).name_relative_to(&self.loser.chaincode);
         Some(Explanation::new(
             format!("it read `{name}`, and another transaction {verb} that key before the commit"),
@@ -109,8 +111,11 @@ impl<'a> ConflictSearch<'a> {
                 .as_ref()
                 .is_some_and(|keys| !keys.contains(&write.key.key))
         };
-        let is_put = matches!(write.update, ValueUpdate::Put(_));
-        let changes_results = |range: &RangeRead| is_put || !is_missing_from_results(range);
+        let changes_results = |range: &RangeRead| match write.update {
+            ValueUpdate::Put(_) => true,
+            // These cannot add a key, so they only affect one that the query has returned.
+            ValueUpdate::Delete | ValueUpdate::Keep => !is_missing_from_results(range),
+        };
         let range = self
             .ranges
             .iter()

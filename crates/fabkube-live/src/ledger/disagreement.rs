@@ -101,11 +101,11 @@ impl Disagreement {
             .collect();
         let mut differences = Vec::new();
         for subject in subjects {
-            let values: Vec<_> = values_by_peer
+            let subject_values: Vec<_> = values_by_peer
                 .iter()
                 .map(|peer_values| peer_values.get(&subject))
                 .collect();
-            let sides = group_peers_by_value(answers, &values);
+            let sides = group_peers_by_value(answers, &subject_values);
             if sides.len() > 1 {
                 differences.push(AnswerDifference { subject, sides });
             }
@@ -204,20 +204,20 @@ fn likely_cause(
 
     if answers.iter().any(|answer| !answer.is_repeatable) {
         not_deterministic
-    } else if differences.is_empty() && !read_versions_differ {
-        (
-            "a peer was behind, or the peer of another company differs",
-            advice!(
-                "repeat the call; if it fails again, ask the other companies to run `fabkube \
-                 status`"
-            ),
-        )
     } else if read_versions_differ {
         (
             "a peer is behind the others, or has forked",
             advice!(
                 "repeat the call; if it fails again, run {}",
                 command::status()
+            ),
+        )
+    } else if differences.is_empty() {
+        (
+            "a peer was behind, or the peer of another company differs",
+            advice!(
+                "repeat the call; if it fails again, ask the other companies to run `fabkube \
+                 status`"
             ),
         )
     } else if reads_state {

@@ -27,21 +27,21 @@ pub struct LedgerKey {
 }
 
 impl LedgerKey {
-    pub fn new(key: &StateKey) -> Self {
-        let is_private = !key.collection.is_empty();
+    pub fn new(state_key: &StateKey) -> Self {
+        let is_private = !state_key.collection.is_empty();
         // Blocks have only the hash of a key in a private collection.
         let text = if is_private {
-            hex::encode(&key.key)
+            hex::encode(&state_key.key)
         } else {
-            String::from_utf8_lossy(&key.key).into_owned()
+            String::from_utf8_lossy(&state_key.key).into_owned()
         };
         let composite_parts = text
             .strip_prefix('\0')
             .and_then(|rest| rest.strip_suffix('\0'))
             .map(|joined_parts| joined_parts.split('\0').map(str::to_owned).collect());
         Self {
-            chaincode: key.chaincode.clone(),
-            collection: is_private.then(|| key.collection.clone()),
+            chaincode: state_key.chaincode.clone(),
+            collection: is_private.then(|| state_key.collection.clone()),
             parts: composite_parts,
             key: text,
         }

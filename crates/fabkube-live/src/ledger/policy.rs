@@ -37,13 +37,7 @@ pub(super) fn explain(
         ));
     }
 
-    // A peer that has signed twice counts once.
-    let peers: BTreeSet<_> = details
-        .signers
-        .iter()
-        .map(|peer| (peer.msp_id.as_str(), &peer.name))
-        .collect();
-    let endorser_msp_ids: Vec<_> = peers.into_iter().map(|(msp_id, _)| msp_id).collect();
+    let endorser_msp_ids = msp_id_of_each_endorser(details);
     let has_started_from_snapshot = index.oldest_block()? > 0;
     if has_started_from_snapshot {
         return Ok(Explanation::new(
@@ -57,7 +51,7 @@ pub(super) fn explain(
     }
 
     let called_chaincode = &transaction.chaincode;
-    let placeholder_key = StateKey {
+    let chaincode_wide_key = StateKey {
         chaincode: called_chaincode.clone(),
         ..StateKey::default()
     };
@@ -69,8 +63,9 @@ pub(super) fn explain(
         .map(|write| &write.key)
         .collect();
     // The policy of the called chaincode applies even if it has written nothing.
-    if keys.iter().all(|key| key.chaincode != *called_chaincode) {
-        keys.push(&placeholder_key);
+    let writes_to_called_chaincode = keys.iter().any(|key| key.chaincode == *called_chaincode);
+    if !writes_to_called_chaincode {
+        keys.push(&chaincode_wide_key);
     }
 
     for key in keys {
@@ -87,6 +82,19 @@ pub(super) fn explain(
         "check whether an endorser's certificate has the wrong role; the peers' \
          logs have the details",
     ))
+}
+
+/// One MSP ID for each peer with a valid signature. A peer that has signed twice counts once.
+fn msp_id_of_each_endorser(details: &TransactionDetails) -> Vec<&str> {
+    let distinct_peers: BTreeSet<_> = details
+        .signers
+        .iter()
+        .map(|peer| (peer.msp_id.as_str(), &peer.name))
+        .collect();
+    distinct_peers
+        .into_iter()
+        .map(|(msp_id, _)| msp_id)
+        .collect()
 }
 
 /// Explains how the transaction fails the policy that applies to this key; `None` if it meets it.
@@ -135,36 +143,36 @@ fn explain_inherited_policy(
     let collection_label = format!("the collection `{}`", key.collection);
     let chaincode_label = format!("the chaincode `{}`", key.chaincode);
     let channel_group = config.channel_group.as_ref();
-    if let Some(msp_id) = key.collection.strip_prefix("_implicit_org_") {
-        let rule = channel_group
-            .and_then(|channel_group| implicit_collection_policies(channel_group).remove(msp_id));
-        return Ok(rule.and_then(|rule| explain_unmet_rule(endorsers, &collection_label, &rule)));
-    }
-    if key.chaincode == "_lifecycle" {
-        return Ok(channel_group.and_then(|channel_group| {
-            explain_unmet_rule(endorsers, &chaincode_label, &commit_policy(channel_group))
-        }));
-    }
-
-    let definition = index.definition(&key.chaincode, transaction.height)?;
-    let collection_policy = definition
-        .collection(&key.collection)
-        .and_then(|collection| collection.endorsement_policy.clone());
-    let (owner_label, policy) = match collection_policy {
-        Some(policy) => (collection_label, Some(policy)),
-        None => (chaincode_label, definition.policy),
+    let (owner_label, rule) = if let Some(msp_id) = key.collection.strip_prefix("_implicit_org_") {
+        let rules_by_msp_id = channel_group
+            .map(implicit_collection_policies)
+            .unwrap_or_default();
+        (collection_label, rules_by_msp_id.get(msp_id).cloned())
+    } else if key.chaincode == "_lifecycle" {
+        (chaincode_label, channel_group.map(commit_policy))
+    } else {
+        let definition = index.definition(&key.chaincode, transaction.height)?;
+        if let Some(collection) = definition.collection(&key.collection)
+            && let Some(policy) = &collection.endorsement_policy
+        {
+            (collection_label, endorsement_rule(config, policy))
+        } else if let Some(policy) = &definition.policy {
+            (chaincode_label, endorsement_rule(config, policy))
+        } else {
+            return Ok(None);
+        }
     };
-    let rule = policy.and_then(|policy| endorsement_rule(config, &policy));
+
     Ok(rule.and_then(|rule| explain_unmet_rule(endorsers, &owner_label, &rule)))
 }
 
 /// Explains which endorsements `rule` lacks; `None` if it is satisfied. `endorsers` has the MSP ID
-/// of each endorser, and `owner` names what the rule belongs to.
-fn explain_unmet_rule(endorsers: &[&str], owner: &str, rule: &Rule) -> Option<Explanation> {
+/// of each endorser, and `policy_owner` names what the rule belongs to.
+fn explain_unmet_rule(endorsers: &[&str], policy_owner: &str, rule: &Rule) -> Option<Explanation> {
     let missing_principals = rule.principals_missing_after(PrincipalRole::Peer, endorsers)?;
     let missing_names: BTreeSet<_> = missing_principals.iter().map(ToString::to_string).collect();
     let message = format!(
-        "{}, which does not meet the endorsement policy of {owner}",
+        "{}, which does not meet the endorsement policy of {policy_owner}",
         describe_endorsers(endorsers)
     );
     let help = "let the client collect the missing endorsements; Fabric's gateway does this for \

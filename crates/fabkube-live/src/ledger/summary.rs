@@ -50,15 +50,16 @@ impl fmt::Display for LedgerIdentity {
         }
 
         // The warning comes first, so that a long name cannot push it out of sight.
-        f.write_str(match self.signature {
+        let warning = match self.signature {
             Verdict::Valid => "",
             Verdict::Invalid => "(invalid signature) ",
             Verdict::Unverified => "(not verified) ",
-        })?;
-        match self.name.as_str() {
-            "" => f.write_str(&self.msp_id),
-            name => write!(f, "{}/{name}", self.msp_id),
+        };
+        write!(f, "{warning}{}", self.msp_id)?;
+        if !self.name.is_empty() {
+            write!(f, "/{}", self.name)?;
         }
+        Ok(())
     }
 }
 

@@ -89,8 +89,9 @@ impl TransactionDetails {
         let effects = &transaction.effects;
         // Peers add a read of the chaincode's definition to each call.
         let chaincode_reads = effects.reads.iter().filter(|read| {
-            let is_definition = matches!(read.key.chaincode.as_str(), "_lifecycle" | "lscc");
-            read.key.chaincode == transaction.chaincode || !is_definition
+            let is_lifecycle_key = matches!(read.key.chaincode.as_str(), "_lifecycle" | "lscc");
+            let is_added_by_peer = is_lifecycle_key && read.key.chaincode != transaction.chaincode;
+            !is_added_by_peer
         });
         let arguments_after_function = transaction.arguments.iter().skip(1);
         let is_invalid = transaction.code != ValidationCode::VALID;

@@ -31,12 +31,13 @@ impl Consent {
         let (shown_plan, allows_destructive) = match self {
             Self::All => return true,
             Self::Only(hazards) => return plan.hazard_ids().is_subset(hazards),
-            Self::Nothing => return plan.changes().next().is_none(),
+            Self::Nothing => return !plan.steps.iter().any(Step::is_change),
             Self::Shown {
                 plan: shown_plan,
                 allows_destructive,
             } => (shown_plan, *allows_destructive),
         };
+
         let shown_hazards = shown_plan.hazard_ids();
         let shown_admissions: BTreeSet<_> = shown_plan.steps.iter().flat_map(admissions).collect();
         let was_state_shown = |channel: &String| {

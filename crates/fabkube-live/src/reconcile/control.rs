@@ -19,44 +19,51 @@ pub(super) fn foreign_rights<'a>(
     observed: &'a Observed,
     channel: &str,
 ) -> Vec<&'a ForeignRight> {
-    let inventory = &observed.inventory;
-    let config_map_name = names::digests_config_map(&desired.name, channel);
-    let was_never_granted_by_us = |right: &&ForeignRight| {
-        let Some((setting, digest)) = &right.fixable_setting else {
-            return !right.may_be_from_old_definition;
-        };
-        let setting = setting.to_string();
-        let recorded_digests = inventory
-            .records
-            .get(channel)
-            .and_then(|record| record.values.get(&setting))
-            .map(Vec::as_slice)
-            .unwrap_or_default();
-        let was_deployed = recorded_digests.contains(digest)
-            || inventory.digests.iter().any(|(config_map, digests)| {
-                config_map.name == config_map_name && digests.has_value(&setting, Some(digest))
-            });
-        if was_deployed {
-            return false;
-        }
-
-        // The others may admit us with a definition that we sent some time ago, so an older
-        // definition excuses a right only until we are in the channel.
-        let was_in_channel = !recorded_digests.is_empty()
-            && recorded_digests
-                .iter()
-                .all(|recorded_digest| recorded_digest != ABSENT_DIGEST);
-        was_in_channel || !right.may_be_from_old_definition
-    };
-
     let Some(observed_channel) = observed.channels.get(channel) else {
         return Vec::new();
     };
     observed_channel
         .foreign_rights
         .iter()
-        .filter(was_never_granted_by_us)
+        .filter(|right| !may_have_granted(desired, observed, channel, right))
         .collect()
+}
+
+/// Whether an earlier version of our own files may have granted this right.
+fn may_have_granted(
+    desired: &Desired,
+    observed: &Observed,
+    channel: &str,
+    right: &ForeignRight,
+) -> bool {
+    let Some((setting, digest)) = &right.fixable_setting else {
+        return right.may_be_from_old_definition;
+    };
+
+    let inventory = &observed.inventory;
+    let config_map_name = names::digests_config_map(&desired.name, channel);
+    let setting = setting.to_string();
+    let recorded_digests = inventory
+        .records
+        .get(channel)
+        .and_then(|record| record.values.get(&setting))
+        .map(Vec::as_slice)
+        .unwrap_or_default();
+    let was_deployed = recorded_digests.contains(digest)
+        || inventory.digests.iter().any(|(config_map, digests)| {
+            config_map.name == config_map_name && digests.has_value(&setting, Some(digest))
+        });
+    if was_deployed {
+        return true;
+    }
+
+    // The others may admit us with a definition that we sent some time ago, so an older
+    // definition excuses a right only until we are in the channel.
+    let was_in_channel = !recorded_digests.is_empty()
+        && recorded_digests
+            .iter()
+            .all(|recorded_digest| recorded_digest != ABSENT_DIGEST);
+    right.may_be_from_old_definition && !was_in_channel
 }
 
 /// A problem for each of our organizations over which others have rights in a channel.

@@ -162,8 +162,7 @@ impl fmt::Display for Harm {
                 collection,
                 readers,
             } => {
-                let max_listed = 5;
-                let readers = list_at_most(max_listed, readers.iter());
+                let readers = list_at_most(5, readers.iter());
                 write!(
                     f,
                     "gives {readers} all private data of `{collection}`, also older data"

@@ -89,7 +89,7 @@ impl PlanInput {
         let limits = match run.task {
             AgentTask::Backup => base_limits,
             AgentTask::Converge { chaincodes } => {
-                let namespace_orgs = desired
+                let orgs_in_agent_namespace = desired
                     .orgs
                     .iter()
                     .filter(|org| org.msp_secret.namespace == run.bundle_key.namespace)
@@ -99,7 +99,7 @@ impl PlanInput {
                     mode: RunMode::Agent {
                         bundle: run.bundle_key.clone(),
                     },
-                    orgs: Some(namespace_orgs),
+                    orgs: Some(orgs_in_agent_namespace),
                     chaincodes: chaincodes.clone(),
                     ..base_limits
                 }

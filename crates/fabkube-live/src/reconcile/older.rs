@@ -83,12 +83,12 @@ impl Inventory {
     }
 
     /// Whether the records list certificates that an org's current CAs have revoked, and that are
-    /// not among `revocations`.
+    /// not among `known_revocations`.
     fn has_revocations_beyond(
         &self,
         desired: &Desired,
         org: &DesiredOrg,
-        revocations: &BTreeSet<String>,
+        known_revocations: &BTreeSet<String>,
     ) -> bool {
         // Orgs in different channels can share an MSP ID, which records cannot tell apart.
         let shares_msp_id = desired
@@ -106,9 +106,13 @@ impl Inventory {
         };
         self.records
             .values()
-            .filter(|record| !record.authorities.is_disjoint(&org.ca_fingerprints))
+            .filter(|record| {
+                org.ca_fingerprints
+                    .iter()
+                    .any(|ca| record.authorities.contains(ca))
+            })
             .filter_map(|record| record.revoked.get(&org.msp_id))
-            .flat_map(|recorded_revocations| recorded_revocations.difference(revocations))
+            .flat_map(|recorded_revocations| recorded_revocations.difference(known_revocations))
             .any(|revocation| !is_from_retired_ca(revocation))
     }
 }
@@ -133,17 +137,22 @@ impl Observed {
             .iter()
             .filter_map(|ca| inventory.retirement(ca))
             .max();
-        let secret_has_current_cas = org.ca_fingerprints.is_subset(secret_cas);
-        match latest_retirement {
+        let has_outdated_cas = match latest_retirement {
             Some(Retirement::Dropped) => true,
-            Some(Retirement::Unused) if !secret_has_current_cas => true,
-            // Files that lack the newest CA cannot tell which revocations have ended with theirs.
-            _ if inventory.has_newer_ca(org) => false,
-            _ => self
-                .revocations_by_secret
-                .get(&org.msp_secret)
-                .is_some_and(|revoked| inventory.has_revocations_beyond(desired, org, revoked)),
+            Some(Retirement::Unused) => !org.ca_fingerprints.is_subset(secret_cas),
+            None => false,
+        };
+        if has_outdated_cas {
+            return true;
         }
+
+        // Files that lack the newest CA cannot tell which revocations have ended with their own CA.
+        if inventory.has_newer_ca(org) {
+            return false;
+        }
+        self.revocations_by_secret
+            .get(&org.msp_secret)
+            .is_some_and(|revoked| inventory.has_revocations_beyond(desired, org, revoked))
     }
 
     /// Whether a node's Secrets have a revoked key that it has already given up. A consenter keeps
@@ -164,8 +173,8 @@ impl Observed {
             let secret_has_recorded_key = certificates
                 .iter()
                 .any(|certificate| record.has_key(node, &certificate.key_fingerprint));
-            let has_given_up_key = is_node_recorded && !secret_has_recorded_key;
-            has_given_up_key
+            let node_has_other_keys = is_node_recorded && !secret_has_recorded_key;
+            node_has_other_keys
                 && record
                     .revoked
                     .get(&node.msp_id)

@@ -4,7 +4,7 @@
 
 use super::observed::ObservedLedger;
 use super::{Observed, PlanInput};
-use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key};
+use fabkube_generate::desired::{Desired, DesiredChannel, DesiredNode, Key, Mark};
 use fabkube_model::advice::Advice;
 use fabkube_model::network::{CreatedBy, SYSTEM_BLOCK_FILE};
 use fabkube_model::{advice, command};
@@ -130,11 +130,7 @@ impl Observed {
             .values()
             .filter(|claim| claim.network == desired.name)
             .filter_map(|claim| claim.mark.as_ref())
-            .filter(|mark| {
-                !mark
-                    .genesis_fingerprints
-                    .is_disjoint(&desired.genesis_fingerprints)
-            })
+            .filter(|mark| shares_genesis_block(mark, desired))
             .flat_map(|mark| mark.ca_fingerprints.clone())
             .collect();
 
@@ -169,26 +165,12 @@ impl Observed {
             }
         }
 
-        // Marks with other CAs sort first: unlike other genesis blocks, no ledger can refute them.
-        foreign_marks.sort_by_key(|(node, _)| self.is_marked_with_other_genesis(desired, node));
-        if let Some(&(node, mark)) = foreign_marks.first() {
-            // A volume is a stray if others belong to this network. Other namespaces count
-            // only with a shared genesis block, because each Job marks without seeing the others.
-            let shares_genesis_block = !mark
-                .genesis_fingerprints
-                .is_disjoint(&desired.genesis_fingerprints);
-            let is_stray = matching_nodes.iter().any(|matching_node| {
-                shares_genesis_block || matching_node.namespace == node.key.namespace
-            });
-            let volume = ForeignVolume {
-                claim: node.key.claim_for_template("data"),
-                stray_node: is_stray.then(|| node.key.clone()),
-            };
-            return if self.is_marked_with_other_genesis(desired, node) {
-                VolumeOwner::OtherGenesisBlocks(volume)
-            } else {
-                VolumeOwner::OtherNetwork(volume)
-            };
+        // Prefer a mark with other CAs: unlike other genesis blocks, no ledger can refute it.
+        let mark_with_other_cas = foreign_marks
+            .iter()
+            .find(|(node, _)| !self.is_marked_with_other_genesis(desired, node));
+        if let Some(&(node, mark)) = mark_with_other_cas.or(foreign_marks.first()) {
+            return self.foreign_volume_owner(desired, node, mark, &matching_nodes);
         }
         if !matching_nodes.is_empty() {
             return VolumeOwner::ThisNetwork;
@@ -198,9 +180,7 @@ impl Observed {
         for (key, claim) in claims {
             if let Some(mark) = &claim.mark
                 && claim.network == desired.name
-                && mark
-                    .genesis_fingerprints
-                    .is_disjoint(&desired.genesis_fingerprints)
+                && !shares_genesis_block(mark, desired)
             {
                 return VolumeOwner::OtherNetwork(ForeignVolume {
                     claim: key.clone(),
@@ -209,6 +189,32 @@ impl Observed {
             }
         }
         VolumeOwner::Unknown
+    }
+
+    /// The owner of the volume of `node`, whose `mark` differs from the files, unlike those of
+    /// `matching_nodes`.
+    fn foreign_volume_owner(
+        &self,
+        desired: &Desired,
+        node: &DesiredNode,
+        mark: &Mark,
+        matching_nodes: &[&Key],
+    ) -> VolumeOwner {
+        // A volume is a stray if others belong to this network. Other namespaces count only with a
+        // shared genesis block, because each Job marks without seeing the others.
+        let counts_other_namespaces = shares_genesis_block(mark, desired);
+        let is_stray = matching_nodes.iter().any(|matching_node| {
+            counts_other_namespaces || matching_node.namespace == node.key.namespace
+        });
+        let volume = ForeignVolume {
+            claim: node.key.claim_for_template("data"),
+            stray_node: is_stray.then(|| node.key.clone()),
+        };
+        if self.is_marked_with_other_genesis(desired, node) {
+            VolumeOwner::OtherGenesisBlocks(volume)
+        } else {
+            VolumeOwner::OtherNetwork(volume)
+        }
     }
 
     /// Whether the mark of a node's volume has a CA of the files, but none of their genesis blocks.
@@ -276,10 +282,11 @@ impl Observed {
         }
 
         let has_known_genesis = |channel: &String| input.channels.genesis.contains_key(channel);
-        doubtful_nodes.retain(|node| {
+        let may_still_prove_ownership = |node: &DesiredNode| {
             self.ledgers(node)
                 .is_none_or(|ledgers| ledgers.keys().any(has_known_genesis))
-        });
+        };
+        doubtful_nodes.retain(|node| may_still_prove_ownership(node));
         if doubtful_nodes.is_empty() {
             LedgerVerdict::OtherNetwork
         } else {
@@ -301,4 +308,10 @@ impl Observed {
                 .any(|org| org.name == node.org && org.retired_cas.is_empty())
             && self.volume_owner(desired) == VolumeOwner::ThisNetwork
     }
+}
+
+fn shares_genesis_block(mark: &Mark, desired: &Desired) -> bool {
+    !mark
+        .genesis_fingerprints
+        .is_disjoint(&desired.genesis_fingerprints)
 }

@@ -171,8 +171,8 @@ impl RunState {
         self.refused_steps.retain(|id, _| ready_ids.contains(id));
 
         self.prune_success_counts();
-        let ineffective_step = self.ineffective_step()?;
-        Some(Ending::Ineffective(Box::new(ineffective_step.clone())))
+        self.ineffective_step()
+            .map(|step| Ending::Ineffective(Box::new(step.clone())))
     }
 
     /// Forgets the successes of steps that have left the plan.
@@ -226,16 +226,15 @@ impl RunState {
         self.broken_pods.clear();
         let mut new_findings = Vec::new();
         for finding in &findings {
-            let has_known_reason = !finding.details.is_empty();
-            // A registry, an autoscaler, a provisioner or a Secret's controller can take minutes.
-            let (is_worth_waiting, grace_period) = match finding.cause {
-                Cause::NoImage | Cause::Crashing | Cause::NoBlocks => (false, Duration::ZERO),
-                Cause::MachineDown => (waits_for_machines, Duration::ZERO),
-                Cause::NoPod => (waits_for_machines, TIME_TO_STOP),
-                Cause::SlowPull => (true, Duration::ZERO),
-                Cause::Unschedulable | Cause::UnboundClaim => (true, TIME_TO_PROVISION),
-                Cause::NotRunning if has_known_reason => (true, TIME_TO_START),
-                _ => continue,
+            let Some(grace_period) = grace_period_for(finding) else {
+                continue;
+            };
+            let is_worth_waiting = match finding.cause {
+                Cause::NoImage | Cause::Crashing | Cause::NoBlocks => false,
+                Cause::MachineDown | Cause::NoPod => waits_for_machines,
+                // A registry, an autoscaler, a provisioner or a Secret's controller can take
+                // minutes.
+                _ => true,
             };
 
             let mut is_new = false;
@@ -348,13 +347,13 @@ impl RunState {
         }
 
         let has_discovery_timed_out = idle_time > TIME_TO_FIND_EXTERNAL_NODES;
-        // Whatever else waits now usually waits for a damaged node.
         let is_any_node_starting = self.findings.iter().any(|finding| {
             matches!(
                 finding.cause,
                 Cause::NotRunning | Cause::NoPod | Cause::NoAnswer
             )
         });
+        // Unless a node is still starting, the remaining steps usually wait for the damaged one.
         let is_blocked_by_damage = !plan.damage.is_empty() && !is_any_node_starting;
         let is_waiting_pointless =
             !waits_for_network || has_discovery_timed_out || is_blocked_by_damage;
@@ -416,4 +415,20 @@ fn only_prepares_node(step: &Step) -> bool {
         Action::MarkVolume { .. } | Action::Join { .. } | Action::Install { .. }
     );
     step.hazards.is_empty() && (creates_object || fills_node)
+}
+
+/// How long a pod's fault may last before it is reported. `None` if the finding is no such fault.
+fn grace_period_for(finding: &Finding) -> Option<Duration> {
+    let has_known_reason = !finding.details.is_empty();
+    match finding.cause {
+        Cause::NoImage
+        | Cause::Crashing
+        | Cause::NoBlocks
+        | Cause::MachineDown
+        | Cause::SlowPull => Some(Duration::ZERO),
+        Cause::NoPod => Some(TIME_TO_STOP),
+        Cause::Unschedulable | Cause::UnboundClaim => Some(TIME_TO_PROVISION),
+        Cause::NotRunning if has_known_reason => Some(TIME_TO_START),
+        _ => None,
+    }
 }

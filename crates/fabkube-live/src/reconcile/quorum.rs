@@ -81,10 +81,7 @@ impl<'a> Quorum<'a> {
             membership.and_then(Membership::quorum).unwrap_or(majority)
         };
 
-        let channel_height = observed
-            .channels
-            .get(&channel.name)
-            .map_or(0, |channel| channel.height);
+        let channel_height = observed.channel_height(&channel.name);
         let tolerated_lag =
             membership.map_or(0, |membership| membership.tolerated_lag(Role::Orderer));
         let min_height = channel_height.saturating_sub(tolerated_lag);
@@ -99,13 +96,13 @@ impl<'a> Quorum<'a> {
             .filter_map(|(node, _)| observed.ledger(node, &channel.name))
             .collect();
 
-        // Only the leader knows about the consenters of others.
         let unchecked_votes = votes
             .iter()
             .filter(|vote| **vote == Vote::InOtherNamespace)
             .count();
         let external_votes = size - own_consenters.len();
         let max_votes = reliable_ledgers.len() + unchecked_votes + external_votes;
+        // Only the leader knows about the consenters of others. Without its report, they count.
         let reported_votes = reliable_ledgers
             .iter()
             .filter_map(|ledger| ledger.active_consenters)
@@ -113,16 +110,12 @@ impl<'a> Quorum<'a> {
         let available_votes = reported_votes
             .unwrap_or(max_votes)
             .clamp(reliable_ledgers.len(), max_votes);
-        let may_have_leader = reliable_ledgers.is_empty()
-            || reliable_ledgers
-                .iter()
-                .any(|ledger| ledger.is_leader == Some(true) || ledger.has_leader != Some(false));
 
         Self {
             size,
             needed_votes,
             available_votes,
-            may_have_leader,
+            may_have_leader: !all_report_no_leader(&reliable_ledgers),
             own_consenters,
             votes,
         }
@@ -196,6 +189,7 @@ fn consenter_vote(
     let ledger_result = match &observed_node.ledgers {
         Ok(ledgers) => match ledgers.get(channel) {
             Some(ledger) => ledger.as_ref(),
+            // The orderer has not joined the channel.
             None => return Vote::Missing,
         },
         Err(error) => Err(error),
@@ -205,7 +199,17 @@ fn consenter_vote(
         Ok(ledger) if ledger.is_passive => Vote::Missing,
         Ok(ledger) if ledger.height >= min_height && is_ready && has_credentials => Vote::Reliable,
         Ok(_) => Vote::Doubtful,
+        // This run cannot ask the orderer, which may well be working.
         Err(Error::NoRoute(_) | Error::Credentials(_) | Error::Denied(_)) => Vote::Unknown,
         Err(_) => Vote::Missing,
     }
+}
+
+/// Whether there are ledgers, and each says that its channel has no leader.
+fn all_report_no_leader(ledgers: &[&ObservedLedger]) -> bool {
+    !ledgers.is_empty()
+        && ledgers.iter().all(|ledger| {
+            let claims_leadership = ledger.is_leader == Some(true);
+            ledger.has_leader == Some(false) && !claims_leadership
+        })
 }

@@ -346,6 +346,7 @@ impl Record {
         };
 
         if origin == DifferenceOrigin::Channel {
+            // fabkube keeps somebody else's change, so no change of its own is pending.
             self.values.insert(key, recorded_digests);
         } else {
             self.record_pending_change(key, Some(running_digest), Some(wanted_digest));

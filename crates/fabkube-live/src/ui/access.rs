@@ -74,10 +74,12 @@ impl Guard {
         let [host] = hosts[..] else {
             return Access::ForeignHost;
         };
-        let can_omit_port = self.port == 80;
-        let is_own_host = ["127.0.0.1", "localhost"]
-            .into_iter()
-            .any(|name| host == format!("{name}:{}", self.port) || (can_omit_port && host == name));
+        if !self.is_own_host(host) {
+            return Access::ForeignHost;
+        }
+        if request.method() != Method::GET {
+            return Access::NotGet;
+        }
 
         let has_cookie_token = header_values(COOKIE)
             .flat_map(|line| line.split(';'))
@@ -91,17 +93,20 @@ impl Guard {
             .filter_map(|parameter| parameter.strip_prefix("token="))
             .any(|token| self.is_valid_token(token));
 
-        if !is_own_host {
-            Access::ForeignHost
-        } else if request.method() != Method::GET {
-            Access::NotGet
-        } else if has_query_token {
+        if has_query_token {
             Access::Login
         } else if has_cookie_token && let Some(uri) = self.strip_root(request.uri()) {
             Access::Granted(uri)
         } else {
             Access::NoToken
         }
+    }
+
+    fn is_own_host(&self, host: &str) -> bool {
+        let can_omit_port = self.port == 80;
+        ["127.0.0.1", "localhost"]
+            .into_iter()
+            .any(|name| host == format!("{name}:{}", self.port) || (can_omit_port && host == name))
     }
 
     fn strip_root(&self, uri: &Uri) -> Option<Uri> {

@@ -143,20 +143,22 @@ impl<S: BlockSource> Pages<'_, S> {
     /// The page for a URI below the root. An error becomes a failure page with the status 404 or
     /// 503.
     pub(super) async fn page(&self, uri: &Uri) -> Page {
-        self.route(&path_segments(uri), &Query::new(uri))
-            .await
-            .unwrap_or_else(|error| {
-                let is_not_found = matches!(error, Error::NotFound(_));
-                Page::Html(View {
-                    status: if is_not_found {
-                        StatusCode::NOT_FOUND
-                    } else {
-                        StatusCode::SERVICE_UNAVAILABLE
-                    },
-                    template: "failure",
-                    values: json!({"message": error.to_string(), "isUnknown": is_not_found}),
-                })
-            })
+        let error = match self.route(&path_segments(uri), &Query::new(uri)).await {
+            Ok(page) => return page,
+            Err(error) => error,
+        };
+
+        let is_not_found = matches!(error, Error::NotFound(_));
+        let status = if is_not_found {
+            StatusCode::NOT_FOUND
+        } else {
+            StatusCode::SERVICE_UNAVAILABLE
+        };
+        Page::Html(View {
+            status,
+            template: "failure",
+            values: json!({"message": error.to_string(), "isUnknown": is_not_found}),
+        })
     }
 
     async fn route(&self, path: &[&str], query: &Query) -> Result<Page, Error> {
@@ -210,9 +212,8 @@ impl<S: BlockSource> Pages<'_, S> {
             ["blocks", block_number, tx_number] => {
                 let tx_height = parse_height(&format!("{block_number}.{tx_number}"))
                     .ok_or_else(page_not_found)?;
-                // Any read updates the index, which lets the page show the values before writes.
-                let read_nothing = |_: &LedgerIndex| Ok(json!({}));
-                self.read_index_for_template(ledger, read_nothing).await?;
+                // The index lets the page show the values before writes.
+                self.update_index(ledger).await?;
                 let transaction = ledger.transaction(tx_height, &NoProgress).await?;
                 html_page(
                     "transaction",
@@ -223,6 +224,13 @@ impl<S: BlockSource> Pages<'_, S> {
             ["history"] => html_page("history", self.history_values(ledger, query).await?),
             _ => return Err(page_not_found()),
         })
+    }
+
+    async fn update_index(&self, ledger: &LedgerBrowser<S>) -> Result<(), Error> {
+        // Every read updates the index first.
+        self.read_index_for_template(ledger, |_| Ok(json!({})))
+            .await?;
+        Ok(())
     }
 
     /// Reads a ledger's index for a template: `{value, first, doubt}` with the result of `read`,
@@ -262,7 +270,7 @@ impl<S: BlockSource> Pages<'_, S> {
             }
         }
 
-        // Within a channel, blocks give a better order than the clocks of senders.
+        // Newest first. Within a channel, blocks give a better order than the clocks of senders.
         if self.site.ledgers.len() > 1 {
             transactions.sort_by(|(_, left), (_, right)| right.time.cmp(&left.time));
         }
@@ -299,10 +307,11 @@ impl<S: BlockSource> Pages<'_, S> {
                 })
                 .map(|channel| &channel.name)
                 .collect();
+            let is_external = org.nodes.is_empty();
             rows.push(json!({
                 "name": org.name,
                 "mspId": org.msp_id,
-                "isElsewhere": org.nodes.is_empty(),
+                "isElsewhere": is_external,
                 "channels": channel_names,
             }));
         }
@@ -321,6 +330,7 @@ impl<S: BlockSource> Pages<'_, S> {
         let rows = certificates.into_iter().map(|certificate| {
             let mut row = json!(certificate);
             let time_left = certificate.expires - now;
+            // `whole_days` would give 0, not -1, for a certificate that has just expired.
             row["days"] = time_left.whole_seconds().div_euclid(SECONDS_PER_DAY).into();
             row
         });
@@ -367,17 +377,22 @@ impl<S: BlockSource> Pages<'_, S> {
             let policy = definition
                 .policy
                 .and_then(|policy| endorsement_rule(&config, &policy));
-            let defined_collections = definition.collections.iter().map(|collection| {
-                let member_rule = collection
-                    .member_orgs_policy
-                    .as_ref()
-                    .and_then(|policy| signature_rule(policy.signature_policy.as_ref()?));
-                json!({
-                    "name": collection.name,
-                    "members": member_rule.as_ref().map(|rule| rule.msp_ids()),
-                    "blockToLive": collection.block_to_live,
+            let defined_collections: Vec<_> = definition
+                .collections
+                .iter()
+                .map(|collection| {
+                    let member_rule = collection
+                        .member_orgs_policy
+                        .as_ref()
+                        .and_then(|policy| policy.signature_policy.as_ref())
+                        .and_then(signature_rule);
+                    json!({
+                        "name": collection.name,
+                        "members": member_rule.as_ref().map(|rule| rule.msp_ids()),
+                        "blockToLive": collection.block_to_live,
+                    })
                 })
-            });
+                .collect();
             let indexed_collections = index.collections(&selection.chaincode)?;
             let keys = index.state_entries(
                 &selection,
@@ -387,7 +402,7 @@ impl<S: BlockSource> Pages<'_, S> {
 
             Ok(json!({
                 "policy": policy.map(|rule| rule.to_string()),
-                "defined": defined_collections.collect::<Vec<_>>(),
+                "defined": defined_collections,
                 "collections": indexed_collections,
                 "keys": paginate(keys),
             }))

@@ -26,6 +26,12 @@ struct Match {
     url: String,
 }
 
+impl Match {
+    fn is_transaction(&self) -> bool {
+        self.kind == "transaction"
+    }
+}
+
 impl<S: BlockSource> Pages<'_, S> {
     /// Searches names, blocks, transactions and keys for `query`. Returns a redirect to the only
     /// match, or a page that lists the matches.
@@ -38,8 +44,10 @@ impl<S: BlockSource> Pages<'_, S> {
         let mut unfinished_searches = Vec::new();
         for ledger in &self.site.ledgers {
             match search_without_index(ledger, query).await {
-                Ok(Some(hit)) if hit.kind == "transaction" => return Page::Redirect(hit.url),
-                Ok(Some(hit)) => matches.push(hit),
+                Ok(Some(direct_match)) if direct_match.is_transaction() => {
+                    return Page::Redirect(direct_match.url);
+                }
+                Ok(Some(direct_match)) => matches.push(direct_match),
                 Ok(None) => {}
                 Err(error) => unfinished_searches.push(json!({"error": error.to_string()})),
             }
@@ -203,7 +211,7 @@ fn search_keys(
         });
     }
 
-    // The keys of private data are stored as hashes, so a prefix cannot find them.
+    // A search by prefix misses private data, whose keys are stored as hashes.
     let private_selections =
         index
             .collections(chaincode)?
@@ -221,7 +229,12 @@ fn search_keys(
         }
     }
 
-    matches.extend(keys.into_iter().map(|key| Match {
+    matches.extend(keys.iter().map(|key| key_match(channel, chaincode, key)));
+    Ok(matches)
+}
+
+fn key_match(channel: &str, chaincode: &str, key: &LedgerKey) -> Match {
+    Match {
         kind: "key",
         name: key.to_string(),
         place: format!("{channel}, {chaincode}"),
@@ -231,6 +244,5 @@ fn search_keys(
             url_encode(key.collection.as_deref().unwrap_or_default()),
             url_encode(&key.key)
         ),
-    }));
-    Ok(matches)
+    }
 }

@@ -139,7 +139,8 @@ impl Server {
         let root_path = &self.guard.root_path;
         let uri = match self.guard.check(request) {
             Access::Granted(uri) => uri,
-            // After a redirect from another site, browsers would withhold the cookie.
+            // The page itself redirects: after an HTTP redirect from another site, browsers would
+            // withhold the cookie.
             Access::Login => {
                 let page = text_response(
                     StatusCode::OK,

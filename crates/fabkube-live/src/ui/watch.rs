@@ -219,6 +219,7 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
         read: impl Fn(&LedgerIndex) -> Result<T, Error>,
     ) -> Result<IndexRead<T>, Error> {
         let build = &self.index_builds[&*ledger.channel];
+        // Listen before the first `await`, so that the end of a build cannot be missed.
         let build_ended = build.ended.notified();
         let needs_background_build = build.is_running.get()
             || ledger.unindexed_blocks(ledger.source.height().await?) > MAX_FOREGROUND_BLOCKS;
@@ -229,10 +230,10 @@ impl<'a, S: BlockSource> Watcher<'a, S> {
             }
 
             if timeout(INDEX_WAIT_TIMEOUT, build_ended).await.is_err() {
-                let done = build.progress.done.load(Relaxed);
-                let total = build.progress.total.load(Relaxed);
+                let indexed_blocks = build.progress.done.load(Relaxed);
+                let total_blocks = build.progress.total.load(Relaxed);
                 return Ok(IndexRead::NotReady(
-                    json!({"done": done, "total": total.max(done)}),
+                    json!({"done": indexed_blocks, "total": total_blocks.max(indexed_blocks)}),
                 ));
             }
             if let Some(error) = &*build.failure.borrow() {

@@ -22,51 +22,52 @@ impl From<Problem> for Stop {
 impl From<PathRefusal> for Problem {
     fn from(refusal: PathRefusal) -> Self {
         let place = Place::file(&refusal.path);
-        let help = match &refusal.reason {
-            RefusalReason::ContainsPrivateKey => {
-                return Problem::key_in_public_text(&format!("`{}`", refusal.path.display()))
-                    .at(&place);
-            }
+        let unsafe_path = |help: &str| {
+            Problem::new(Code::UnsafePath, refusal.to_string())
+                .at(&place)
+                .help(help)
+        };
+
+        match &refusal.reason {
             RefusalReason::LeadsOutside(_)
             | RefusalReason::EntersHiddenDir(_)
-            | RefusalReason::LinkToOtherFileType => {
+            | RefusalReason::LinkToOtherFileType => unsafe_path(
                 "if you expect this, replace the link with a copy of its target, or remove it and \
                  name the target with an option such as `--crypto-dir`, `--configtx` or `-f`; \
-                 otherwise, find out who added it"
-            }
-            RefusalReason::Link => {
+                 otherwise, find out who added it",
+            ),
+            RefusalReason::Link => unsafe_path(
                 "remove the link; if you need its target, move that here, or name it with an \
-                 option such as `--output-dir` or `--crypto-dir`"
+                 option such as `--output-dir` or `--crypto-dir`",
+            ),
+            RefusalReason::KeyFile => unsafe_path(
+                "name a public file instead; if you have not written this path or link, find out \
+                 who has",
+            ),
+            RefusalReason::LinkAmongKeys => unsafe_path(
+                "remove it, and find out who added it; if it is your own link to a certificate, \
+                 replace it with a copy; for keys on another disk, use `--crypto-dir`",
+            ),
+            RefusalReason::SpecialFile => {
+                unsafe_path("remove it, or replace it with a regular file")
             }
-            RefusalReason::KeyFile => {
-                "name a public file instead; if you have not written this path or link, find out who has"
+            RefusalReason::ContainsPrivateKey => {
+                Problem::key_in_public_text(&format!("`{}`", refusal.path.display())).at(&place)
             }
-            RefusalReason::MergeConflict { line } => {
-                return Problem::merge_conflict(&refusal.path, *line);
-            }
+            RefusalReason::MergeConflict { line } => Problem::merge_conflict(&refusal.path, *line),
             RefusalReason::ConflictInRenderedFile => {
-                let help = "run the command again without `--check`, and commit the folder";
-                return Problem::new(Code::GeneratedFileConflict, refusal.to_string())
+                Problem::new(Code::GeneratedFileConflict, refusal.to_string())
                     .at(&place)
-                    .help(help);
+                    .help("run the command again without `--check`, and commit the folder")
             }
             RefusalReason::UnsupportedPattern { line } => {
                 let help = "write ranges in ascending order, such as `[a-z]`, and `**` only \
                             between slashes";
-                return Problem::new(Code::UnbuildableSources, refusal.to_string())
+                Problem::new(Code::UnbuildableSources, refusal.to_string())
                     .at(&Place::new(&refusal.path, *line))
-                    .help(help);
+                    .help(help)
             }
-            RefusalReason::LinkAmongKeys => {
-                "remove it, and find out who added it; if it is your own link to a certificate, replace \
-                 it with a copy; for keys on another disk, use `--crypto-dir`"
-            }
-            RefusalReason::SpecialFile => "remove it, or replace it with a regular file",
-        };
-
-        Problem::new(Code::UnsafePath, refusal.to_string())
-            .at(&place)
-            .help(help)
+        }
     }
 }
 
@@ -81,8 +82,6 @@ impl From<fs::GitError> for Problem {
 impl Problem {
     /// The problem of a merge conflict at a line of a file, which only the user can resolve.
     pub fn merge_conflict(file: &std::path::Path, line: u32) -> Self {
-        // All certificates of a node or user must come from one side.
-        let identity_dir = file.ancestors().find(|dir| is_identity_dir(dir));
         let extension = file.extension().and_then(|extension| extension.to_str());
         let is_revocation_list = fs::parent(file).ends_with("crls");
         let is_certificate_or_public_key = matches!(extension, Some("pem" | "crt" | "cer" | "pub"));
@@ -91,10 +90,15 @@ impl Problem {
             "keep both lists, or a revocation is lost: in this folder, run `git show :3:./FILE \
              > other-FILE` and `git checkout --ours FILE`"
         } else if is_certificate_or_public_key {
+            // All certificates of a node or user must come from one side.
+            let path_to_restore = file
+                .ancestors()
+                .find(|dir| is_identity_dir(dir))
+                .unwrap_or(file);
             &format!(
                 "keep the side that is deployed: run `git restore -SW --source BRANCH {}` with \
                  its branch",
-                shell_quoted_path(identity_dir.unwrap_or(file).display())
+                shell_quoted_path(path_to_restore.display())
             )
         } else {
             "edit the lines from `<<<<<<<` to `>>>>>>>`: keep what you need, and delete the markers"

@@ -141,7 +141,7 @@ impl Dir {
     /// that nothing depends on how git has checked it out.
     /// It refuses to open a private key: see [`super::KeyDir`].
     pub fn read(&self, relative_path: &Path) -> Result<Option<Vec<u8>>> {
-        let leads_to_key = |relative_path: &Path| {
+        let is_forbidden_key_file = |relative_path: &Path| {
             let path = self.real_path.join(relative_path);
             if is_key_file(&path) {
                 return true;
@@ -152,7 +152,7 @@ impl Dir {
         };
 
         let mut bytes = Vec::new();
-        let exists = self.read_into(relative_path, &mut bytes, leads_to_key)?;
+        let exists = self.read_into(relative_path, &mut bytes, is_forbidden_key_file)?;
         check_no_merge_conflict(&self.display_path(relative_path), &bytes)?;
         Ok(exists.then_some(bytes))
     }
@@ -182,22 +182,12 @@ impl Dir {
         bytes: &mut Vec<u8>,
         is_forbidden_key_file: impl Fn(&Path) -> bool,
     ) -> Result<bool> {
-        let mut options = OpenOptions::new();
-        // Opening a pipe would wait for its writer.
-        options.read(true).nonblock(true).follow(FollowSymlinks::No);
-        let Some(file_or_refusal) = self.run_confined("read", relative_path, |root, path| {
-            if is_forbidden_key_file(path) {
-                return Ok(Err(RefusalReason::KeyFile));
-            }
-            let file = root.open_with(path, &options)?;
-            Ok(Ok((file.metadata()?, file)))
-        })?
+        let Some((metadata, file)) = self.open_for_reading(relative_path, is_forbidden_key_file)?
         else {
             return Ok(false);
         };
 
         let display_path = self.display_path(relative_path);
-        let (metadata, file) = file_or_refusal.map_err(|reason| reason.at(&display_path))?;
         let is_special_file = !metadata.is_file() && !metadata.is_dir();
         if is_special_file {
             return Err(RefusalReason::SpecialFile.at(&display_path));
@@ -220,6 +210,29 @@ impl Dir {
 
         normalize_line_endings(bytes);
         Ok(true)
+    }
+
+    /// Opens a file inside this folder; `None` if it does not exist.
+    fn open_for_reading(
+        &self,
+        relative_path: &Path,
+        is_forbidden_key_file: impl Fn(&Path) -> bool,
+    ) -> Result<Option<(Metadata, cap_std::fs::File)>> {
+        let mut options = OpenOptions::new();
+        // Opening a pipe would wait for its writer.
+        options.read(true).nonblock(true).follow(FollowSymlinks::No);
+
+        // The outer result is for I/O errors, after which the target of a link is tried.
+        let file_or_refusal = self.run_confined("read", relative_path, |root, path| {
+            if is_forbidden_key_file(path) {
+                return Ok(Err(RefusalReason::KeyFile));
+            }
+            let file = root.open_with(path, &options)?;
+            Ok(Ok((file.metadata()?, file)))
+        })?;
+        file_or_refusal
+            .transpose()
+            .map_err(|reason| reason.at(&self.display_path(relative_path)))
     }
 
     /// Whether a file or folder exists. Fails if this is unknown: in a folder without permission,
@@ -356,7 +369,8 @@ impl Dir {
     ) -> Result<Option<T>> {
         let attempt = |path: &Path| {
             let handle = self.open_handle()?;
-            operation(&handle, &Path::new(".").join(path))
+            let non_empty_path = Path::new(".").join(path);
+            operation(&handle, &non_empty_path)
         };
 
         let result = match attempt(relative_path) {
@@ -399,9 +413,14 @@ impl Dir {
 /// Replaces CRLF with LF, unless control characters show that the file is binary. Works in place,
 /// because a copy of a secret would not be wiped.
 fn normalize_line_endings(bytes: &mut Vec<u8>) {
-    let is_binary_byte = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
     let has_carriage_return = memchr::memchr(b'\r', bytes).is_some();
-    if !has_carriage_return || bytes.iter().any(is_binary_byte) {
+    if !has_carriage_return {
+        return;
+    }
+    let is_binary = bytes
+        .iter()
+        .any(|byte| byte.is_ascii_control() && !byte.is_ascii_whitespace());
+    if is_binary {
         return;
     }
 

@@ -36,9 +36,9 @@ impl Dir {
             }
 
             // Where the system cannot lock folders, the command continues without a lock.
-            let locked_file = match fs::File::open(dir) {
-                Ok(file) => match file.try_lock() {
-                    Ok(()) if is_still_at(&file, dir) => Some(file),
+            let locked_handle = match fs::File::open(dir) {
+                Ok(handle) => match handle.try_lock() {
+                    Ok(()) if is_still_at(&handle, dir) => Some(handle),
                     // The previous owner of the lock has removed the folder.
                     Ok(()) => continue,
                     Err(fs::TryLockError::WouldBlock) => return Ok(None),
@@ -49,7 +49,7 @@ impl Dir {
             return Ok(Some(DirLock {
                 dir: dir.to_path_buf(),
                 was_dir_created: is_missing,
-                _lock: locked_file,
+                _lock: locked_handle,
             }));
         }
     }

@@ -38,7 +38,8 @@ impl Dir {
     /// Like [`Dir::committable_files`], but outside of a work tree, the files that git would commit
     /// once the project is a repository.
     pub fn committable_files_after_init(&self, project: &Dir) -> FileListResult {
-        if self.work_tree().is_some() {
+        let is_in_repository = self.work_tree().is_some();
+        if is_in_repository {
             return self.committable_files();
         }
 
@@ -147,28 +148,13 @@ impl Dir {
     /// user's global rules. `None` if anything cannot be read.
     fn list_without_git(&self, filter: FileFilter, paths: &[PathBuf]) -> Option<BTreeSet<PathBuf>> {
         let work_tree = Dir::at_any_path(self.work_tree()?).ok()?;
-        let git_dir = Dir::at_any_path(&self.git_dir()?).ok()?;
-        let tracked_files: BTreeSet<PathBuf> = match git_dir.read(Path::new("index")).ok()? {
-            Some(index) => git_index::tracked_paths(&index)?
-                .into_iter()
-                .filter(|file| paths.iter().any(|path| starts_with_ignore_case(file, path)))
-                .collect(),
-            // A new repository has no index.
-            None => BTreeSet::new(),
-        };
+        let tracked_files = self.files_in_git_index(paths)?;
         if filter == FileFilter::Tracked {
             return Some(tracked_files);
         }
 
         let mut ignore_rules = self.local_ignore_rules()?;
-        let mut existing_files = Vec::new();
-        for path in paths {
-            if work_tree.is_dir(path).ok()? {
-                existing_files.extend(work_tree.files_and_links(path).ok()?);
-            } else if work_tree.exists(path).ok()? {
-                existing_files.push(path.clone());
-            }
-        }
+        let existing_files = work_tree.existing_files_under(paths).ok()?;
 
         let mut committable_files = tracked_files.clone();
         let mut ignored_files = BTreeSet::new();
@@ -190,6 +176,34 @@ impl Dir {
         } else {
             committable_files
         })
+    }
+
+    /// The tracked files at or below `paths`; `None` if git's index cannot be read.
+    fn files_in_git_index(&self, paths: &[PathBuf]) -> Option<BTreeSet<PathBuf>> {
+        let git_dir = Dir::at_any_path(&self.git_dir()?).ok()?;
+        let Some(index) = git_dir.read(Path::new("index")).ok()? else {
+            // A new repository has no index.
+            return Some(BTreeSet::new());
+        };
+
+        let files = git_index::tracked_paths(&index)?
+            .into_iter()
+            .filter(|file| paths.iter().any(|path| starts_with_ignore_case(file, path)))
+            .collect();
+        Some(files)
+    }
+
+    /// The files and links at or below `paths`.
+    fn existing_files_under(&self, paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
+        let mut files = Vec::new();
+        for path in paths {
+            if self.is_dir(path)? {
+                files.extend(self.files_and_links(path)?);
+            } else if self.exists(path)? {
+                files.push(path.clone());
+            }
+        }
+        Ok(files)
     }
 
     /// The `.gitignore` files of its work tree, and `.git/info/exclude`; `None` if they cannot be
@@ -218,9 +232,10 @@ impl Dir {
             return Ok(());
         };
 
-        // With a trailing slash, unless this is the root of the work tree.
-        let folder_glob = to_slash_path(&relative_path.join("**"));
-        let folder_prefix = escape_glob(folder_glob.trim_end_matches('*'));
+        let mut folder_prefix = escape_glob(&to_slash_path(relative_path));
+        if !folder_prefix.is_empty() {
+            folder_prefix.push('/');
+        }
 
         let mut rules = "\n# Written by fabkube: private keys\n".to_owned();
         for pattern in patterns {

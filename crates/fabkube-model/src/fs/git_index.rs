@@ -36,28 +36,45 @@ pub(super) fn tracked_paths(index: &[u8]) -> Option<Vec<PathBuf>> {
 
     let mut paths = Vec::new();
     for _ in 0..entry_count {
-        let flags = read_big_endian(rest.get(FLAGS_OFFSET..FLAGS_OFFSET + 2)?);
-        let flags_length = if flags & EXTENDED_FLAG == 0 { 2 } else { 4 };
-        let name_start = FLAGS_OFFSET + flags_length;
-        let name = rest.get(name_start..)?.split(|byte| *byte == 0).next()?;
-        let declared_name_length = flags & NAME_LENGTH_MASK;
-        if name.len() != declared_name_length {
-            return None;
-        }
-        paths.push(PathBuf::from(&*String::from_utf8_lossy(name)));
-
-        let length_with_nul = name_start + name.len() + 1;
-        rest = rest.get(length_with_nul.next_multiple_of(ENTRY_ALIGNMENT)..)?;
+        let (path, after_entry) = split_entry(rest)?;
+        paths.push(path);
+        rest = after_entry;
     }
 
+    let is_only_checksum_left = skip_optional_extensions(rest)?.len() == HASH_LENGTH;
+    is_only_checksum_left.then_some(paths)
+}
+
+/// The path of the first entry, and the bytes after that entry.
+fn split_entry(entries: &[u8]) -> Option<(PathBuf, &[u8])> {
+    let flags = read_big_endian(entries.get(FLAGS_OFFSET..FLAGS_OFFSET + 2)?);
+    let has_extended_flags = flags & EXTENDED_FLAG != 0;
+    let flags_length = if has_extended_flags { 4 } else { 2 };
+
+    let name_start = FLAGS_OFFSET + flags_length;
+    let name = entries
+        .get(name_start..)?
+        .split(|byte| *byte == b'\0')
+        .next()?;
+    let declared_name_length = flags & NAME_LENGTH_MASK;
+    if name.len() != declared_name_length {
+        return None;
+    }
+
+    let path = PathBuf::from(String::from_utf8_lossy(name).into_owned());
+    let length_with_nul = name_start + name.len() + 1;
+    let padded_length = length_with_nul.next_multiple_of(ENTRY_ALIGNMENT);
+    Some((path, entries.get(padded_length..)?))
+}
+
+fn skip_optional_extensions(mut rest: &[u8]) -> Option<&[u8]> {
     // Only extensions in upper case may be skipped. A split or a sparse index has others.
     while rest.len() > HASH_LENGTH && rest[0].is_ascii_uppercase() {
         let (extension_header, after_header) = rest.split_at(EXTENSION_HEADER_LENGTH);
         let extension_length = read_big_endian(&extension_header[4..]);
         rest = after_header.get(extension_length..)?;
     }
-    let is_only_checksum_left = rest.len() == HASH_LENGTH;
-    is_only_checksum_left.then_some(paths)
+    Some(rest)
 }
 
 fn read_big_endian(bytes: &[u8]) -> usize {

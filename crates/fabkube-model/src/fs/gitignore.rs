@@ -72,19 +72,24 @@ impl GitRules {
             .symlink_metadata()
             .is_ok_and(|metadata| metadata.is_dir());
 
-        // The nearest `.gitignore` with a matching rule decides.
         for folder in relative_path.ancestors().skip(1) {
-            if !self.rules_by_folder.contains_key(folder) {
-                let rules = read_ignore_file(&self.root, &folder.join(".gitignore"))?;
-                self.rules_by_folder.insert(folder.to_owned(), rules);
-            }
             let path_in_folder = relative_path.strip_prefix(folder).unwrap_or(relative_path);
-            let rule_match = self.rules_by_folder[folder].matched(path_in_folder, is_dir);
-            if rule_match.is_ignore() || rule_match.is_whitelist() {
-                return Ok(rule_match.is_ignore());
+            match self.rules_in(folder)?.matched(path_in_folder, is_dir) {
+                ignore::Match::Ignore(_) => return Ok(true),
+                ignore::Match::Whitelist(_) => return Ok(false),
+                ignore::Match::None => {}
             }
         }
         Ok(self.excludes.matched(relative_path, is_dir).is_ignore())
+    }
+
+    /// The rules of the `.gitignore` in a folder, which is read only once.
+    fn rules_in(&mut self, folder: &Path) -> Result<&Gitignore> {
+        if !self.rules_by_folder.contains_key(folder) {
+            let rules = read_ignore_file(&self.root, &folder.join(".gitignore"))?;
+            self.rules_by_folder.insert(folder.to_owned(), rules);
+        }
+        Ok(&self.rules_by_folder[folder])
     }
 }
 

@@ -24,6 +24,7 @@ pub fn is_key_file(path: &Path) -> bool {
     let is_fabric_key = (has_key_suffix || is_unsealed_in_keystore) && is_in_key_tree(folder);
 
     let is_backup_key = name == "backup.key" || name.ends_with(".backup.key");
+    // An interrupted write can leave a key under a temporary name.
     let is_temporary = path.iter().any(|part| {
         part.as_encoded_bytes()
             .starts_with(TEMPORARY_PREFIX.as_bytes())

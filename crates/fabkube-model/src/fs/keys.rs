@@ -39,6 +39,8 @@ impl Dir {
     pub fn check_keys_are_not_linked(&self) -> Result<()> {
         // This fails if the folder itself is reached through an untrusted link.
         self.writable_path(Dir::itself())?;
+
+        // Only in a work tree or a project can someone else have added a link.
         let is_in_shared_tree =
             links::work_tree_or_project(self.real_path(), self.project.as_deref()).is_some();
         if !is_in_shared_tree {

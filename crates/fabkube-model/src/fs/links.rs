@@ -24,13 +24,15 @@ pub fn project_above() -> Option<PathBuf> {
     let project_dir = current_dir
         .ancestors()
         .find(|dir| root_markers.iter().any(|name| has_entry(dir, name)))?;
+    if project_dir == current_dir {
+        return None;
+    }
 
     let project_file_metadata = ["fabkube.lock", "crypto-config.yaml"]
         .into_iter()
         .find_map(|name| project_dir.join(name).symlink_metadata().ok())?;
-    if project_dir == current_dir
-        || !has_same_owner(&project_file_metadata, &current_dir.metadata().ok()?)
-    {
+    let current_dir_metadata = current_dir.metadata().ok()?;
+    if !has_same_owner(&project_file_metadata, &current_dir_metadata) {
         return None;
     }
 
@@ -100,16 +102,9 @@ pub(super) fn resolve_path(
             Component::Normal(name) if !real_path.join(name).is_symlink() => real_path.push(name),
             Component::Normal(name) => {
                 let link_path = real_path.join(name);
+                // Only in a work tree or a project can someone else have added the link.
                 let shared_tree = work_tree_or_project(&real_path, project);
-                let target = match fs::canonicalize(&link_path) {
-                    Ok(target) => target,
-                    // A pipe, such as `/dev/stdin`.
-                    Err(_) if shared_tree.is_none() && link_path.exists() => link_path.clone(),
-                    Err(error) => {
-                        return Err(broken_link_error(&display_path)
-                            .unwrap_or_else(|| Error::io("access", &display_path, error)));
-                    }
-                };
+                let target = resolve_link(&link_path, &display_path, shared_tree)?;
                 if let Some(shared_tree) = shared_tree {
                     untrusted_link.get_or_insert_with(|| display_path.clone());
                     if follow == FollowLinks::Inside {
@@ -130,6 +125,18 @@ pub(super) fn resolve_path(
         real_path,
         untrusted_link,
     })
+}
+
+/// The real path of a link's target. `shared_tree` is the work tree or project that has the link.
+fn resolve_link(link: &Path, display_path: &Path, shared_tree: Option<&Path>) -> Result<PathBuf> {
+    let is_trusted = shared_tree.is_none();
+    match fs::canonicalize(link) {
+        Ok(target) => Ok(target),
+        // A pipe, such as `/dev/stdin`, exists but has no real path.
+        Err(_) if is_trusted && link.exists() => Ok(link.to_owned()),
+        Err(error) => Err(broken_link_error(display_path)
+            .unwrap_or_else(|| Error::io("access", display_path, error))),
+    }
 }
 
 fn check_link(tree: &Path, link: &Path, target: &Path) -> std::result::Result<(), RefusalReason> {

@@ -5,7 +5,7 @@ use super::write::{create_dir_all, scratch_dir_name};
 use super::{Dir, NewFile, parent};
 use std::fs;
 use std::io::{self, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 impl Dir {
@@ -18,14 +18,7 @@ impl Dir {
         }
 
         let target_dir = &self.writable_path(relative_path)?;
-        let scratch_dir = &self.writable_path(&scratch_dir_name())?;
-        let number = NEXT_DIR_NUMBER.fetch_add(1, Ordering::Relaxed);
-        let staging_dir = scratch_dir.join(format!("{}-{number}", std::process::id()));
-        // `scratch_dir` is usually missing only the first time, so it is not checked in advance.
-        if fs::create_dir(&staging_dir).is_err() {
-            create_dir_all(scratch_dir)?;
-            fs::create_dir(&staging_dir).map_err(io_context("create the folder", &staging_dir))?;
-        }
+        let staging_dir = self.create_staging_dir()?;
 
         let move_result =
             write_files(&staging_dir, files).and_then(|()| try_move_dir(&staging_dir, target_dir));
@@ -35,6 +28,19 @@ impl Dir {
             let _ = fs::remove_dir_all(&staging_dir);
         }
         move_result
+    }
+
+    /// Creates an empty folder with a unique name in the scratch folder.
+    fn create_staging_dir(&self) -> Result<PathBuf> {
+        let scratch_dir = self.writable_path(&scratch_dir_name())?;
+        let number = NEXT_DIR_NUMBER.fetch_add(1, Ordering::Relaxed);
+        let staging_dir = scratch_dir.join(format!("{}-{number}", std::process::id()));
+        // `scratch_dir` is usually missing only the first time, so it is not checked in advance.
+        if fs::create_dir(&staging_dir).is_err() {
+            create_dir_all(&scratch_dir)?;
+            fs::create_dir(&staging_dir).map_err(io_context("create the folder", &staging_dir))?;
+        }
+        Ok(staging_dir)
     }
 
     /// Moves a file or a folder to a path that does not exist yet, atomically.
@@ -67,17 +73,22 @@ fn write_files(root: &Path, files: &[NewFile<'_>]) -> Result<()> {
         }
 
         let path = root.join(file.path);
-        let mut options = fs::OpenOptions::new();
-        options.write(true).create_new(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, file.mode.bits());
-        let mut handle = options.open(&path).map_err(io_context("write", &path))?;
-        handle
-            .write_all(file.bytes)
-            .map_err(io_context("write", &path))?;
-        #[cfg(not(target_os = "linux"))]
-        handle.sync_all().map_err(io_context("write", &path))?;
+        create_file(&path, file).map_err(io_context("write", &path))?;
     }
+    Ok(())
+}
+
+fn create_file(path: &Path, file: &NewFile<'_>) -> io::Result<()> {
+    let mut options = fs::OpenOptions::new();
+    options.write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, file.mode.bits());
+
+    let mut handle = options.open(path)?;
+    handle.write_all(file.bytes)?;
+    // On Linux, one `syncfs` later flushes all files at once.
+    #[cfg(not(target_os = "linux"))]
+    handle.sync_all()?;
     Ok(())
 }
 
@@ -110,14 +121,9 @@ fn try_move_dir(from: &Path, to: &Path) -> Result<bool> {
     };
     match result {
         Ok(()) => Ok(true),
-        Err(error)
-            if matches!(
-                error.kind(),
-                AlreadyExists | CrossesDevices | DirectoryNotEmpty
-            ) =>
-        {
-            Ok(false)
-        }
-        Err(error) => Err(Error::io("write", to, error)),
+        Err(error) => match error.kind() {
+            AlreadyExists | CrossesDevices | DirectoryNotEmpty => Ok(false),
+            _ => Err(Error::io("write", to, error)),
+        },
     }
 }

@@ -24,6 +24,7 @@ pub(super) fn inline_file(
         match read_collections_file(&project_dir, Path::new(path), &collections.place, problems)? {
             // The list keeps the place of its path, which decides who may replace it.
             Some(list) => collections.content = list.content,
+            // The reason has been reported.
             None => collections.content = YamlContent::Sequence(Vec::new()),
         }
     }
@@ -43,22 +44,23 @@ fn read_collections_file(
     let file_name = Path::new(file.file_name().unwrap_or_default());
     let display_path = project_dir.display_path(file);
 
-    let (code, reason) = if let Some(bytes) = parent_dir.read(file_name)? {
-        let Some(tree) = yaml_file::parse(&display_path, bytes, problems) else {
-            return Ok(None);
-        };
-        if tree.is_null() || matches!(tree.content, YamlContent::Sequence(_)) {
-            return Ok(Some(tree.apply_merges(Dialect::Strict, problems)));
-        }
-        // This can be any file of the repository, so the message does not quote it.
-        (Code::WrongType, "is not a list of collections")
-    } else {
-        (Code::FileNotFound, "was not found")
-    };
-
     let help = "write a path relative to the folder of network.yaml, or write the collections \
                 here as a list";
-    let message = format!("`{}` {reason}", display_path.display());
-    problems.report_at(code, place, message, help);
-    Ok(None)
+    let Some(bytes) = parent_dir.read(file_name)? else {
+        let message = format!("`{}` was not found", display_path.display());
+        problems.report_at(Code::FileNotFound, place, message, help);
+        return Ok(None);
+    };
+    let Some(tree) = yaml_file::parse(&display_path, bytes, problems) else {
+        return Ok(None);
+    };
+
+    let is_list_or_empty = tree.is_null() || matches!(tree.content, YamlContent::Sequence(_));
+    if !is_list_or_empty {
+        // This can be any file of the repository, so the message does not quote it.
+        let message = format!("`{}` is not a list of collections", display_path.display());
+        problems.report_at(Code::WrongType, place, message, help);
+        return Ok(None);
+    }
+    Ok(Some(tree.apply_merges(Dialect::Strict, problems)))
 }

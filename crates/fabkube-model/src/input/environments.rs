@@ -6,7 +6,7 @@ use crate::command::shell_quoted_path;
 use crate::diag::{Code, Place, Problem, Stop};
 use crate::fs::{Dir, UserPath};
 use crate::project::{ENVIRONMENTS, Project};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// The files that mark a folder as an environment. Other tools use `environments` too, so a folder
 /// counts only if it has one of these files, or certificates.
@@ -92,29 +92,34 @@ pub fn project_of_environment_dir(dir: &Path) -> Option<Project> {
     ];
     let is_in_environments_of_project =
         parent_dir.ends_with(ENVIRONMENTS) && has_any_entry(real_project_dir, &project_files);
-    // A repository of its own is a separate project.
-    if !is_in_environments_of_project || has_any_entry(dir, &[".git"]) {
+    let is_separate_repository = || has_any_entry(dir, &[".git"]);
+    if !is_in_environments_of_project || is_separate_repository() {
         return None;
     }
 
-    // Keep the path in the user's form, unless a link makes it lead elsewhere.
-    let mut lexical_project_dir = normalize_path(&dir.join("../.."));
-    if lexical_project_dir.as_os_str().is_empty() {
-        lexical_project_dir.push(".");
-    }
-    let leads_to_project = Dir::from_user_path(&UserPath::without_project(&lexical_project_dir))
-        .is_ok_and(|resolved| resolved.real_path() == real_project_dir);
-    let project_dir = if leads_to_project {
-        &lexical_project_dir
-    } else {
-        real_project_dir
-    };
-
+    let project_dir = project_dir_as_written(dir, real_project_dir);
     let name = environment_dir.real_path().file_name()?.to_str()?;
     Some(Project {
         environment: Some(name.to_owned()),
-        ..Project::in_dir(project_dir)
+        ..Project::in_dir(&project_dir)
     })
+}
+
+/// The project of an environment's folder in the user's form, unless a link makes that path lead
+/// elsewhere.
+fn project_dir_as_written(environment_dir: &Path, real_project_dir: &Path) -> PathBuf {
+    let mut written_dir = normalize_path(&environment_dir.join("../.."));
+    if written_dir.as_os_str().is_empty() {
+        written_dir.push(".");
+    }
+
+    let leads_to_project = Dir::from_user_path(&UserPath::without_project(&written_dir))
+        .is_ok_and(|resolved| resolved.real_path() == real_project_dir);
+    if leads_to_project {
+        written_dir
+    } else {
+        real_project_dir.to_owned()
+    }
 }
 
 /// The names of the environments to work on: only `requested_name`, or all if that is `None`. Fails
@@ -131,16 +136,16 @@ pub fn select(dir: &Path, requested_name: Option<&str>) -> Result<Vec<String>, S
     };
     if !environment_names.iter().any(|name| name == requested_name) {
         let values_file = project.shared_path(ENVIRONMENTS).join("NAME/values.yaml");
-        let mut help = format!(
+        let how_to_add = format!(
             "to add one, write `{}` (`fabkube explain environments`)",
             values_file.display()
         );
-        if !environment_names.is_empty() {
-            help = format!(
-                "use {}; {help}",
-                format_environment_options(&environment_names)
-            );
-        }
+        let help = if environment_names.is_empty() {
+            how_to_add
+        } else {
+            let options = format_environment_options(&environment_names);
+            format!("use {options}; {how_to_add}")
+        };
         let problem = Problem::new(
             Code::UnknownEnvironment,
             format!("unknown environment `{requested_name}`"),

@@ -126,25 +126,45 @@ fn crypto_dir_from_msp_dirs(project: &Project) -> Option<PathBuf> {
     let configtx_file = &project.user_path(configtx_files.first()?);
     let own_domains = crypto_config_domains(project);
 
-    scan_yaml_for_key(configtx_file, "MSPDir")
-        .into_iter()
-        .find_map(|msp_dir| {
-            let orgs_folder = ["ordererOrganizations", "peerOrganizations"]
-                .into_iter()
-                .find(|folder| msp_dir.contains(&format!("/{folder}/")))?;
-            let (relative_crypto_dir, org_path) =
-                msp_dir.split_once(&format!("/{orgs_folder}/"))?;
-            let domain = org_path.split('/').next()?;
-            // Skip the folders of external orgs.
-            if !own_domains.iter().any(|own_domain| own_domain == domain) {
-                return None;
-            }
+    for msp_dir in scan_yaml_for_key(configtx_file, "MSPDir") {
+        let Some(msp_path) = CryptogenPath::parse(&msp_dir) else {
+            continue;
+        };
+        let is_own_org = own_domains.iter().any(|domain| domain == msp_path.domain);
+        if !is_own_org {
+            continue;
+        }
 
-            let crypto_dir = normalize_path(&configtx_file.parent()?.join(relative_crypto_dir));
-            let has_org_folder = crypto_dir.join(orgs_folder).join(domain).is_dir();
-            (is_subfolder_with_crypto_config(project, &crypto_dir) || has_org_folder)
-                .then_some(crypto_dir)
-        })
+        let crypto_dir = normalize_path(&configtx_file.parent()?.join(msp_path.crypto_dir));
+        let org_dir = crypto_dir.join(msp_path.orgs_folder).join(msp_path.domain);
+        if is_subfolder_with_crypto_config(project, &crypto_dir) || org_dir.is_dir() {
+            return Some(crypto_dir);
+        }
+    }
+    None
+}
+
+/// A path in cryptogen's layout: `CRYPTO_DIR/ORGS_FOLDER/DOMAIN/...`.
+struct CryptogenPath<'a> {
+    crypto_dir: &'a str,
+    orgs_folder: &'static str,
+    domain: &'a str,
+}
+
+impl<'a> CryptogenPath<'a> {
+    fn parse(path: &'a str) -> Option<Self> {
+        ["ordererOrganizations", "peerOrganizations"]
+            .into_iter()
+            .find_map(|orgs_folder| {
+                let (crypto_dir, org_path) = path.split_once(&format!("/{orgs_folder}/"))?;
+                let domain = org_path.split('/').next()?;
+                Some(Self {
+                    crypto_dir,
+                    orgs_folder,
+                    domain,
+                })
+            })
+    }
 }
 
 /// Whether `dir` is a subfolder of the project that holds all of its crypto-config files.
@@ -265,17 +285,7 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     let belongs_to_other_project =
         !has_network_files(project) && has_network_files(&Project::in_dir(candidate_dir));
     if belongs_to_other_project {
-        let mut folders: Vec<String> = candidates
-            .iter()
-            .map(|file| format!("`{}`", fs::parent(file).display()))
-            .collect();
-        folders.dedup();
-        let message = format!("the project is in the folder {}", folders.join(" or "));
-        let help = format!(
-            "run the command there, or use `-C {}`",
-            shell_quoted_path(candidate_dir.display())
-        );
-        problems.push(Problem::new(Code::FileNotFound, message).help(help));
+        problems.push(project_in_subfolder_problem(&candidates, candidate_dir));
         return Err(Stop::Reported);
     }
 
@@ -304,6 +314,21 @@ pub fn crypto_config(project: &Project, problems: &mut Problems) -> Result<Vec<P
     Ok(candidates)
 }
 
+fn project_in_subfolder_problem(crypto_config_files: &[PathBuf], suggested_dir: &Path) -> Problem {
+    let mut folders: Vec<String> = crypto_config_files
+        .iter()
+        .map(|file| format!("`{}`", fs::parent(file).display()))
+        .collect();
+    folders.dedup();
+
+    let message = format!("the project is in the folder {}", folders.join(" or "));
+    let help = format!(
+        "run the command there, or use `-C {}`",
+        shell_quoted_path(suggested_dir.display())
+    );
+    Problem::new(Code::FileNotFound, message).help(help)
+}
+
 fn format_file_list(project: &Project, files: &[PathBuf]) -> String {
     let names: Vec<String> = files
         .iter()
@@ -323,11 +348,11 @@ fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) 
         project.dir.clone()
     };
 
-    let mut dir_paths = vec![root];
+    let mut current_level = vec![root];
     for _ in 0..=MAX_SEARCH_DEPTH {
         let mut matching_files = Vec::new();
-        let mut subdir_paths = Vec::new();
-        for dir_path in &dir_paths {
+        let mut next_level = Vec::new();
+        for dir_path in &current_level {
             let Ok(dir) = Dir::from_user_path(&project.user_path(dir_path)) else {
                 continue;
             };
@@ -335,7 +360,7 @@ fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) 
                 let path = dir_path.join(&name);
                 if dir.is_dir(name.as_ref()).unwrap_or(false) {
                     if is_searchable_folder(project, &name) {
-                        subdir_paths.push(path);
+                        next_level.push(path);
                     }
                 } else if name_matches(&name) {
                     matching_files.push(path);
@@ -346,7 +371,7 @@ fn shallowest_matching_files(project: &Project, name_matches: fn(&str) -> bool) 
         if !matching_files.is_empty() {
             return matching_files;
         }
-        dir_paths = subdir_paths;
+        current_level = next_level;
     }
     Vec::new()
 }

@@ -156,24 +156,24 @@ fn load_crypto_config(
             dialect,
             ..LENIENT_RULES
         };
-        let Some(file_config) = yaml::read::<CryptoConfig>(&tree, rules, problems) else {
-            continue;
-        };
-
-        let CryptoConfig {
-            orderer_orgs,
-            peer_orgs,
-            external_peer_orgs,
-            external_orderer_orgs,
-        } = file_config;
-        merged_config.orderer_orgs.extend(orderer_orgs);
-        merged_config.peer_orgs.extend(peer_orgs);
-        merged_config.external_peer_orgs.extend(external_peer_orgs);
-        merged_config
-            .external_orderer_orgs
-            .extend(external_orderer_orgs);
+        if let Some(file_config) = yaml::read::<CryptoConfig>(&tree, rules, problems) {
+            append_orgs(&mut merged_config, file_config);
+        }
     }
     Ok(merged_config)
+}
+
+fn append_orgs(target: &mut CryptoConfig, source: CryptoConfig) {
+    let CryptoConfig {
+        orderer_orgs,
+        peer_orgs,
+        external_peer_orgs,
+        external_orderer_orgs,
+    } = source;
+    target.orderer_orgs.extend(orderer_orgs);
+    target.peer_orgs.extend(peer_orgs);
+    target.external_peer_orgs.extend(external_peer_orgs);
+    target.external_orderer_orgs.extend(external_orderer_orgs);
 }
 
 /// configtx.yaml, before the YAML dialect is known.
@@ -256,6 +256,7 @@ fn load_network(
     let mut content: NetworkFile =
         yaml::read(&tree, NETWORK_FILE_RULES, problems).unwrap_or_default();
     if let Some(channel) = channel_from_options(project) {
+        // `--channel` with `--profile` replaces all channels, including the system channel.
         content.network.genesis_profile = None;
         content.network.channels = vec![channel];
     } else if !has_network_settings {
@@ -360,7 +361,8 @@ fn merge_values_files(
             None => fs::named::read(&project.user_path(file))?,
         };
         let Some(bytes) = bytes else {
-            if !optional_files.contains(file) {
+            let is_optional = optional_files.contains(file);
+            if !is_optional {
                 report_missing_file(file, problems);
             }
             continue;

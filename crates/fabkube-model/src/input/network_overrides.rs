@@ -99,18 +99,11 @@ impl Merger<'_> {
             return;
         };
 
-        for (key, new_value) in new_entries
-            .iter()
-            .filter(|(_, new_value)| !new_value.is_blank())
-        {
-            let index = entries
-                .iter()
-                .position(|(old_key, _)| old_key.text() == key.text())
-                .unwrap_or_else(|| {
-                    entries.push((key.clone(), YamlNode::null(key.place.clone())));
-                    entries.len() - 1
-                });
-            let (_, old_value) = &mut entries[index];
+        for (key, new_value) in new_entries {
+            if new_value.is_blank() {
+                continue;
+            }
+            let old_value = get_or_insert_null(entries, key);
 
             let name = key.text().unwrap_or_default();
             let entry_path = child_path(path, name);
@@ -128,22 +121,28 @@ impl Merger<'_> {
     fn merge_by_name(&mut self, list: &mut YamlNode, overrides: &YamlNode, path: &str) {
         for (key, value) in overrides.entries() {
             let name = key.text().unwrap_or_default();
+            let index = match index_of_name(list.items(), name, path) {
+                Ok(index) => index,
+                Err(problem) => {
+                    self.problems.push(problem.at(&key.place));
+                    continue;
+                }
+            };
+            if value.is_blank() {
+                continue;
+            }
+
             let entry_path = child_path(path, name);
-            match index_of_name(list.items(), name, path) {
-                Err(problem) => self.problems.push(problem.at(&key.place)),
-                Ok(_) if value.is_blank() => {}
-                Ok(index) if matches!(value.content, YamlContent::Mapping(_)) => {
-                    self.merge(&mut list.items_mut()[index], value, &entry_path);
-                }
-                Ok(_) => {
-                    let message = format!("`{entry_path}` must be a map");
-                    let help = format!(
-                        "write the keys to change, as `{name}: {{KEY: VALUE}}`; to remove the \
-                         entry, edit network.yaml"
-                    );
-                    self.problems
-                        .report_at(Code::WrongType, &value.place, message, help);
-                }
+            if matches!(value.content, YamlContent::Mapping(_)) {
+                self.merge(&mut list.items_mut()[index], value, &entry_path);
+            } else {
+                let message = format!("`{entry_path}` must be a map");
+                let help = format!(
+                    "write the keys to change, as `{name}: {{KEY: VALUE}}`; to remove the entry, \
+                     edit network.yaml"
+                );
+                self.problems
+                    .report_at(Code::WrongType, &value.place, message, help);
             }
         }
     }
@@ -198,21 +197,40 @@ fn replace_names_with_indexes(tree: &YamlNode, path: &mut [PathStep]) -> Result<
         is_at_named_list = matches!(&*step, PathStep::Key(key) if is_named_list(key));
     }
 
-    let replaced_items = node.map(YamlNode::items).unwrap_or_default();
     let replaces_channel_list = path.last() == Some(&PathStep::Key("channels".to_owned()));
-    let drops_policy = replaces_channel_list
-        && replaced_items
-            .iter()
-            .any(|item| item.get("policy").is_some());
-    if drops_policy {
-        let message = format!("replacing `{node_path}` would drop the `policy` of a channel");
-        let help = format!(
-            "select a channel by name, as `{node_path}.NAME.KEY=VALUE`; to add or remove one, edit \
-             network.yaml"
-        );
-        return Err(Problem::new(Code::InvalidSet, message).help(help));
+    if replaces_channel_list && let Some(channel_list) = node {
+        check_no_policy_is_dropped(channel_list, &node_path)?;
     }
     Ok(())
+}
+
+fn check_no_policy_is_dropped(replaced_channels: &YamlNode, path: &str) -> Result<(), Problem> {
+    let has_policy = |channel: &YamlNode| channel.get("policy").is_some();
+    if !replaced_channels.items().iter().any(has_policy) {
+        return Ok(());
+    }
+
+    let message = format!("replacing `{path}` would drop the `policy` of a channel");
+    let help = format!(
+        "select a channel by name, as `{path}.NAME.KEY=VALUE`; to add or remove one, edit \
+         network.yaml"
+    );
+    Err(Problem::new(Code::InvalidSet, message).help(help))
+}
+
+fn get_or_insert_null<'a>(
+    entries: &'a mut Vec<(YamlNode, YamlNode)>,
+    key: &YamlNode,
+) -> &'a mut YamlNode {
+    let existing_index = entries
+        .iter()
+        .position(|(existing_key, _)| existing_key.text() == key.text());
+    let index = existing_index.unwrap_or(entries.len());
+    if existing_index.is_none() {
+        entries.push((key.clone(), YamlNode::null(key.place.clone())));
+    }
+    let (_, value) = &mut entries[index];
+    value
 }
 
 /// The index of the entry with this name, or a problem without a place.

@@ -287,8 +287,9 @@ fn remove_at_path(
     on_removed: &mut impl FnMut(YamlNode, YamlNode),
 ) {
     let Some((first_step, rest)) = path.split_once('.') else {
-        if let YamlContent::Mapping(pairs) = &mut node.content {
-            for (key, value) in pairs.extract_if(.., |(name, _)| name.text() == Some(path)) {
+        let last_step = path;
+        if let YamlContent::Mapping(entries) = &mut node.content {
+            for (key, value) in entries.extract_if(.., |(key, _)| key.text() == Some(last_step)) {
                 on_removed(key, value);
             }
         }

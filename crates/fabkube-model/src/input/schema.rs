@@ -30,7 +30,8 @@ fn add_network_properties(section: &mut Value, network_section: &Value) {
 
     for (key, network_property) in network_properties {
         let property = &mut section["properties"][key];
-        if property.is_null() {
+        let is_new = property.is_null();
+        if is_new {
             property.clone_from(network_property);
             property["description"] = json!(format!("Overrides `{key}` of network.yaml."));
         } else {
@@ -61,10 +62,10 @@ pub fn schema() -> Result<Value, String> {
 
 fn schema_of(shape: &Shape) -> Result<Value, String> {
     let mut problems = Problems::new();
-    let tree = values::defaults(&mut problems).ok_or("the defaults are not valid YAML")?;
+    let defaults = values::defaults(&mut problems).ok_or("the defaults are not valid YAML")?;
     let writer = SchemaWriter {
         comments: Comments::new(DEFAULTS),
-        defaults_tree: tree.apply_merges(Dialect::Strict, &mut problems),
+        defaults_tree: defaults.apply_merges(Dialect::Strict, &mut problems),
         problems: RefCell::new(problems),
     };
     let levels = Levels {
@@ -136,11 +137,9 @@ impl SchemaWriter {
                 "additionalProperties": self.schema(value_shape, path, &self.item_levels(path)),
             }),
             Shape::Struct(fields) => {
-                let properties = fields.iter().map(|(key, shape)| {
-                    (
-                        (*key).to_owned(),
-                        self.property_schema(key, shape, path, levels),
-                    )
+                let properties = fields.iter().map(|(key, field_shape)| {
+                    let schema = self.property_schema(key, field_shape, path, levels);
+                    ((*key).to_owned(), schema)
                 });
                 json!({
                     "type": ["object", "null"],
@@ -177,11 +176,8 @@ impl SchemaWriter {
             allow_entries_by_name(&mut schema, key);
         }
 
-        let description = levels
-            .nodes()
-            .find_map(|level| self.comments.for_key(level, key))
-            .or_else(|| self.comments.by_commented_out_key.get(key))
-            .map(String::as_str)
+        let description = self
+            .comment_in_defaults(key, levels)
             .or_else(|| org_setting_description(&path));
         if let Some(description) = description {
             schema["description"] = json!(description);
@@ -201,6 +197,15 @@ impl SchemaWriter {
             schema["default"] = default;
         }
         schema
+    }
+
+    /// The comment above a key in the default values, where the key may be commented out.
+    fn comment_in_defaults(&self, key: &str, levels: &Levels<'_>) -> Option<&str> {
+        levels
+            .nodes()
+            .find_map(|level| self.comments.for_key(level, key))
+            .or_else(|| self.comments.by_commented_out_key.get(key))
+            .map(String::as_str)
     }
 
     /// The levels that describe the items of the list or map at `path`. An org has the settings of
@@ -297,27 +302,29 @@ impl Comments {
         let mut pending_comment = String::new();
         for (line_number, line) in (1..).zip(text.lines()) {
             let line = line.trim_start();
-            if let Some(comment_line) = line.strip_prefix('#') {
-                let Some(key) = commented_out_key(comment_line) else {
-                    append_comment_line(&mut pending_comment, comment_line);
-                    continue;
-                };
-                let comment = std::mem::take(&mut pending_comment);
-                if !comment.is_empty() {
-                    comments
-                        .by_commented_out_key
-                        .entry(key.to_owned())
-                        .or_insert(comment);
-                }
-            } else {
-                let comment = std::mem::take(&mut pending_comment);
-                if !comment.is_empty()
-                    && let Some((key, _)) = line.split_once(':')
-                {
-                    comments
-                        .by_line_and_key
-                        .insert((line_number, key.to_owned()), comment);
-                }
+            let comment_line = line.strip_prefix('#');
+            let disabled_key = comment_line.and_then(commented_out_key);
+            if let Some(comment_line) = comment_line
+                && disabled_key.is_none()
+            {
+                append_comment_line(&mut pending_comment, comment_line);
+                continue;
+            }
+
+            // Any other line ends the comment, which then describes the key on that line.
+            let comment = std::mem::take(&mut pending_comment);
+            if comment.is_empty() {
+                continue;
+            }
+            if let Some(key) = disabled_key {
+                comments
+                    .by_commented_out_key
+                    .entry(key.to_owned())
+                    .or_insert(comment);
+            } else if let Some((key, _)) = line.split_once(':') {
+                comments
+                    .by_line_and_key
+                    .insert((line_number, key.to_owned()), comment);
             }
         }
         comments

@@ -22,7 +22,7 @@ pub(super) fn warn(project: &Project, crypto_config_files: &[PathBuf], problems:
         problems,
     };
 
-    let project_dir = project.shared_path("");
+    let project_dir = project.display_dir();
     search.report_misnamed_files(&project_dir);
     search.report_misnamed_environments_dir();
     search.report_unread_in_environments();
@@ -62,7 +62,7 @@ impl UnreadFileSearch<'_> {
     }
 
     fn report_misnamed_environments_dir(&mut self) {
-        let project_dir = self.project.shared_path("");
+        let project_dir = self.project.display_dir();
         for name in self.list_dir(&project_dir) {
             let has_similar_name =
                 is_misspelling_of(&name, ENVIRONMENTS) || name == "env" || name == "envs";
@@ -90,6 +90,8 @@ impl UnreadFileSearch<'_> {
         for name in self.list_dir(&environments_dir) {
             let path = environments_dir.join(&name);
             let is_selected_environment = self.project.environment.as_ref() == Some(&name);
+            let is_environment = environment_names.contains(&name);
+            let is_hidden = name.starts_with('.');
             if is_selected_environment {
                 self.report_misnamed_files(&path);
                 let templates = path.join("templates");
@@ -98,7 +100,7 @@ impl UnreadFileSearch<'_> {
                                 in the project folder";
                     self.report_if_unread(&templates, help);
                 }
-            } else if !environment_names.contains(&name) && !name.starts_with('.') {
+            } else if !is_environment && !is_hidden {
                 self.report_incomplete_environment(&path);
             }
         }
@@ -111,6 +113,7 @@ impl UnreadFileSearch<'_> {
         let misplaced_file = if is_yaml_file {
             Some(path.to_owned())
         } else {
+            // The names are sorted, so the last one is the most likely to mean values.yaml.
             self.list_dir(path)
                 .into_iter()
                 .rfind(looks_like_input_file)

@@ -78,19 +78,21 @@ impl Merge {
     /// Finds the traces of a merge in the text of a lock file: conflict markers, repeated keys or
     /// repeated node ports. `None` if there are none, or if a side is damaged.
     pub(super) fn find(text: &str, lock: &Lock, place: &Place) -> Option<Self> {
-        let Some(conflict) = MergeConflict::find(text.as_bytes()) else {
-            // Even without markers, a merge can have combined lines that contradict each other.
-            let merged_revision = LockRevision::parse(text)?;
-            if !merged_revision.has_duplicate_keys && !has_duplicate_ports(lock) {
-                return None;
-            }
-            return Some(Self {
-                sides: vec![merged_revision],
-                base: None,
-                place: place.clone(),
-            });
-        };
+        if let Some(conflict) = MergeConflict::find(text.as_bytes()) {
+            return Self::from_conflict(conflict, place);
+        }
 
+        // Even without markers, a merge can have combined lines that contradict each other.
+        let merged_revision = LockRevision::parse(text)?;
+        let is_contradictory = merged_revision.has_duplicate_keys || has_duplicate_ports(lock);
+        is_contradictory.then(|| Self {
+            sides: vec![merged_revision],
+            base: None,
+            place: place.clone(),
+        })
+    }
+
+    fn from_conflict(conflict: MergeConflict, place: &Place) -> Option<Self> {
         let our_side = LockRevision::from_side(conflict.ours)?;
         let their_side = LockRevision::from_side(conflict.theirs)?;
         Some(Self {
@@ -114,14 +116,7 @@ impl Merge {
         for path in paths {
             let path: Vec<_> = path.iter().map(String::as_str).collect();
             if let Some(value) = self.merge_value_at(&path, problems) {
-                let mut slot = &mut merged_json;
-                for key in path {
-                    slot = slot
-                        .as_object_mut()?
-                        .entry(key)
-                        .or_insert_with(|| json!({}));
-                }
-                *slot = value;
+                *get_or_insert_at(&mut merged_json, &path)? = value;
             }
         }
 
@@ -155,7 +150,10 @@ impl Merge {
         if is_missing_on_one_side && let ["replacing" | "externalNodes", org, ..] = path {
             let lists_former_cas = matches!(path, ["replacing", .., "former"]);
             match &self.base {
-                Some(base) => values.retain(|value| !base.values_at(path).contains(value)),
+                Some(base) => {
+                    let base_values = base.values_at(path);
+                    values.retain(|value| !base_values.contains(value));
+                }
                 None if lists_former_cas => {
                     problems.push(self.unknown_rotation_stage_problem(org));
                 }
@@ -174,7 +172,8 @@ impl Merge {
             values.retain(|value| !self.is_outdated(path, value));
         }
 
-        if values.len() > 1 {
+        let sides_disagree = values.len() > 1;
+        if sides_disagree {
             match path {
                 // The run records all these again from files, which have a conflict of their own if
                 // the sides disagree.
@@ -288,8 +287,36 @@ impl Merge {
     /// ports like new nodes.
     fn release_duplicate_ports(&self, lock: &mut Lock, problems: &mut Problems) {
         let mut first_owner_by_port = BTreeMap::new();
-        let listeners = self
-            .sides
+        for (node_folder, listener) in self.listeners_with_node_ports() {
+            let Some(ports) = lock.node_ports.get_mut(node_folder) else {
+                continue;
+            };
+            let Some(&port) = ports.get(listener) else {
+                continue;
+            };
+            let (owner_folder, owner_listener) = *first_owner_by_port
+                .entry(port)
+                .or_insert((node_folder, listener));
+            let is_first_owner = owner_folder == node_folder && owner_listener == listener;
+            if is_first_owner {
+                continue;
+            }
+
+            ports.remove(listener);
+            let message = format!(
+                "both sides of a merge have assigned node port {port}: `{owner_folder}` keeps it, \
+                 and `{node_folder}` gets another"
+            );
+            let help = "if the second is already deployed with this port, swap their ports in \
+                        fabkube.lock, and render again";
+            problems.report_at(Code::PortAssignedTwice, &self.place, message, help);
+        }
+        lock.node_ports.retain(|_, ports| !ports.is_empty());
+    }
+
+    /// The node's folder and the listener of each entry in `nodePorts`, with our side first.
+    fn listeners_with_node_ports(&self) -> impl Iterator<Item = (&String, &String)> {
+        self.sides
             .iter()
             .flat_map(|side| side.values.keys())
             .filter_map(|path| match path.as_slice() {
@@ -297,31 +324,7 @@ impl Merge {
                     Some((node_folder, listener))
                 }
                 _ => None,
-            });
-
-        for (node_folder, listener) in listeners {
-            if let Some(ports) = lock.node_ports.get_mut(node_folder)
-                && let Some(&port) = ports.get(listener)
-            {
-                let first_owner = *first_owner_by_port
-                    .entry(port)
-                    .or_insert((node_folder, listener));
-                if first_owner == (node_folder, listener) {
-                    continue;
-                }
-                ports.remove(listener);
-
-                let (owner_folder, _) = first_owner;
-                let message = format!(
-                    "both sides of a merge have assigned node port {port}: `{owner_folder}` keeps \
-                     it, and `{node_folder}` gets another"
-                );
-                let help = "if the second is already deployed with this port, swap their ports \
-                            in fabkube.lock, and render again";
-                problems.report_at(Code::PortAssignedTwice, &self.place, message, help);
-            }
-        }
-        lock.node_ports.retain(|_, ports| !ports.is_empty());
+            })
     }
 }
 
@@ -339,4 +342,12 @@ fn distinct_values<'a>(values: impl Iterator<Item = &'a Value>) -> Vec<&'a Value
     values
         .filter(|value| seen_values.insert(value.to_string()))
         .collect()
+}
+
+/// The value at a path of keys. Missing objects are added; `None` if another value is in the way.
+fn get_or_insert_at<'a>(root: &'a mut Value, path: &[&str]) -> Option<&'a mut Value> {
+    path.iter().try_fold(root, |parent, &key| {
+        let entries = parent.as_object_mut()?;
+        Some(entries.entry(key).or_insert_with(|| json!({})))
+    })
 }

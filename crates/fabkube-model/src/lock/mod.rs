@@ -191,7 +191,7 @@ pub struct ExternalNodeLock {
     pub address: String,
     /// The `host:port` at which the node is really reached, if DNS cannot resolve the host in
     /// `address`.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "at", skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
 }
 
@@ -380,23 +380,11 @@ impl Lock {
         let read_result = read_problems.report_refusal(read_result);
 
         if lock_policy == LockPolicy::Replace {
-            // External nodes and channels stay, because they belong to other companies. An
-            // unreadable lock file is ignored.
+            // An unreadable lock file is ignored.
             let Ok(Some(old_lock)) = read_result else {
                 return Ok(Self::default());
             };
-            let is_still_imported = |name: &str| old_lock.imported_channel(name).is_some();
-            let imported_channels = old_lock
-                .imported_channels
-                .iter()
-                .filter(|(name, _)| is_still_imported(name))
-                .map(|(name, channel)| (name.clone(), channel.clone()))
-                .collect();
-            return Ok(Self {
-                imported_channels,
-                external_nodes: old_lock.external_nodes,
-                ..Self::default()
-            });
+            return Ok(old_lock.into_entries_of_other_parties());
         }
 
         problems.append(read_problems);
@@ -405,6 +393,20 @@ impl Lock {
         };
         problems.stop_on_errors()?;
         Ok(lock)
+    }
+
+    /// A lock with only the external nodes and imported channels, which belong to other companies.
+    fn into_entries_of_other_parties(self) -> Self {
+        let imported_channels = self
+            .imported_channels
+            .keys()
+            .filter_map(|name| Some((name.clone(), self.imported_channel(name)?.clone())))
+            .collect();
+        Self {
+            imported_channels,
+            external_nodes: self.external_nodes,
+            ..Self::default()
+        }
     }
 
     /// Reads a lock file; `None` if it does not exist.
@@ -433,7 +435,7 @@ impl Lock {
         };
 
         if lock.is_empty() && !problems.has_errors() {
-            // Without an error, a second network would start.
+            // An empty lock would count as a new project, and a second network would be generated.
             problems.push(incomplete_file_problem("it contains no org"));
         }
         let incomplete_server = lock.chaincodes.iter().find(|(key, server)| {

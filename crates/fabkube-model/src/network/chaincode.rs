@@ -154,7 +154,7 @@ impl PackageContent {
 
     /// The folder with the chaincode's CouchDB indexes; `None` if there is none, or if peers build
     /// the chaincode from its sources.
-    pub fn indexes(&self) -> Option<&SourceFolder> {
+    pub fn index_folder(&self) -> Option<&SourceFolder> {
         match self {
             Self::Service { indexes, .. } | Self::Job { indexes, .. } => indexes.as_ref(),
             Self::Source { .. } => None,
@@ -279,18 +279,21 @@ pub fn chaincodes_in_channels<'n>(
             continue;
         }
         for channel in &chaincode.channels {
-            if only_channel.is_none_or(|name| channel.name == name) {
-                // A later version replaces an earlier one.
-                definitions.retain(|earlier| {
-                    let is_replaced = earlier.chaincode.name == chaincode.name
-                        && earlier.channel_settings.name == channel.name;
-                    !is_replaced
-                });
-                definitions.push(ChaincodeInChannel {
-                    chaincode,
-                    channel_settings: channel,
-                });
+            let is_selected = only_channel.is_none_or(|name| channel.name == name);
+            if !is_selected {
+                continue;
             }
+
+            // A later version replaces an earlier one.
+            definitions.retain(|earlier| {
+                let is_replaced = earlier.chaincode.name == chaincode.name
+                    && earlier.channel_settings.name == channel.name;
+                !is_replaced
+            });
+            definitions.push(ChaincodeInChannel {
+                chaincode,
+                channel_settings: channel,
+            });
         }
     }
     definitions

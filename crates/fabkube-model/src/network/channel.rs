@@ -44,7 +44,7 @@ impl Channel {
 
     /// The MSP IDs of the members that other companies run.
     pub fn external_msp_ids(&self) -> BTreeSet<String> {
-        let is_followed = self.followed.is_some();
+        let is_imported = self.followed.is_some();
         let mut msp_ids = match &self.followed {
             Some(imported_channel) => imported_channel.members.clone(),
             None => BTreeSet::new(),
@@ -54,7 +54,7 @@ impl Channel {
             let is_external = org.local_org_id().is_none();
             if is_external {
                 msp_ids.insert(org.msp_id.clone());
-            } else if is_followed {
+            } else if is_imported {
                 // The recorded members include this project's orgs.
                 msp_ids.remove(&org.msp_id);
             }
@@ -196,17 +196,17 @@ impl ChannelConfig {
 
     /// The lists of orgs, with the path of their group below `/Channel`.
     pub fn org_lists_mut(&mut self) -> impl Iterator<Item = (Vec<String>, &mut Vec<MemberOrg>)> {
-        let orderer_orgs = self
-            .orderer
-            .iter_mut()
-            .map(|orderer| (vec!["Orderer".to_owned()], &mut orderer.orgs));
-        let application_orgs = self
-            .application
-            .iter_mut()
-            .map(|application| (vec!["Application".to_owned()], &mut application.orgs));
+        let orderer_orgs = self.orderer.iter_mut().map(|orderer| {
+            let group_path = vec!["Orderer".to_owned()];
+            (group_path, &mut orderer.orgs)
+        });
+        let application_orgs = self.application.iter_mut().map(|application| {
+            let group_path = vec!["Application".to_owned()];
+            (group_path, &mut application.orgs)
+        });
         let consortium_orgs = self.consortiums.iter_mut().flatten().map(|consortium| {
-            let path = vec!["Consortiums".to_owned(), consortium.name.clone()];
-            (path, &mut consortium.orgs)
+            let group_path = vec!["Consortiums".to_owned(), consortium.name.clone()];
+            (group_path, &mut consortium.orgs)
         });
         orderer_orgs.chain(application_orgs).chain(consortium_orgs)
     }

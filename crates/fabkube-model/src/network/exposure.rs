@@ -16,6 +16,7 @@ pub struct Exposure {
     /// Selects the pods of its own Service.
     pub selector: Labels,
     /// The kind of object that exposes it, with the settings of that kind.
+    #[serde(rename = "by")]
     pub by: ExposedBy,
     /// The external host; `None` if it is not declared.
     pub host: Option<String>,
@@ -34,13 +35,15 @@ pub struct Exposure {
 pub enum ExposedBy {
     /// A Service with a port on every machine.
     NodePort {
-        behind: SelectedPods,
+        #[serde(rename = "behind")]
+        selected_pods: SelectedPods,
         session_affinity: Option<SessionAffinity>,
         traffic_policy: Option<TrafficPolicy>,
     },
     /// A Service with a load balancer in front of the cluster.
     LoadBalancer {
-        behind: SelectedPods,
+        #[serde(rename = "behind")]
+        selected_pods: SelectedPods,
         session_affinity: Option<SessionAffinity>,
         traffic_policy: Option<TrafficPolicy>,
         class: Option<String>,
@@ -87,6 +90,7 @@ pub struct RouteParent {
 /// A listener that is reached from outside.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ExposedPort {
+    #[serde(rename = "name")]
     pub name: Listener,
     /// The port of the Service in the cluster.
     pub service_port: u16,

@@ -52,50 +52,56 @@ impl ExternalNode {
     /// How pods are redirected from the node's `address` to `real_address`; the error says why they
     /// cannot be. `network_name` is the network's name, for labels.
     pub fn redirect(&self, network_name: &str, cluster_domain: &str) -> Result<Redirect, String> {
-        let Self {
-            address,
-            real_address,
-        } = self;
-        let real_ip = real_address.host.parse::<IpAddr>().ok();
+        let real_ip = self.real_address.host.parse::<IpAddr>().ok();
         match real_ip {
             Some(real_ip) if is_unroutable(real_ip) => {
                 return Err(format!("{real_ip} is not reachable from other machines"));
             }
             Some(_) => {}
-            None => check_host_name(&real_address.host)?,
+            None => check_host_name(&self.real_address.host)?,
         }
 
-        let channel_host = addresses::normalize_host(&address.host);
-        if let Some((name, namespace)) = parse_service_host(&channel_host, cluster_domain) {
-            let is_kubernetes_service =
-                namespace.starts_with("kube-") || (namespace, name) == ("default", "kubernetes");
-            if is_kubernetes_service {
-                return Err("its host is a Service of Kubernetes itself".to_owned());
-            }
-            let target = self.service_target(real_ip)?;
-
-            let no_org = None;
-            let labels = names::labels(
-                network_name,
-                "fabric-external-node",
-                names::EXTERNAL_NODE,
-                no_org,
-            );
-            let service = ExternalService {
-                name: name.to_owned(),
-                port: address.port,
-                labels,
-                leads_to: target,
-            };
-            return Ok(Redirect::Service {
-                namespace: namespace.to_owned(),
-                service,
-            });
+        let channel_host = addresses::normalize_host(&self.address.host);
+        let Some((name, namespace)) = parse_service_host(&channel_host, cluster_domain) else {
+            return self.hosts_file_redirect(channel_host, real_ip, cluster_domain);
+        };
+        let is_kubernetes_service =
+            namespace.starts_with("kube-") || (namespace, name) == ("default", "kubernetes");
+        if is_kubernetes_service {
+            return Err("its host is a Service of Kubernetes itself".to_owned());
         }
+        let target = self.service_target(real_ip)?;
 
-        if address.host.parse::<IpAddr>().is_ok() {
+        let no_org = None;
+        let labels = names::labels(
+            network_name,
+            "fabric-external-node",
+            names::EXTERNAL_NODE,
+            no_org,
+        );
+        let service = ExternalService {
+            name: name.to_owned(),
+            port: self.address.port,
+            labels,
+            leads_to: target,
+        };
+        Ok(Redirect::Service {
+            namespace: namespace.to_owned(),
+            service,
+        })
+    }
+
+    /// The redirect for a host that is not a Service, or the reason why there is none.
+    fn hosts_file_redirect(
+        &self,
+        channel_host: String,
+        real_ip: Option<IpAddr>,
+        cluster_domain: &str,
+    ) -> Result<Redirect, String> {
+        if self.address.host.parse::<IpAddr>().is_ok() {
             return Err("channels contain its IP address, which cannot be redirected".to_owned());
         }
+
         // A line in the hosts file could redirect a Service, which would bypass
         // `namespaces.partners`.
         if addresses::is_in_domain(&channel_host, "svc")
@@ -103,8 +109,11 @@ impl ExternalNode {
         {
             return Err("its host is a name in this cluster, but not that of a Service".to_owned());
         }
+
         match real_ip {
-            Some(_) if real_address.port != address.port => Err(self.port_mismatch_reason()),
+            Some(_) if self.real_address.port != self.address.port => {
+                Err(self.port_mismatch_reason())
+            }
             // Kubernetes only accepts lower-case hosts in `hostAliases`.
             Some(real_ip) => Ok(Redirect::HostsFile {
                 ip: real_ip,

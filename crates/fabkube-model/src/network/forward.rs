@@ -47,17 +47,18 @@ impl Network {
     /// The local ports that `fabkube connect` forwards: to the gateways (7051, 9051, …), the
     /// orderers (7050, 8050, …) and the CAs (7054, 8054, …).
     pub fn forwarded_ports(&self) -> Vec<PortForward> {
-        let mut orgs_peers_first: Vec<_> = self.orgs.iter().collect();
-        orgs_peers_first.sort_by_key(|org| org.kind != OrgKind::Peer);
+        let (mut orgs_peers_first, orderer_orgs): (Vec<_>, Vec<_>) =
+            self.orgs.iter().partition(|org| org.kind == OrgKind::Peer);
+        orgs_peers_first.extend(orderer_orgs);
 
-        let mut local_ports = Vec::new();
+        let mut forwards = Vec::new();
         let peer_orgs = orgs_peers_first.iter().filter(|org| org.has_peers());
         for (index, org) in peer_orgs.enumerate() {
             let gateway_name = match &org.service {
                 Some(service) => &service.name,
                 None => &org.name,
             };
-            local_ports.push(PortForward {
+            forwards.push(PortForward {
                 name: gateway_name.clone(),
                 org: org.id,
                 role: Some(Role::Peer),
@@ -68,7 +69,7 @@ impl Network {
 
         let orderers = self.nodes().filter(|node| node.role == Role::Orderer);
         for (index, node) in orderers.enumerate() {
-            local_ports.push(PortForward {
+            forwards.push(PortForward {
                 name: node.name.clone(),
                 org: node.id.org(),
                 role: Some(Role::Orderer),
@@ -79,7 +80,7 @@ impl Network {
 
         for (index, org) in orgs_peers_first.iter().enumerate() {
             let Some(ca) = &org.fabric_ca else { continue };
-            local_ports.push(PortForward {
+            forwards.push(PortForward {
                 name: ca.name.clone(),
                 org: org.id,
                 role: None,
@@ -89,7 +90,7 @@ impl Network {
                     .collect(),
             });
         }
-        local_ports
+        forwards
     }
 }
 

@@ -203,6 +203,7 @@ impl Network {
                 OrgKind::Peer => channel.config.application_orgs(),
             };
             for member in members {
+                // Only an external org has its MSP in a folder.
                 let MspSource::Folder(msp_dir) = &member.msp else {
                     continue;
                 };
@@ -227,22 +228,16 @@ impl Network {
 
     /// The org that `--org NAME` selects. Reports a problem and fails if there is none.
     pub fn select_org(&self, name: &str, problems: &mut Problems) -> Result<&Org, Stop> {
-        self.orgs
-            .iter()
-            .find(|org| org.is_selected_by(name))
-            .ok_or_else(|| {
-                let org_names: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
-                let message = format!("unknown organization `{name}`");
-                let help =
-                    list_names_or_fallback("use `--org` with one of", &org_names, "remove `--org`");
-                problems.report_at(
-                    Code::UnknownName,
-                    &Place::cli_option("--org"),
-                    message,
-                    help,
-                );
-                Stop::Reported
-            })
+        if let Some(org) = self.orgs.iter().find(|org| org.is_selected_by(name)) {
+            return Ok(org);
+        }
+
+        let org_names: Vec<_> = self.orgs.iter().map(|org| &*org.short_name).collect();
+        let message = format!("unknown organization `{name}`");
+        let help = list_names_or_fallback("use `--org` with one of", &org_names, "remove `--org`");
+        let place = Place::cli_option("--org");
+        problems.report_at(Code::UnknownName, &place, message, help);
+        Err(Stop::Reported)
     }
 
     /// The chaincodes that peers install.
@@ -376,7 +371,8 @@ impl Network {
                         .map(move |host| (host.as_str(), node))
                 })
                 .filter(|(host, node)| {
-                    !self.is_service_name(node, host) && !node.is_external_host(host)
+                    let is_in_dns = self.is_service_name(node, host) || node.is_external_host(host);
+                    !is_in_dns
                 })
                 .collect(),
         }
@@ -421,13 +417,15 @@ impl Network {
                 .as_ref()
                 .and_then(|exposure| exposure.address(Listener::Grpc));
             // Several companies can share an external host, with different ports.
-            match external_address {
-                Some(external) if external.host == host => external.port == address.port,
-                _ => {
-                    self.is_service_name(node, &host)
-                        || (node.dialled_hosts.contains(&host) && !node.is_external_host(&host))
-                }
+            if let Some(external_address) = external_address
+                && external_address.host == host
+            {
+                return external_address.port == address.port;
             }
+
+            let is_internal_alias =
+                node.dialled_hosts.contains(&host) && !node.is_external_host(&host);
+            is_internal_alias || self.is_service_name(node, &host)
         })
     }
 
@@ -470,13 +468,14 @@ impl Network {
     pub fn channels_with_anchor_peers(&self) -> Vec<Channel> {
         let mut channels = self.channels.clone();
         for channel in &mut channels {
+            let orgs_with_joined_peers = &channel.members;
             let Some(application) = &mut channel.config.application else {
                 continue;
             };
             for member in &mut application.orgs {
                 let joined_org = member
                     .local_org_id()
-                    .filter(|org_id| channel.members.contains(org_id));
+                    .filter(|org_id| orgs_with_joined_peers.contains(org_id));
                 if member.anchor_peers.is_empty()
                     && let Some(org_id) = joined_org
                     && let Some(first_peer) = self.org(org_id).nodes.first()

@@ -40,18 +40,21 @@ impl Network {
     /// other applications there would get the network's Pod Security level. `None` in all other
     /// cases. Only the cluster knows whether the namespace exists already.
     pub fn shared_namespace_advice(&self, lock: &Lock) -> Option<String> {
-        let name = self.common_namespace.as_ref()?;
+        let namespace_name = self.common_namespace.as_ref()?;
         let namespace = self
             .namespaces
             .iter()
-            .find(|namespace| namespace.name == *name)?;
-        let is_new = !lock.namespaces().any(|recorded_name| recorded_name == name);
-        let is_dedicated_to_fabric = *name == self.name || name == "fabric";
+            .find(|namespace| namespace.name == *namespace_name)?;
+        let is_new = !lock
+            .namespaces()
+            .any(|recorded_name| recorded_name == namespace_name);
+        let is_dedicated_to_fabric = *namespace_name == self.name || namespace_name == "fabric";
         let may_affect_other_applications = is_new && namespace.create && !is_dedicated_to_fabric;
         may_affect_other_applications.then(|| {
             format!(
-                "if other applications run in `{name}`, write `namespaces: {{create: false}}` in \
-                 values.yaml, or their pods get the Pod Security level `{}`, too",
+                "if other applications run in `{namespace_name}`, write \
+                 `namespaces: {{create: false}}` in values.yaml, or their pods get the Pod \
+                 Security level `{}`, too",
                 namespace.pod_security.as_str()
             )
         })
@@ -131,7 +134,8 @@ fn check_volume_owners(
     problems: &mut Problems,
 ) {
     let org_dir = lock::folder_key(&org.dir());
-    let mut renames = Vec::new();
+    let mut new_names = Vec::new();
+    let mut first_renamed_node = None;
     let mut reused_names = Vec::new();
     for node in &org.nodes {
         let is_same_node = |previous_node: &&PreviousNode<'_>| {
@@ -143,12 +147,12 @@ fn check_volume_owners(
                 reused_names.push(node.name.as_str());
             }
         } else if let Some(previous_node) = previous_by_name.values().copied().find(is_same_node) {
-            renames.push((node, previous_node));
+            new_names.push(node.name.as_str());
+            first_renamed_node.get_or_insert(previous_node);
         }
     }
 
-    if let Some((_, previous_node)) = renames.first() {
-        let new_names: Vec<&str> = renames.iter().map(|(node, _)| node.name.as_str()).collect();
+    if let Some(previous_node) = first_renamed_node {
         problems.push(renamed_nodes_problem(org, &new_names, previous_node));
     }
     if !reused_names.is_empty() {
@@ -168,20 +172,22 @@ fn renamed_nodes_problem(
         org.short_name,
         new_names.join("`, `")
     );
-    let help = if previous_node.namespace != org.namespace {
+    let is_namespace_changed = previous_node.namespace != org.namespace;
+    let is_org_renamed = previous_node.org_name != org.name;
+    let help = if is_namespace_changed {
         format!(
             "keep the namespace `{}`, in values.yaml or with the `-f` or `--set` of your last render \
              (`fabkube explain production`)",
             previous_node.namespace
         )
-    } else if previous_node.org_name == org.name {
-        "restore the old Hostnames in crypto-config.yaml".to_owned()
-    } else {
+    } else if is_org_renamed {
         format!(
             "write the old name of the org in values.yaml: `orgs: {{{}: \
              {{name: {}}}}}`",
             org.domain, previous_node.org_name
         )
+    } else {
+        "restore the old Hostnames in crypto-config.yaml".to_owned()
     };
     Problem::new(Code::RenamedVolumes, message)
         .at(&org.place)

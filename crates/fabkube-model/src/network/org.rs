@@ -62,6 +62,7 @@ pub struct Org {
     /// How the org's shared `service` is reached from outside the cluster, if it is exposed.
     pub exposure: Option<Exposure>,
     /// The servers of chaincodes that it runs for its peers.
+    #[serde(rename = "chaincodes")]
     pub chaincodes: Vec<ChaincodeServer>,
     /// The Docker that its peers share, if they share one.
     pub docker: Option<DockerServer>,
@@ -183,6 +184,7 @@ pub struct OrgSecrets {
 #[serde(rename_all = "kebab-case")]
 pub enum AdminSecrets {
     /// Only Jobs and flows need the administrator's Secrets, so `apply` does not create them.
+    #[serde(rename = "jobs")]
     Jobs,
     /// Pods that `apply` deploys, such as the operator, also need the administrator's Secrets.
     All,

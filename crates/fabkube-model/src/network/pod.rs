@@ -93,6 +93,7 @@ pub struct AntiAffinity {
 #[serde(rename_all = "kebab-case")]
 pub enum AffinityNamespaces {
     /// Only the pod's own namespace.
+    #[serde(rename = "namespace")]
     Namespace,
     /// All namespaces. A list of them would grow with the network, and a selector needs labels that
     /// a Namespace may lack.

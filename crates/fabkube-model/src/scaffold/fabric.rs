@@ -100,8 +100,12 @@ impl From<&Org> for ConfigTxOrg {
 
 /// The organizations of [`crypto_config_yaml`].
 pub(super) fn members(choices: &Choices) -> Vec<ConfigTxOrg> {
-    let new_member =
-        |kind: OrgKind, name: &str, domain: &str, host_prefix: &str, node_count: u32| ConfigTxOrg {
+    let new_member = |kind: OrgKind, name: &str, domain: &str| {
+        let (host_prefix, node_count) = match kind {
+            OrgKind::Orderer => ("orderer", choices.orderer_count),
+            OrgKind::Peer => ("peer", choices.peers_per_org),
+        };
+        ConfigTxOrg {
             kind,
             name: name.to_owned(),
             yaml_anchor: name.to_owned(),
@@ -111,25 +115,18 @@ pub(super) fn members(choices: &Choices) -> Vec<ConfigTxOrg> {
             node_hosts: (0..node_count)
                 .map(|i| format!("{host_prefix}{i}.{domain}"))
                 .collect(),
-        };
+        }
+    };
 
     let mut members = Vec::new();
     if choices.orderer_count > 0 {
-        members.push(new_member(
-            OrgKind::Orderer,
-            "Orderer",
-            &choices.domain,
-            "orderer",
-            choices.orderer_count,
-        ));
+        members.push(new_member(OrgKind::Orderer, "Orderer", &choices.domain));
     }
     for org_name in &choices.orgs {
         members.push(new_member(
             OrgKind::Peer,
             org_name,
             &org_domain(org_name, &choices.domain),
-            "peer",
-            choices.peers_per_org,
         ));
     }
     members

@@ -104,14 +104,14 @@ pub fn missing_files(
     existing_network: &Network,
     problems: &mut Problems,
 ) -> Result<Vec<ProjectFile>, Stop> {
+    let is_empty_orderer_org =
+        |org: &ConfigTxOrg| org.kind == OrgKind::Orderer && org.node_hosts.is_empty();
     let mut members: Vec<_> = existing_network
         .orgs
         .iter()
         .map(ConfigTxOrg::from)
+        .filter(|org| !is_empty_orderer_org(org))
         .collect();
-    let is_empty_orderer_org =
-        |org: &ConfigTxOrg| org.kind == OrgKind::Orderer && org.node_hosts.is_empty();
-    members.retain(|org| !is_empty_orderer_org(org));
     fabric::disambiguate_msp_ids(&mut members);
 
     let has_org_of_kind = |kind| members.iter().any(|org| org.kind == kind);

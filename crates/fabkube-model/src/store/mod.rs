@@ -141,6 +141,7 @@ impl Store {
             return key_dir.read(relative_path);
         }
 
+        // Without access to private keys, the store treats their files as missing.
         let content = match self.dir.read(relative_path) {
             Err(fs::Error::Refused(refusal))
                 if matches!(refusal.reason, RefusalReason::KeyFile) =>
@@ -223,6 +224,7 @@ impl Store {
             if was_created {
                 return Ok(Added::NewFolder);
             }
+            // The folder has appeared in the meantime, or cannot be created atomically.
         }
 
         for file in files {

@@ -215,6 +215,7 @@ impl Store {
             // Fail now, before anything is written, if this path cannot be written.
             self.dir.writable_path(path)?;
             let is_unchanged = match original_content {
+                // The file did not exist when it was staged, and must still be absent.
                 None => staged.is_hidden(path) || !self.dir.exists(path)?,
                 Some(original_content) => self
                     .read_secret_from_disk(path)?
@@ -230,12 +231,11 @@ impl Store {
     /// Writes the staged changes in their order, those of different orgs in parallel, and flushes
     /// them to the disk.
     pub fn commit(&mut self) -> Result<(), fs::Error> {
-        let changes = self
+        let staged = self
             .staged
             .take()
-            .and_then(|lock| lock.into_inner().ok())
-            .unwrap_or_default()
-            .changes;
+            .and_then(|rw_lock| rw_lock.into_inner().ok());
+        let changes = staged.unwrap_or_default().changes;
 
         // Orgs are written in parallel. Changes outside of an org keep their place in the order.
         let is_in_org = |change: &Change| change.org_dir().is_some();

@@ -148,11 +148,15 @@ impl Reader<'_> {
 
     fn read_value(&mut self) -> Result<YamlNode, String> {
         let is_list = self.kind != SetKind::File && self.rest.next_if_eq(&'{').is_some();
-        if !is_list {
-            let (text, _) = self.read_until(&[',']);
-            return Ok(self.scalar_node(text));
+        if is_list {
+            return self.read_rest_of_list();
         }
+        let (text, _) = self.read_until(&[',']);
+        Ok(self.scalar_node(text))
+    }
 
+    /// Reads a list whose `{` has been read, and the comma after it.
+    fn read_rest_of_list(&mut self) -> Result<YamlNode, String> {
         let mut items = Vec::new();
         loop {
             let (text, delimiter) = self.read_until(&[',', '}']);

@@ -10,6 +10,7 @@ use super::read::{Failure, KeyMatching, OnUnknownKey, Path, Typing};
 use super::report::{Context, EXPECTED_BOOLEAN};
 use super::scalar::Resolved;
 use super::spanned::SPANNED_TYPE_NAME;
+use serde::de::value::StrDeserializer;
 use serde::de::{Deserializer, IntoDeserializer, Visitor};
 use serde::forward_to_deserialize_any;
 
@@ -154,40 +155,43 @@ impl NodeDeserializer<'_> {
         let mut fields: Vec<Field<'m>> = Vec::new();
         for (key, value) in entries {
             let key_text = key.text().unwrap_or_default();
-            let is_matched = |name: &str| fields.iter().any(|field| field.name == Some(name));
-            if let Some(name) = self.field_name(key_text, entries, field_names)
-                && !is_matched(name)
-            {
-                fields.push(Field {
+            let is_taken = |name: &str| fields.iter().any(|field| field.name == Some(name));
+            match self.field_name(key_text, entries, field_names) {
+                Some(name) if !is_taken(name) => fields.push(Field {
                     key,
                     name: Some(name),
                     value,
-                });
-                continue;
+                }),
+                _ => {
+                    let path = Path::Key(&self.path, key_text);
+                    let action = self.unknown_key_action(value);
+                    self.context
+                        .report_unknown_key(key, path, field_names, action);
+                }
             }
-
-            // configtxgen removes nulls before it checks for unknown keys, except in lists.
-            let is_removed_null =
-                self.is_weakly_typed() && value.is_null() && !self.path.is_in_list();
-            let action = match self.context.rules.on_unknown_key {
-                OnUnknownKey::Error if is_removed_null => OnUnknownKey::Warn,
-                action => action,
-            };
-            let path = Path::Key(&self.path, key_text);
-            self.context
-                .report_unknown_key(key, path, field_names, action);
         }
 
+        // A null counts as an absent key, so that the field gets its default.
         fields.retain(|field| !field.value.is_null());
         fields
+    }
+
+    fn unknown_key_action(&self, value: &YamlNode) -> OnUnknownKey {
+        // configtxgen removes nulls before it checks for unknown keys, except in lists.
+        let is_removed_null = self.is_weakly_typed() && value.is_null() && !self.path.is_in_list();
+        match self.context.rules.on_unknown_key {
+            OnUnknownKey::Error if is_removed_null => OnUnknownKey::Warn,
+            action => action,
+        }
     }
 
     /// Reports a key that is not a scalar, or that configtxgen's YAML library does not read as a
     /// string. configtxgen panics on such a key (`toMapStringInterface` in viperutil).
     fn check_key(&self, key: &YamlNode) {
         let YamlContent::Scalar(scalar) = &key.content else {
+            let placeholder_path = Path::Key(&self.path, "?");
             self.context
-                .report_wrong_type(key, Path::Key(&self.path, "?"), "a word");
+                .report_wrong_type(key, placeholder_path, "a word");
             return;
         };
 
@@ -288,13 +292,13 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         match &self.node.content {
             YamlContent::Sequence(items) => self.visit_items(items, visitor),
             YamlContent::Scalar(_) if self.node.is_null() => self.visit_items(&[], visitor),
-            // mapstructure turns a single value into a list of one item, and an empty map into an
-            // empty list.
+            // mapstructure turns an empty map into an empty list.
             YamlContent::Mapping(entries) if self.is_weakly_typed() && entries.is_empty() => {
                 self.visit_items(&[], visitor)
             }
             _ if self.is_weakly_typed() => {
                 let Some(item_texts) = self.node.text().and_then(parse_bracketed_list) else {
+                    // mapstructure turns a single value into a list of one item.
                     return self.visit_items(std::slice::from_ref(self.node), visitor);
                 };
                 let items: Vec<YamlNode> = item_texts
@@ -371,9 +375,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         // Continue with any variant, so that later problems are reported too.
         let fallback_variant = variants.first().copied().unwrap_or_default();
         visitor
-            .visit_enum(IntoDeserializer::<Failure>::into_deserializer(
-                fallback_variant,
-            ))
+            .visit_enum(StrDeserializer::<Failure>::new(fallback_variant))
             .map_err(Failure::mark_reported)
     }
 

@@ -40,7 +40,7 @@ pub fn parse_handwritten_documents(text: &str) -> Result<Vec<Value>, (u32, Strin
     for document_lines in lines.chunk_by(|_, next| !begins_document(next)) {
         let document_text = document_lines.join("\n") + "\n";
         let value = parse_handwritten_document(&document_text)
-            .map_err(|(line, reason)| (line.saturating_add(lines_before), reason))?;
+            .map_err(|(line_number, reason)| (line_number.saturating_add(lines_before), reason))?;
         if !value.is_null() {
             values.push(value);
         }

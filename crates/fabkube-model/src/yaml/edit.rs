@@ -33,26 +33,30 @@ impl YamlNode {
             && let YamlContent::Mapping(new_entries) = overrides.content
         {
             for (key, value) in new_entries {
-                let old_entry = key.text().and_then(|name| {
-                    entries
-                        .iter_mut()
-                        .find(|(old_key, _)| old_key.text() == Some(name))
-                });
-                match old_entry {
-                    Some((old_key, old_value)) => {
-                        if !value.is_blank() {
-                            // The keys differ in their place, which messages point to.
-                            *old_key = key;
-                        }
-                        old_value.overlay(value);
-                    }
-                    None => entries.push((key, value)),
-                }
+                Self::overlay_entry(entries, key, value);
             }
             self.place = overrides.place;
         } else if !overrides.is_blank() {
             *self = overrides;
         }
+    }
+
+    fn overlay_entry(entries: &mut Vec<(YamlNode, YamlNode)>, key: YamlNode, value: YamlNode) {
+        let old_entry = key.text().and_then(|name| {
+            entries
+                .iter_mut()
+                .find(|(old_key, _)| old_key.text() == Some(name))
+        });
+        let Some((old_key, old_value)) = old_entry else {
+            entries.push((key, value));
+            return;
+        };
+
+        if !value.is_blank() {
+            // The text is the same, but messages must point to the key that sets the value.
+            *old_key = key;
+        }
+        old_value.overlay(value);
     }
 
     /// Removes keys with the value null, also in nested maps.
@@ -87,6 +91,7 @@ impl YamlNode {
         let mut entries = if let YamlContent::Mapping(entries) = &mut self.content {
             std::mem::take(entries)
         } else {
+            // Anything else is replaced by a new map.
             self.place = place.clone();
             Vec::new()
         };
@@ -109,6 +114,7 @@ impl YamlNode {
         let mut items = if let YamlContent::Sequence(items) = &mut self.content {
             std::mem::take(items)
         } else {
+            // Anything else is replaced by a new list.
             self.place = value.place.clone();
             Vec::new()
         };

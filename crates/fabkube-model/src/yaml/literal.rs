@@ -92,32 +92,35 @@ pub fn is_printable(c: char) -> bool {
 fn can_be_unquoted(text: &str) -> bool {
     const NO_BREAK_SPACE: char = '\u{a0}';
 
+    has_safe_start(text)
+        && !is_keyword(text)
+        && !is_number_like(text)
+        && !text.ends_with([' ', ':', NO_BREAK_SPACE])
+        && has_safe_content(text)
+}
+
+fn has_safe_start(text: &str) -> bool {
     let mut chars = text.chars();
-    let first = chars.next();
-    let second = chars.next();
-    let has_safe_start = match first {
+    match chars.next() {
         Some('-') => {
-            let is_cli_flag = second.is_some_and(|c| c == '-' || c.is_ascii_alphabetic());
+            let is_cli_flag = chars
+                .next()
+                .is_some_and(|c| c == '-' || c.is_ascii_alphabetic());
             is_cli_flag && !text.starts_with("---")
         }
         Some('/' | '_' | '$' | '(') => true,
         Some(c) => c.is_alphanumeric(),
         None => false,
-    };
-    let has_safe_content = || {
-        let is_ascii_word = all_bytes(text, |byte| byte.is_ascii_graphic());
-        if is_ascii_word {
-            return true;
-        }
-        let contains_yaml_syntax = text.contains(": ") || text.contains(" #");
-        !contains_yaml_syntax && text.chars().all(is_printable)
-    };
+    }
+}
 
-    has_safe_start
-        && !is_keyword(text)
-        && !is_number_like(text)
-        && !text.ends_with([' ', ':', NO_BREAK_SPACE])
-        && has_safe_content()
+fn has_safe_content(text: &str) -> bool {
+    // A fast path for ASCII text without spaces.
+    if all_bytes(text, |byte| byte.is_ascii_graphic()) {
+        return true;
+    }
+    let contains_yaml_syntax = text.contains(": ") || text.contains(" #");
+    !contains_yaml_syntax && text.chars().all(is_printable)
 }
 
 /// Whether all bytes of a text are allowed. Unlike `all`, this does not stop early, so the

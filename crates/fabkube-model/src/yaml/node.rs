@@ -162,7 +162,7 @@ impl YamlNode {
                     && left
                         .iter()
                         .zip(right)
-                        .all(|(left, right)| left.has_same_content(right))
+                        .all(|(left_item, right_item)| left_item.has_same_content(right_item))
             }
             (YamlContent::Mapping(left), YamlContent::Mapping(right)) => {
                 left.len() == right.len()

@@ -42,18 +42,6 @@ impl Context {
 
     /// Reports a value of the wrong type. `expected` describes the right type, such as "a list".
     pub(super) fn report_wrong_type(&self, node: &YamlNode, path: Path<'_>, expected: &str) {
-        let actual = match &node.content {
-            YamlContent::Scalar(_) if node.is_null() => "empty".to_string(),
-            // A file that is not YAML at all can be a key or a password.
-            YamlContent::Scalar(_) if matches!(path, Path::Root) => "plain text".to_string(),
-            YamlContent::Scalar(scalar) if scalar.style == Style::Quoted => {
-                format!("the string `{}`", excerpt(&scalar.text))
-            }
-            YamlContent::Scalar(scalar) => format!("`{}`", excerpt(&scalar.text)),
-            YamlContent::Sequence(_) => "a list".to_string(),
-            YamlContent::Mapping(_) => "a map".to_string(),
-        };
-
         // The examples are YAML, so someone who used `--set` is told where to write them.
         let is_from_set_option = node.place.line().is_none();
         let location_hint = match path {
@@ -72,8 +60,9 @@ impl Context {
             .or_else(example_help)
             .or_else(|| common_mistake_help(node, &path.last_key(), expected, &location_hint));
 
-        self.report_once(path, |path| {
-            let message = format!("{path} must be {expected}, but it is {actual}");
+        let actual = describe_value(node, path);
+        self.report_once(path, |path_text| {
+            let message = format!("{path_text} must be {expected}, but it is {actual}");
             Problem {
                 help: help.as_ref().map(Advice::from),
                 ..Problem::new(Code::WrongType, message).at(&node.place)
@@ -136,52 +125,53 @@ impl Context {
         };
 
         let key_text = key.text().unwrap_or_default();
-        let quoted_path = path.to_string();
-        let full_path = quoted_path.trim_matches('`');
-        let matches_key = |key_or_path: &str| key_or_path == key_text || key_or_path == full_path;
-        let help_entry = self
-            .rules
-            .help_by_unknown_key
-            .iter()
-            .find(|(space_separated_keys, _)| space_separated_keys.split(' ').any(matches_key));
-        let help = match help_entry {
-            Some((_, help_template)) => help_template.replace("KEY", key_text),
-            None => self.unknown_key_help(key, known_keys),
-        };
+        let help = self
+            .predefined_help(key_text, path)
+            .unwrap_or_else(|| self.unknown_key_help(key, known_keys));
 
-        self.report_once(path, |path| {
-            Problem::new(code, format!("unknown key {path}"))
+        self.report_once(path, |path_text| {
+            Problem::new(code, format!("unknown key {path_text}"))
                 .at(&key.place)
                 .help(&help)
         });
     }
 
+    /// The help that the rules have for an unknown key, by its name or its full path.
+    fn predefined_help(&self, key: &str, path: Path<'_>) -> Option<String> {
+        let quoted_path = path.to_string();
+        let full_path = quoted_path.trim_matches('`');
+        let matches_key = |key_or_path: &str| key_or_path == key || key_or_path == full_path;
+        let (_, help_template) = self
+            .rules
+            .help_by_unknown_key
+            .iter()
+            .find(|(space_separated_keys, _)| space_separated_keys.split(' ').any(matches_key))?;
+        Some(help_template.replace("KEY", key))
+    }
+
     /// The help for an unknown key: the one that is probably meant, or all `known_keys`.
     fn unknown_key_help(&self, key: &YamlNode, known_keys: &[&str]) -> String {
         let key_text = key.text().unwrap_or_default();
-        let is_from_set_option = key.place.source_name().starts_with("--set");
-        match (closest_match(key_text, known_keys), self.rules.key_matching) {
-            (Some(similar_key), KeyMatching::Exact)
-                if similar_key.eq_ignore_ascii_case(key_text) =>
-            {
-                format!(
-                    "write `{similar_key}`, or move this into an existing `{similar_key}`: keys \
-                     are case-sensitive"
-                )
-            }
-            (Some(similar_key), KeyMatching::AnyCase)
-                if similar_key.eq_ignore_ascii_case(key_text) =>
-            {
-                format!("`{similar_key}` is already set: remove one of them")
-            }
-            (Some(similar_key), _) => format!("did you mean `{similar_key}`?"),
-            (None, _) if is_from_set_option => {
-                format!(
-                    "known keys: `{}`; write a dot within a key as `\\.`",
-                    known_keys.join("`, `")
-                )
-            }
-            (None, _) => format!("known keys: `{}`", known_keys.join("`, `")),
+        let Some(similar_key) = closest_match(key_text, known_keys) else {
+            let key_list = known_keys.join("`, `");
+            let is_from_set_option = key.place.source_name().starts_with("--set");
+            return if is_from_set_option {
+                format!("known keys: `{key_list}`; write a dot within a key as `\\.`")
+            } else {
+                format!("known keys: `{key_list}`")
+            };
+        };
+        if !similar_key.eq_ignore_ascii_case(key_text) {
+            return format!("did you mean `{similar_key}`?");
+        }
+
+        match self.rules.key_matching {
+            KeyMatching::Exact => format!(
+                "write `{similar_key}`, or move this into an existing `{similar_key}`: keys are \
+                 case-sensitive"
+            ),
+            // The key matches, so it is unknown only because another entry has taken its field.
+            KeyMatching::AnyCase => format!("`{similar_key}` is already set: remove one of them"),
         }
     }
 
@@ -233,6 +223,21 @@ fn common_mistake_help(
             Some("write `key: value` pairs, without `- ` or `[ ]`".to_owned())
         }
         _ => None,
+    }
+}
+
+/// Describes a value for a message, to follow "it is".
+fn describe_value(node: &YamlNode, path: Path<'_>) -> String {
+    match &node.content {
+        YamlContent::Scalar(_) if node.is_null() => "empty".to_string(),
+        // Never quote a file that is not YAML at all: it can be a key or a password.
+        YamlContent::Scalar(_) if matches!(path, Path::Root) => "plain text".to_string(),
+        YamlContent::Scalar(scalar) if scalar.style == Style::Quoted => {
+            format!("the string `{}`", excerpt(&scalar.text))
+        }
+        YamlContent::Scalar(scalar) => format!("`{}`", excerpt(&scalar.text)),
+        YamlContent::Sequence(_) => "a list".to_string(),
+        YamlContent::Mapping(_) => "a map".to_string(),
     }
 }
 

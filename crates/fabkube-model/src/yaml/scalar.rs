@@ -45,14 +45,21 @@ impl Scalar {
             Some(_) => Resolved::Text,
         };
 
-        match (self.tag.as_deref(), resolved) {
-            (Some("!!bool"), Resolved::Bool(_))
-            | (Some("!!int"), Resolved::Int(_))
-            | (Some("!!float"), Resolved::Float(_)) => Ok(resolved),
-            (Some(mismatched_tag @ ("!!null" | "!!bool" | "!!int" | "!!float")), _) => {
-                Err(mismatched_tag.to_string())
-            }
-            _ => Ok(resolved),
+        let Some(tag) = &self.tag else {
+            return Ok(resolved);
+        };
+        let matches_tag = match tag.as_str() {
+            "!!bool" => matches!(resolved, Resolved::Bool(_)),
+            "!!int" => matches!(resolved, Resolved::Int(_)),
+            "!!float" => matches!(resolved, Resolved::Float(_)),
+            // Nulls were handled above.
+            "!!null" => false,
+            _ => true,
+        };
+        if matches_tag {
+            Ok(resolved)
+        } else {
+            Err(tag.clone())
         }
     }
 }
@@ -107,18 +114,18 @@ fn resolve_number(text: &str) -> Resolved {
 /// Parses an integer like Go's `strconv.ParseInt(text, 0, 64)` and `ParseUint`, without
 /// underscores: `0x`, `0b`, `0o`, and a leading 0 for octal. `None` if it is invalid or too large.
 pub(super) fn parse_go_int(text: &str) -> Option<i128> {
-    let (sign, digits) = match text.as_bytes().first()? {
+    let (sign, unsigned) = match text.as_bytes().first()? {
         b'-' => (-1, &text[1..]),
         b'+' => (1, &text[1..]),
         _ => (1, text),
     };
-    let prefix = digits.get(..2).map(str::to_ascii_lowercase);
+    let prefix = unsigned.get(..2).map(str::to_ascii_lowercase);
     let (radix, digits) = match prefix.as_deref() {
-        Some("0x") => (16, &digits[2..]),
-        Some("0o") => (8, &digits[2..]),
-        Some("0b") => (2, &digits[2..]),
-        Some(prefix) if prefix.starts_with('0') => (8, &digits[1..]),
-        _ => (10, digits),
+        Some("0x") => (16, &unsigned[2..]),
+        Some("0o") => (8, &unsigned[2..]),
+        Some("0b") => (2, &unsigned[2..]),
+        Some(prefix) if prefix.starts_with('0') => (8, &unsigned[1..]),
+        _ => (10, unsigned),
     };
 
     // `from_str_radix` would accept a second sign.
@@ -127,7 +134,7 @@ pub(super) fn parse_go_int(text: &str) -> Option<i128> {
     }
 
     let value = sign * i128::from(u64::from_str_radix(digits, radix).ok()?);
-    // ParseUint accepts no sign, so a signed number must fit into an i64.
+    // Go reads numbers above `i64::MAX` with `ParseUint`, which accepts no `+`.
     let max = if text.starts_with('+') {
         i128::from(i64::MAX)
     } else {

@@ -28,6 +28,7 @@ fn write_value(position: Position, out: &mut String, value: &Value) {
         Value::Sequence(items) => {
             for (index, item) in items.iter().enumerate() {
                 let item_position = position.begin_item(out, index);
+                // Each source of a projected volume is written on one line, in flow style.
                 match projected_volume_source_line(item) {
                     Some(line) => item_position.write_raw(out, &line),
                     None => write_value(item_position, out, item),

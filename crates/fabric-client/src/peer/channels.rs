@@ -48,12 +48,11 @@ impl PeerClient {
             &[b"GetChannelConfig", channel.as_bytes()],
         );
         match self.query(call).await {
-            // Before Fabric 2.3.
-            Err(Error::Unsupported(_)) => Ok(self
-                .blocks(channel)
-                .get(BlockPosition::Config)
-                .await?
-                .config()?),
+            // Peers before Fabric 2.3 lack this function.
+            Err(Error::Unsupported(_)) => {
+                let config_block = self.blocks(channel).get(BlockPosition::Config).await?;
+                Ok(config_block.config()?)
+            }
             result => result,
         }
     }

@@ -3,7 +3,7 @@
 use super::progress;
 use crate::cli::cluster_args::ClusterArgs;
 use crate::cli::live::ending::fail_with_problems;
-use crate::cli::live::user::confirm;
+use crate::cli::live::user::confirm_action;
 use crate::cli::live::{ledger, live_args, signals};
 use crate::cli::project_args::ProjectArgs;
 use crate::cli::report::Reporter;
@@ -33,7 +33,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration::parse_timeout)]
     timeout: Duration,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 /// Warns of each namespace in the lock file that the project no longer names, because the network
@@ -65,11 +65,19 @@ fn warn_of_other_rendered_namespaces(
     Ok(())
 }
 
+fn remove_ledger_cache(live: &Live) {
+    // The network is gone, so a failure does not matter.
+    if let Ok(cache) = ledger::cache_dir(live) {
+        let whole_cache = Path::new("");
+        let _ = cache.remove(whole_cache);
+    }
+}
+
 impl Args {
     pub(crate) fn run(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
         let (network, wallets) = live_args::load_network(project_args)?;
         let desired = live_args::desired_network(project_args, &network, &wallets)?;
-        self.cluster
+        self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
                 let live = Live::new(
@@ -106,7 +114,7 @@ impl Args {
         if volume_fate == VolumeFate::Delete {
             self.confirm_volume_deletion(&teardown, network_name, project_args)?;
         } else if !self.yes {
-            confirm(&format!(
+            confirm_action(&format!(
                 "delete {objects}, and keep the ledgers in {volumes}"
             ))?;
         }
@@ -115,11 +123,7 @@ impl Args {
             .await?;
 
         if volume_fate == VolumeFate::Delete {
-            // The network is gone, so a failure to delete its cached ledger indexes is ignored.
-            if let Ok(cache) = ledger::cache_dir(live) {
-                let whole_cache = Path::new("");
-                let _ = cache.remove(whole_cache);
-            }
+            remove_ledger_cache(live);
         }
         project_args.reporter.print_line(match volume_fate {
             VolumeFate::Delete => {

@@ -45,7 +45,7 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     pub templates: TemplateArgs,
     #[command(flatten)]
-    pub cluster: ClusterArgs,
+    pub cluster_args: ClusterArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -137,7 +137,7 @@ impl Args {
         };
         let access = self
             .plan_args
-            .cluster
+            .cluster_args
             .access(&prepared_project.generated.network);
         let apply_to_cluster = async |cluster| {
             let target = DeployTarget::new(prepared_project, cluster);

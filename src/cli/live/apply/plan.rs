@@ -43,7 +43,7 @@ impl Args {
 
         let access = self
             .plan_args
-            .cluster
+            .cluster_args
             .access(&prepared_project.generated.network);
         let plan_on_cluster = async |cluster| {
             let mut target = DeployTarget::new(prepared_project, cluster);

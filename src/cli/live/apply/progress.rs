@@ -77,7 +77,7 @@ impl Printer {
                 let text = status::format_finding(&finding.clone().into_warning(), &self.reporter);
                 self.spinner.suspend(|| report::line(text.trimmed()));
             }
-            RunEvent::Waiting(reasons) => self.show_wait(&reasons),
+            RunEvent::Waiting(wait_lines) => self.show_wait(&wait_lines),
         }
     }
 
@@ -108,26 +108,9 @@ impl Printer {
     /// Shows the most common reason why the run waits. Each line has the form `subject:
     /// reason`.
     fn show_wait(&self, wait_lines: &[&str]) {
-        let mut subjects_by_reason = BTreeMap::<_, BTreeSet<_>>::new();
-        for (subject, reason) in wait_lines.iter().filter_map(|line| line.split_once(": ")) {
-            subjects_by_reason
-                .entry(reason)
-                .or_default()
-                .insert(subject);
-        }
-        let Some((commonest_reason, subjects)) = subjects_by_reason
-            .iter()
-            .max_by_key(|(_, subjects)| subjects.len())
-        else {
+        let Some(line) = summarize_waits(wait_lines) else {
             return;
         };
-
-        let first_subject = subjects.first().copied().unwrap_or_default();
-        let listed_count = 1;
-        let more_subjects = and_more(subjects.len(), listed_count);
-        let line = one_line(&format!(
-            "waiting: {first_subject}{more_subjects}: {commonest_reason}"
-        ));
 
         let mut wait = self.current_wait.borrow_mut();
         if wait.line != line {
@@ -159,4 +142,25 @@ impl Drop for Printer {
     fn drop(&mut self) {
         self.spinner.finish_and_clear();
     }
+}
+
+/// One line about the commonest reason among lines of the form `SUBJECT: REASON`.
+fn summarize_waits(wait_lines: &[&str]) -> Option<String> {
+    let mut subjects_by_reason = BTreeMap::<_, BTreeSet<_>>::new();
+    for (subject, reason) in wait_lines.iter().filter_map(|line| line.split_once(": ")) {
+        subjects_by_reason
+            .entry(reason)
+            .or_default()
+            .insert(subject);
+    }
+    let (commonest_reason, subjects) = subjects_by_reason
+        .iter()
+        .max_by_key(|(_, subjects)| subjects.len())?;
+
+    let first_subject = subjects.first()?;
+    let listed_count = 1;
+    let more_subjects = and_more(subjects.len(), listed_count);
+    Some(one_line(&format!(
+        "waiting: {first_subject}{more_subjects}: {commonest_reason}"
+    )))
 }

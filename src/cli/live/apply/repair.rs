@@ -36,7 +36,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     templates: TemplateArgs,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 impl Args {
@@ -57,7 +57,9 @@ impl Args {
             timeout: self.timeout,
             ..Terminal::new(project_args)
         };
-        let access = self.cluster.access(&prepared_project.generated.network);
+        let access = self
+            .cluster_args
+            .access(&prepared_project.generated.network);
         access.run(project_args, async |cluster| {
             let repair = deploy::repair(
                 DeployTarget::new(prepared_project, cluster),

@@ -12,6 +12,8 @@ use std::fmt::Write;
 /// The maximum number of subjects that a line of additions names. Changes and removals name all.
 const MAX_LISTED_ADDITIONS: usize = 6;
 
+const DESTRUCTIVE_PREFIX: &str = "destructive: ";
+
 /// The steps of a plan that users see, with changes in Fabric before those of Kubernetes objects.
 /// Empty for a refused plan.
 pub(crate) fn visible_steps(plan: &Plan) -> Vec<&Step> {
@@ -123,7 +125,7 @@ pub(crate) fn format_steps(steps: &[&Step]) -> Text {
             .push(format!(": {subjects}\n"));
 
         for note in step_notes(step) {
-            let is_destructive = note.starts_with("destructive: ");
+            let is_destructive = note.starts_with(DESTRUCTIVE_PREFIX);
             let style = if is_destructive {
                 AnsiColor::Red.on_default().bold()
             } else {
@@ -146,7 +148,7 @@ fn step_notes(step: &Step) -> Vec<String> {
         notes.push("interrupts clients".to_owned());
     }
     if let Some(effects) = destructive_effects(step) {
-        notes.push(format!("destructive: {effects}"));
+        notes.push(format!("{DESTRUCTIVE_PREFIX}{effects}"));
     }
     notes
 }

@@ -42,7 +42,7 @@ pub(crate) struct Args {
     #[arg(last = true, value_name = "PROGRAM")]
     command: Vec<String>,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 impl Args {
@@ -56,7 +56,7 @@ impl Args {
             .run_without_warnings(|problems| user_selection.select(project, problems))?;
         let network = &user.network;
 
-        self.cluster
+        self.cluster_args
             .access(network)
             .run(project_args, async |cluster| {
                 let workloads = cluster.workloads(&network.org(user.org).namespace).await?;
@@ -83,9 +83,10 @@ impl Args {
                     printed_at: RefCell::default(),
                 };
                 // A child program handles Ctrl-C itself.
+                let has_program = !self.command.is_empty();
                 tokio::select! {
                     biased;
-                    () = interrupted(), if self.command.is_empty() => Ok(()),
+                    () = interrupted(), if !has_program => Ok(()),
                     result = self.run_program_or_print(&variables, network, &forwards) => result,
                     () = forward_connections(&cluster, listeners, &forwards, &warnings) => Ok(()),
                 }
@@ -108,6 +109,7 @@ impl Args {
                 "connected to the network `{}`; press Ctrl-C to stop",
                 network.name
             ));
+            // The caller forwards connections until Ctrl-C.
             return std::future::pending().await;
         };
 

@@ -22,13 +22,10 @@ impl Variables {
     pub(super) fn new(user: &LocalUser, forwards: &[PortForward]) -> Self {
         let network = &user.network;
         let org = user.network.org(user.org);
-        let forward_with_role = |role| {
-            forwards
-                .iter()
-                .find(|forward| forward.org == org.id && forward.role == role)
-        };
+        let org_forwards = || forwards.iter().filter(|forward| forward.org == org.id);
         let user_file = |path: &str| absolute_path(&user.dir.join(path));
-        let gateway_address = forward_with_role(Some(Role::Peer))
+        let gateway_address = org_forwards()
+            .find(|forward| forward.role == Some(Role::Peer))
             .map(local_address)
             .unwrap_or_default();
         let tls_roots = user_file("tls/ca.crt");
@@ -73,7 +70,7 @@ impl Variables {
         variables.set("KEY_DIRECTORY_PATH", &user_file("msp/keystore"));
 
         // Only a Fabric CA has no node role.
-        if let Some(ca) = forward_with_role(None) {
+        if let Some(ca) = org_forwards().find(|forward| forward.role.is_none()) {
             variables.begin_group("fabric-ca-client");
             variables.set(
                 "FABRIC_CA_CLIENT_URL",

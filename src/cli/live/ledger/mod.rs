@@ -79,7 +79,7 @@ pub(crate) struct CommonArgs {
     #[arg(short, long, value_enum, default_value_t = TextOrJson::Text)]
     output: TextOrJson,
     #[command(flatten)]
-    caller: CallerArgs,
+    caller_args: CallerArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -106,21 +106,23 @@ impl Command {
                 follow,
                 common,
                 ..
-            } => common.caller.run_on_channel(project_args, async |caller| {
-                let height = caller.height().await?;
-                let first_block = height.saturating_sub(*tail);
-                let end_block = if *follow { u64::MAX } else { height };
+            } => common
+                .caller_args
+                .run_on_channel(project_args, async |caller| {
+                    let height = caller.height().await?;
+                    let first_block = height.saturating_sub(*tail);
+                    let end_block = if *follow { u64::MAX } else { height };
 
-                print(common.output.blocks_heading())?;
-                let print_block = async |block: Block| {
-                    common
-                        .output
-                        .print_transactions(block.transactions().iter().map(Summary::new))
-                };
-                caller
-                    .follow_blocks(first_block..end_block, print_block)
-                    .await
-            }),
+                    print(common.output.blocks_heading())?;
+                    let print_block = async |block: Block| {
+                        common
+                            .output
+                            .print_transactions(block.transactions().iter().map(Summary::new))
+                    };
+                    caller
+                        .follow_blocks(first_block..end_block, print_block)
+                        .await
+                }),
             Self::Tx { id, common } => common.print_transaction(id, project_args),
             Self::State { keys, prefix } => {
                 keys.print_state(prefix.as_deref().unwrap_or(""), project_args)
@@ -132,28 +134,31 @@ impl Command {
 
 impl CommonArgs {
     fn print_invalid_transactions(&self, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        self.caller.run_on_channel(project_args, async |caller| {
-            let newest_first = read_index(caller, project_args, all_invalid_transactions).await?;
-            print(self.output.blocks_heading())?;
-            self.output
-                .print_transactions(newest_first.into_iter().rev())
-        })
+        self.caller_args
+            .run_on_channel(project_args, async |caller| {
+                let newest_first =
+                    read_index(caller, project_args, all_invalid_transactions).await?;
+                print(self.output.blocks_heading())?;
+                self.output
+                    .print_transactions(newest_first.into_iter().rev())
+            })
     }
 
     fn print_transaction(&self, id: &str, project_args: &ProjectArgs) -> anyhow::Result<()> {
-        self.caller.run_on_channel(project_args, async |caller| {
-            let transaction = open_ledger(caller)?
-                .find_transaction(id, &TerminalBar::new())
-                .await
-                .map_err(with_remedy)?;
-            match self.output {
-                TextOrJson::Text => print(text::format_transaction(
-                    &transaction,
-                    &project_args.reporter,
-                )),
-                TextOrJson::Json => print(serde_json::to_string_pretty(&transaction)? + "\n"),
-            }
-        })
+        self.caller_args
+            .run_on_channel(project_args, async |caller| {
+                let transaction = open_ledger(caller)?
+                    .find_transaction(id, &TerminalBar::new())
+                    .await
+                    .map_err(with_remedy)?;
+                match self.output {
+                    TextOrJson::Text => print(text::format_transaction(
+                        &transaction,
+                        &project_args.reporter,
+                    )),
+                    TextOrJson::Json => print(serde_json::to_string_pretty(&transaction)? + "\n"),
+                }
+            })
     }
 }
 
@@ -215,7 +220,7 @@ impl KeyArgs {
     ) -> anyhow::Result<()> {
         let CommonArgs {
             output,
-            caller: caller_args,
+            caller_args,
         } = &self.common;
         caller_args.run(project_args, Some(&self.chaincode), async |caller| {
             let project_chaincodes: Vec<_> = caller
@@ -265,7 +270,8 @@ impl KeyArgs {
         let definition = index.current_definition(&self.chaincode)?;
         let is_defined = definition.policy.is_some();
         if !is_defined {
-            let chaincodes = [&index.chaincodes()?, project_chaincodes].concat();
+            let mut chaincodes = index.chaincodes()?;
+            chaincodes.extend_from_slice(project_chaincodes);
             if !chaincodes.contains(&self.chaincode) {
                 return Ok(Some(unknown_name_problem(
                     "chaincode",

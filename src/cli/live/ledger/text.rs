@@ -103,15 +103,17 @@ pub(crate) fn history_table(changes: &[KeyChange]) -> String {
         "VALUE",
     ]);
     for KeyChange { transaction, value } in changes {
+        let value_text = match value {
+            Some(value) => value.truncated(MAX_CHARS_IN_TABLE),
+            None => "(deleted)".to_owned(),
+        };
         table.add_row(&[
             transaction.height.block.to_string(),
             transaction.time.clone(),
             transaction.label(),
             transaction.sender.to_string(),
             transaction.function.clone(),
-            value.as_ref().map_or("(deleted)".to_owned(), |value| {
-                value.truncated(MAX_CHARS_IN_TABLE)
-            }),
+            value_text,
         ]);
     }
 
@@ -153,13 +155,18 @@ pub(crate) fn format_explanation(explanation: &Explanation, reporter: &Reporter)
 
 /// The text of `ledger tx`: a transaction's validity, who called what, and its reads and writes.
 pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Reporter) -> String {
+    const MAX_NAME_CHARS: usize = 200;
+
     let summary = &transaction.summary;
     // Config transactions have no ID.
     let name = match summary.id.as_str() {
         "" => summary.label(),
         id => one_line(id),
     };
-    let mut text = format!("transaction {name:.200}: {}\n", summary.validity);
+    let mut text = format!(
+        "transaction {name:.MAX_NAME_CHARS$}: {}\n",
+        summary.validity
+    );
     if let Some(explanation) = &transaction.explanation {
         text += &format_explanation(explanation, reporter);
     }
@@ -169,10 +176,7 @@ pub(crate) fn format_transaction(transaction: &TransactionDetails, reporter: &Re
 
     text += "\n";
     for (label, value) in transaction_fields(transaction) {
-        // An empty argument still takes a position in the call.
-        if !value.is_empty() || label == "argument" {
-            text += &format!("{label:11}  {}\n", one_line(&value));
-        }
+        text += &format!("{label:11}  {}\n", one_line(&value));
     }
 
     let is_invalid = transaction.explanation.is_some();
@@ -219,11 +223,17 @@ fn transaction_fields(transaction: &TransactionDetails) -> Vec<(&'static str, St
         ("chaincode", summary.chaincode.clone()),
         ("function", summary.function.clone()),
     ]);
+    fields.retain(|(_, value)| !value.is_empty());
+
+    // An empty argument still takes a position in the call.
     for argument in &transaction.arguments {
         fields.push(("argument", abbreviate(argument)));
     }
     if let Some(result) = &transaction.result {
-        fields.push(("answer", abbreviate(result)));
+        let answer = abbreviate(result);
+        if !answer.is_empty() {
+            fields.push(("answer", answer));
+        }
     }
     if let Some(event) = &transaction.event {
         fields.push((
@@ -252,6 +262,7 @@ fn lines_for_writes(transaction: &TransactionDetails) -> Vec<String> {
         lines.push(match &write.value {
             Some(new_value) => format!("{name} = {}", abbreviate(new_value)),
             None if write.is_delete => format!("{name} (deleted)"),
+            // Only the key's metadata was written.
             None => name,
         });
         // The old value can be unknown, or known to be absent.

@@ -50,7 +50,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     templates: TemplateArgs,
     #[command(flatten)]
-    cluster: ClusterArgs,
+    cluster_args: ClusterArgs,
 }
 
 /// Computes the status of one network, as often as needed.
@@ -85,7 +85,7 @@ impl Args {
             None
         };
 
-        self.cluster
+        self.cluster_args
             .access(&network)
             .run(project_args, async |cluster| {
                 let monitor = Monitor {

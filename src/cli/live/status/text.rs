@@ -88,16 +88,17 @@ fn node_table(status: &Status) -> Table {
     let mut rows: Vec<Row<'_>> = Vec::new();
     for node in &status.nodes {
         let ledgers = ledgers_by_node.remove(&*node.name).unwrap_or_default();
+        let heights = if is_large_network || ledgers.len() > MAX_LISTED_CHANNELS {
+            format_lagging_heights(&ledgers)
+        } else {
+            format_heights(&ledgers)
+        };
         let cells = [
             cell_or_dash(node.ready.map(|ready| if ready { "yes" } else { "no" })),
             cell_or_dash(node.version.as_ref()),
             node.restarts.to_string(),
             cell_or_dash(node.outdated.then_some("yes")),
-            if is_large_network || ledgers.len() > MAX_LISTED_CHANNELS {
-                format_lagging_heights(&ledgers)
-            } else {
-                format_heights(&ledgers)
-            },
+            heights,
         ];
 
         // In a large network, nodes with the same role and state share a row.
@@ -119,9 +120,9 @@ fn node_table(status: &Status) -> Table {
     let mut table = Table::new(&["NODE", "READY", "VERSION", "RESTARTS", "OUTDATED", "HEIGHT"]);
     for Row { nodes, cells } in rows {
         let names = list_at_most(2, nodes.iter().map(|node| &node.name));
-        let mut row = vec![names];
-        row.extend(cells);
-        table.add_row(&row);
+        let mut row_cells = vec![names];
+        row_cells.extend(cells);
+        table.add_row(&row_cells);
     }
     table
 }
@@ -204,25 +205,27 @@ fn chaincode_table(status: &Status) -> Table {
         "RESTARTS",
     ]);
     for chaincode in &status.chaincodes {
-        let is_upgrading = chaincode.committed.is_some() && chaincode.pending.is_some();
-        if is_upgrading {
-            // The servers belong to the pending definition, which is that in the files.
-            let ready_servers = None;
-            table.add_row(&chaincode_row(
-                chaincode,
-                chaincode.committed.as_ref(),
-                ready_servers,
-            ));
-        }
-
-        let definition = chaincode.pending.as_ref().or(chaincode.committed.as_ref());
         let ready_servers = format_ratio(&chaincode.servers);
-        let mut row = chaincode_row(chaincode, definition, ready_servers);
-        if chaincode.pending.is_some() {
-            let [_name, _channel, version, ..] = &mut row;
-            version.push_str(" (pending)");
+        let committed = chaincode.committed.as_ref();
+        let Some(pending) = &chaincode.pending else {
+            table.add_row(&chaincode_row(chaincode, committed, ready_servers));
+            continue;
+        };
+
+        if committed.is_some() {
+            // The servers belong to the pending definition, which is that in the files.
+            let no_servers = None;
+            table.add_row(&chaincode_row(chaincode, committed, no_servers));
         }
-        table.add_row(&row);
+        let marked_pending = Definition {
+            version: format!("{} (pending)", pending.version),
+            ..pending.clone()
+        };
+        table.add_row(&chaincode_row(
+            chaincode,
+            Some(&marked_pending),
+            ready_servers,
+        ));
     }
     table
 }

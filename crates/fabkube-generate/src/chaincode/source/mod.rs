@@ -28,20 +28,20 @@ pub(super) struct Source {
 /// Reads the files in a folder's `META-INF`, such as CouchDB indexes, and warns of invalid indexes.
 /// Empty if the folder has no `META-INF`.
 pub(super) fn read_indexes(
-    folder: &SourceFolder,
+    source_folder: &SourceFolder,
     problems: &mut Problems,
 ) -> Result<Vec<File>, Stop> {
-    let dir = &folder.open()?;
+    let opened_dir = &source_folder.open()?;
     let metadata_dir = Path::new(METADATA_DIR);
-    if contains_project(dir, folder)? {
+    if contains_project(opened_dir, source_folder)? {
         // Links within this folder would reach all files of the project.
-        dir.subdir(metadata_dir)?.check_no_links()?;
+        opened_dir.subdir(metadata_dir)?.check_no_links()?;
     }
 
     let mut files = Vec::new();
-    let filter = Filter::for_indexes(dir, folder)?;
+    let filter = Filter::for_indexes(opened_dir, source_folder)?;
     let exclude_nothing = |_: &Path| false;
-    for path in list_files(dir, metadata_dir, filter, exclude_nothing, problems)? {
+    for path in list_files(opened_dir, metadata_dir, filter, exclude_nothing, problems)? {
         // Fabric's packager skips hidden files.
         let is_hidden = path
             .file_name()
@@ -50,13 +50,13 @@ pub(super) fn read_indexes(
             continue;
         }
 
-        dir.check_link_type(&path)?;
-        let content = folder.read(dir, &path)?;
+        opened_dir.check_link_type(&path)?;
+        let content = source_folder.read(opened_dir, &path)?;
         let is_json = path
             .extension()
             .is_some_and(|extension| extension == "json");
         if is_json && path.starts_with(metadata_dir.join("statedb/couchdb")) {
-            index::check(&dir.display_path(&path), &content, problems);
+            index::check(&opened_dir.display_path(&path), &content, problems);
         }
         files.push((to_slash_path(&path), content));
     }
@@ -80,28 +80,15 @@ pub(super) fn read(
 ) -> Result<Option<Source>, Stop> {
     let chaincode_dir = &folder.open()?;
     if !chaincode_dir.is_dir(Dir::itself())? {
-        let message = format!(
-            "the chaincode's folder `{}` does not exist",
-            folder.display_path().display()
-        );
-        let help = "set `path` to the folder with the sources, relative to network.yaml";
-        problems.report_at(Code::UnbuildableSources, place, message, help);
+        problems.push(missing_folder_problem(folder).at(place));
         return Ok(None);
     }
 
-    let go_module = match (language, lifecycle) {
-        (Language::Golang, Lifecycle::Definition) => find_module(chaincode_dir, folder)?,
-        // Fabric 1.4 builds Go chaincodes in folders below `src`, with or without a module.
-        (Language::Golang, Lifecycle::Instantiation) => {
-            find_module(chaincode_dir, folder)?.or_else(|| module_named_after(chaincode_dir))
-        }
-        (Language::Node | Language::Java, _) => None,
+    let go_module = match language {
+        Language::Golang => go_module_for(lifecycle, chaincode_dir, folder)?,
+        Language::Node | Language::Java => None,
     };
-    let build_files: &[&str] = match language {
-        Language::Golang => &["go.mod"],
-        Language::Node => &["package.json"],
-        Language::Java => java_build_files(lifecycle),
-    };
+    let build_files = build_file_names(language, lifecycle);
     let is_buildable = match language {
         Language::Golang => go_module.is_some(),
         Language::Node | Language::Java => has_any_file(chaincode_dir, build_files)?,
@@ -110,12 +97,6 @@ pub(super) fn read(
         problems.push(missing_build_file_problem(language, folder).at(place));
         return Ok(None);
     }
-
-    // Fabric 1.4 looks for a package in the folder of its import path.
-    let archive_prefix = match (&go_module, lifecycle) {
-        (Some(go_module), Lifecycle::Instantiation) => format!("src/{}", go_module.name),
-        _ => "src".to_owned(),
-    };
 
     let packed_dir = go_module
         .as_ref()
@@ -129,30 +110,18 @@ pub(super) fn read(
     let filter = Filter::new(packed_dir, folder)?;
     let packed_paths = list_files(packed_dir, Dir::itself(), filter, is_excluded, problems)?;
 
-    if let Some(key_path) = packed_paths.iter().find(|path| is_in_key_tree(path)) {
-        let unwanted_content = format!(
-            "keys or certificates of a network: `{}`",
-            key_path.display()
-        );
-        problems.push(unwanted_content_problem(&unwanted_content, language).at(place));
-        return Ok(None);
-    }
-    if contains_project(packed_dir, folder)? {
-        problems.push(unwanted_content_problem("the whole project", language).at(place));
+    if let Some(problem) =
+        packed_files_problem(packed_dir, &packed_paths, folder, language, build_files)?
+    {
+        problems.push(problem.at(place));
         return Ok(None);
     }
 
-    let is_packed = |name: &&str| packed_paths.iter().any(|path| path == Path::new(name));
-    let is_build_file_ignored =
-        has_any_file(packed_dir, build_files)? && !build_files.iter().any(is_packed);
-    if is_build_file_ignored {
-        let message = format!("the chaincode's {} is ignored", build_files.join(" or "));
-        let help = "remove the rule from its `.dockerignore`, or from the `.gitignore` that `git \
-                    check-ignore -v --no-index FILE` names";
-        problems.report_at(Code::UnbuildableSources, place, message, help);
-        return Ok(None);
-    }
-
+    // Fabric 1.4 looks for a package in the folder of its import path.
+    let archive_prefix = match (&go_module, lifecycle) {
+        (Some(go_module), Lifecycle::Instantiation) => format!("src/{}", go_module.name),
+        _ => "src".to_owned(),
+    };
     for path in packed_paths {
         let name = to_slash_path(&path);
         if is_accepted_source(&name, language, lifecycle) {
@@ -163,10 +132,77 @@ pub(super) fn read(
         }
     }
     files.sort();
+
     let import_path = go_module.map_or_else(String::new, |go_module| {
         go_module.import_path(chaincode_dir)
     });
     Ok(Some(Source { import_path, files }))
+}
+
+fn go_module_for(
+    lifecycle: Lifecycle,
+    chaincode_dir: &Dir,
+    folder: &SourceFolder,
+) -> Result<Option<go_module::Module>, Stop> {
+    let module = find_module(chaincode_dir, folder)?;
+    Ok(match lifecycle {
+        Lifecycle::Definition => module,
+        // Fabric 1.4 builds Go chaincodes in folders below `src`, with or without a module.
+        Lifecycle::Instantiation => module.or_else(|| module_named_after(chaincode_dir)),
+    })
+}
+
+fn build_file_names(language: Language, lifecycle: Lifecycle) -> &'static [&'static str] {
+    match language {
+        Language::Golang => &["go.mod"],
+        Language::Node => &["package.json"],
+        Language::Java => java_build_files(lifecycle),
+    }
+}
+
+/// The problem of a package that would contain keys or the whole project, or lack its build file.
+fn packed_files_problem(
+    packed_dir: &Dir,
+    packed_paths: &[PathBuf],
+    folder: &SourceFolder,
+    language: Language,
+    build_files: &[&str],
+) -> Result<Option<Problem>, Stop> {
+    if let Some(key_path) = packed_paths.iter().find(|path| is_in_key_tree(path)) {
+        let unwanted_content = format!(
+            "keys or certificates of a network: `{}`",
+            key_path.display()
+        );
+        return Ok(Some(unwanted_content_problem(&unwanted_content, language)));
+    }
+    if contains_project(packed_dir, folder)? {
+        return Ok(Some(unwanted_content_problem(
+            "the whole project",
+            language,
+        )));
+    }
+
+    let is_packed = |name: &&str| packed_paths.iter().any(|path| path == Path::new(name));
+    let is_build_file_ignored =
+        has_any_file(packed_dir, build_files)? && !build_files.iter().any(is_packed);
+    if is_build_file_ignored {
+        let message = format!("the chaincode's {} is ignored", build_files.join(" or "));
+        let help = "remove the rule from its `.dockerignore`, or from the `.gitignore` that `git \
+                    check-ignore -v --no-index FILE` names";
+        return Ok(Some(
+            Problem::new(Code::UnbuildableSources, message).help(help),
+        ));
+    }
+    Ok(None)
+}
+
+fn missing_folder_problem(folder: &SourceFolder) -> Problem {
+    let message = format!(
+        "the chaincode's folder `{}` does not exist",
+        folder.display_path().display()
+    );
+    Problem::new(Code::UnbuildableSources, message)
+        .help("set `path` to the folder with the sources, relative to network.yaml")
 }
 
 fn missing_build_file_problem(language: Language, folder: &SourceFolder) -> Problem {
@@ -273,7 +309,7 @@ fn list_files(
     while let Some(dir) = pending_dirs.pop() {
         for name in root.list(&dir)? {
             let path = dir.join(name);
-            // `node_modules` is often a link to a folder elsewhere.
+            // Not `root.is_dir`: `node_modules` is often a link that leads out of `root`.
             let is_excluded_dir = is_excluded(&path) && root.real_path().join(&path).is_dir();
             if is_excluded_dir || filter.skips(&path)? {
                 continue;

@@ -138,15 +138,6 @@ pub(crate) fn encode_genesis(
     }
     .encode_to_vec();
 
-    let mut metadata_entries = vec![Vec::new(); METADATA_ENTRIES];
-    if fabric_version.is_at_least(2, 0) {
-        metadata_entries[ORDERER_METADATA_INDEX] = Metadata {
-            value: initial_orderer_state(),
-            signatures: Vec::new(),
-        }
-        .encode_to_vec();
-    }
-
     let block = Block {
         header: Some(BlockHeader {
             number: 0,
@@ -156,11 +147,21 @@ pub(crate) fn encode_genesis(
         data: Some(BlockData {
             data: vec![envelope],
         }),
-        metadata: Some(BlockMetadata {
-            metadata: metadata_entries,
-        }),
+        metadata: Some(genesis_metadata(fabric_version)),
     };
     block.encode_to_vec()
+}
+
+fn genesis_metadata(fabric_version: FabricVersion) -> BlockMetadata {
+    let mut entries = vec![Vec::new(); METADATA_ENTRIES];
+    if fabric_version.is_at_least(2, 0) {
+        let orderer_entry = Metadata {
+            value: initial_orderer_state(),
+            signatures: Vec::new(),
+        };
+        entries[ORDERER_METADATA_INDEX] = orderer_entry.encode_to_vec();
+    }
+    BlockMetadata { metadata: entries }
 }
 
 /// The content of a config block: the genesis block, or a block that an update created.

@@ -138,6 +138,7 @@ pub(crate) fn replace_consenters(root: &mut ConfigGroup, consenters: Vec<smartbf
         consensus_type.metadata = raft_config.encode_to_vec();
         orderer_group.replace_value("ConsensusType", &consensus_type);
     } else {
+        // Without Raft metadata, this is BFT, which lists its consenters in a value of their own.
         let bft_orderers = Orderers {
             consenter_mapping: consenters,
         };

@@ -34,6 +34,7 @@ pub(crate) fn with_new_versions(original: &ConfigGroup, updated: &ConfigGroup) -
     for (key, updated_subgroup) in &updated.groups {
         let group = match original.groups.get(key) {
             Some(original_subgroup) => with_new_versions(original_subgroup, updated_subgroup),
+            // A new group starts at version 0, as does everything in it.
             None => ConfigGroup {
                 version: 0,
                 ..with_new_versions(&ConfigGroup::default(), updated_subgroup)

@@ -70,10 +70,10 @@ impl KnownRoots {
                 .map(|file| public_key_id(&file.bytes))
                 .collect();
             accepted_key_ids.extend(retired_ca_key_ids.iter().cloned().map(String::into_bytes));
-            let shares_a_key = channel_roots
+            let has_accepted_root = channel_roots
                 .iter()
                 .any(|root| accepted_key_ids.contains(&public_key_id(root)));
-            if !channel_roots.is_empty() && !shares_a_key {
+            if !channel_roots.is_empty() && !has_accepted_root {
                 mismatched_kinds.push(kind);
             }
         }

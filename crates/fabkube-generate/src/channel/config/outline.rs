@@ -39,12 +39,17 @@ impl Outline {
         };
 
         let orderer = root.group_at(&["Orderer"]);
-        let orderer_timeout = orderer.and_then(|group| group.value::<BatchTimeout>("BatchTimeout"));
         let batch_size = orderer.and_then(|group| group.value::<BatchSize>("BatchSize"));
         let consensus = orderer_type(root).unwrap_or_default();
         let batch_timeout = match consensus {
+            // SmartBFT ignores `BatchTimeout`.
             OrdererType::Bft => bft_options(root).request_batch_max_interval,
-            _ => orderer_timeout.unwrap_or_default().timeout,
+            _ => {
+                orderer
+                    .and_then(|group| group.value::<BatchTimeout>("BatchTimeout"))
+                    .unwrap_or_default()
+                    .timeout
+            }
         };
 
         Self {

@@ -61,6 +61,7 @@ pub(crate) fn application_policy(endorsement: Option<&Endorsement>) -> Applicati
         Some(Endorsement::Channel(path)) => {
             policy.channel_config_policy_reference = Some(path.clone());
         }
+        // An `ApplicationPolicy` cannot hold an implicit meta policy, so Fabric's default applies.
         Some(Endorsement::Signature(network::Policy::ImplicitMeta { .. })) | None => {
             policy.channel_config_policy_reference =
                 Some("/Channel/Application/Endorsement".to_owned());
@@ -229,6 +230,7 @@ pub(crate) fn resolve_policy<P>(
     let Some((group_path, policy)) = find_policy(root, base_path, reference) else {
         return Rule::unsatisfiable();
     };
+    // Checking the type first avoids decoding a signature policy twice.
     if policy.r#type != POLICY_IMPLICIT_META {
         return leaf_policy_to_rule(policy);
     }

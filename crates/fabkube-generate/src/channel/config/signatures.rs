@@ -88,7 +88,9 @@ pub(crate) fn verify(
         KeyKind::Rsa(_) | KeyKind::Other(_) => false,
     };
 
-    if channel_accepts_key && !certificate.is_ca && certificate.has_signed(message, signature) {
+    // Fabric does not accept a CA's certificate as an identity.
+    let is_acceptable_signer = channel_accepts_key && !certificate.is_ca;
+    if is_acceptable_signer && certificate.has_signed(message, signature) {
         Ok(certificate)
     } else {
         Err(Verdict::Invalid)

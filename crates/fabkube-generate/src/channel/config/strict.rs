@@ -51,8 +51,8 @@ impl Position<'_> {
                 .iter()
                 .find(|field| field.number == number && field.accepts_wire_type(raw_value))
                 .ok_or_else(|| format!("its `{message_name}` has the unknown field {number}"))?;
-            let (key, raw_value) = match (field.label, raw_value) {
-                (Label::Map, WireValue::Bytes(bytes)) => parse_map_entry(bytes)
+            let (key, value) = match (field.label, raw_value) {
+                (Label::Map, WireValue::Bytes(entry_bytes)) => parse_map_entry(entry_bytes)
                     .ok_or_else(|| format!("its `{message_name}` has a damaged entry"))?,
                 _ => (field.name, raw_value),
             };
@@ -67,8 +67,8 @@ impl Position<'_> {
                 let key = key.escape_debug();
                 return Err(format!("its `{message_name}` has a duplicate `{key}`"));
             }
-            if let WireValue::Bytes(bytes) = raw_value {
-                self.check_field(bytes, field, key, &wire_fields)?;
+            if let WireValue::Bytes(field_bytes) = value {
+                self.check_field(field_bytes, field, key, &wire_fields)?;
             }
         }
         Ok(())
@@ -106,17 +106,18 @@ impl Position<'_> {
                 };
                 subgroup_position.check_message(bytes, ConfigGroup::schema)
             }
-            FieldKind::Message(schema) if field.name == "values" => {
-                let schema_of_value = value_schema(self.group_path, key, MajorVersion::V3)
+            FieldKind::Message(wrapper_schema) if field.name == "values" => {
+                // The key determines the content, which the next arm checks one level down.
+                let content_schema = value_schema(self.group_path, key, MajorVersion::V3)
                     .ok_or_else(|| unknown_key_error("value"))?;
-                self.value_schema = Some(schema_of_value);
-                self.check_message(bytes, schema)
+                self.value_schema = Some(content_schema);
+                self.check_message(bytes, wrapper_schema)
             }
             FieldKind::ConfigValue => {
-                let schema = self
+                let content_schema = self
                     .value_schema
                     .ok_or_else(|| unknown_key_error("field"))?;
-                self.check_message(bytes, schema)
+                self.check_message(bytes, content_schema)
             }
             FieldKind::Message(schema) | FieldKind::EncodedMessage(schema) => {
                 self.check_message(bytes, schema)

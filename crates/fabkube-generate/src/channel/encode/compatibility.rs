@@ -2,6 +2,7 @@
 //! MSPs, and whether external consenters can be reached. `network` checks policies and numbers.
 
 use crate::crypto::{Certificate, MspFolder, OuConfig};
+use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Problem, Problems, Stop, help_start_again_or};
 use fabkube_model::network::{
     Channel, Consenter, MemberOrg, MspVersion, Network, NodeOus, Org, OrgKind, Policy,
@@ -61,7 +62,8 @@ impl MspRoleSupport {
     fn read(org: &Org, key_store: &Store) -> Result<Self, Stop> {
         // `crypto` reports errors in the files themselves, and adds missing administrators.
         let folder = MspFolder::read_admin_files(key_store, &org.dir().join("msp"))?;
-        if folder.config.is_none() && folder.admincerts.is_empty() {
+        let is_not_generated = folder.config.is_none() && folder.admincerts.is_empty();
+        if is_not_generated {
             return Ok(Self::for_new_msp(org));
         }
 
@@ -94,12 +96,13 @@ pub(super) fn check_msp_config(
     config: &MspConfig,
     problems: &mut Problems,
 ) {
-    let Some(msp) = config
-        .fabric_config()
-        .filter(|msp| !msp.root_certs.is_empty())
-    else {
+    let Some(msp) = config.fabric_config() else {
         return;
     };
+    if msp.root_certs.is_empty() {
+        return;
+    }
+
     let node_ous = msp.fabric_node_ous.as_ref();
     let roles = MspRoleSupport {
         has_admin_certs: !msp.admins.is_empty(),
@@ -203,35 +206,28 @@ pub(super) fn check_policies(
         names.join("`, `")
     );
 
-    let node_ous = first_org
-        .local_org_id()
-        .map_or(NodeOus::Off, |id| network.org(id).node_ous);
-    let orgs_phrase = match locked_out_orgs.len() {
-        1 => "this org",
-        _ => "these orgs",
-    };
-    let enable_node_ous_help =
-        advice!("set `EnableNodeOUs: true` for {orgs_phrase} in crypto-config.yaml");
-    let renew_certificates_help = help_start_again_or(advice!(
-        "add roles to the certificates: {} (`fabkube explain keys`)",
-        command::fabkube("crypto renew --node-ous")
-    ));
-    let help = if !channel_supports_roles {
+    let help = if channel_supports_roles {
+        let node_ous = first_org
+            .local_org_id()
+            .map_or(NodeOus::Off, |id| network.org(id).node_ous);
+        let enable_help = enable_node_ous_help(locked_out_orgs.len());
+        if !has_stored_msp {
+            enable_help
+        } else if node_ous == NodeOus::On {
+            renew_certificates_help()
+        } else {
+            advice!(
+                "{}, and then:\n{}\n\
+                 policies with `OR('{}.member')` need no roles, but any client could then endorse",
+                enable_help,
+                renew_certificates_help(),
+                first_org.msp_id
+            )
+        }
+    } else {
         advice!(
             "add `Capabilities: {{V2_0: true}}` to the profile and to its Orderer and Application \
              sections; for Fabric 1.4, write `V1_4_2`"
-        )
-    } else if !has_stored_msp {
-        enable_node_ous_help
-    } else if node_ous == NodeOus::On {
-        renew_certificates_help
-    } else {
-        advice!(
-            "{}, and then:\n{}\n\
-             policies with `OR('{}.member')` need no roles, but any client could then endorse",
-            enable_node_ous_help,
-            renew_certificates_help,
-            first_org.msp_id
         )
     };
 
@@ -242,6 +238,21 @@ pub(super) fn check_policies(
             .help(help),
     );
     Ok(())
+}
+
+fn enable_node_ous_help(org_count: usize) -> Advice {
+    let orgs_phrase = match org_count {
+        1 => "this org",
+        _ => "these orgs",
+    };
+    advice!("set `EnableNodeOUs: true` for {orgs_phrase} in crypto-config.yaml")
+}
+
+fn renew_certificates_help() -> Advice {
+    help_start_again_or(advice!(
+        "add roles to the certificates: {} (`fabkube explain keys`)",
+        command::fabkube("crypto renew --node-ous")
+    ))
 }
 
 /// Whether an org has policies that its peers and clients can only satisfy by their roles.
@@ -257,15 +268,16 @@ fn needs_roles(channel: &Channel, org: &MemberOrg) -> bool {
             principal.msp_id == org.msp_id && roles.contains(&principal.role)
         })
     };
+    let is_satisfied_only_with_roles = |rule: &Rule| {
+        !is_satisfied_by(rule, &[Member]) && is_satisfied_by(rule, &[Member, Client, Peer])
+    };
 
     org.policies.iter().any(|(name, policy)| match policy {
         Policy::Signature(rule) => {
             let is_used = name == "Readers"
                 || name == "Writers"
                 || (name == "Endorsement" && uses_endorsement_policy);
-            is_used
-                && !is_satisfied_by(rule, &[Member])
-                && is_satisfied_by(rule, &[Member, Client, Peer])
+            is_used && is_satisfied_only_with_roles(rule)
         }
         Policy::ImplicitMeta { .. } => false,
     })

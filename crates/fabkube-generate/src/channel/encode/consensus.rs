@@ -107,7 +107,11 @@ fn certificate_pem(
             Ok(encoding.public_material.node(*node).certificate.pem.clone())
         }
         CertificateSource::File(path) => {
-            Ok(read_certificate_file(path, place, problems)?.unwrap_or_default())
+            let Some(pem) = read_certificate_file(path, place, problems)? else {
+                // The error is in `problems`. A placeholder lets encoding find the other errors.
+                return Ok(Vec::new());
+            };
+            Ok(pem)
         }
     }
 }
@@ -154,6 +158,7 @@ pub(super) fn read_certificate_file(
     place: &Place,
     problems: &mut Problems,
 ) -> Result<Option<Vec<u8>>, Stop> {
+    // Links are resolved first, because a `Dir` reads only files within itself.
     let real_path = Dir::at_any_path(path)?.real_path().to_owned();
     let file_name = Path::new(real_path.file_name().unwrap_or_default());
     let parent_dir = Dir::at_any_path(fs::parent(&real_path))?;

@@ -40,17 +40,15 @@ pub(crate) fn creation_transaction(channel: &Channel) -> Result<Vec<u8>, Stop> {
         .iter()
         .map(|org| (org.name.clone(), ConfigGroup::default()))
         .collect();
-    let group_with_only_orgs = ConfigGroup {
+
+    // Orderers create the channel with its orgs, and the update adds everything else.
+    let original_root = root_with_application(ConfigGroup {
         values: BTreeMap::new(),
         policies: BTreeMap::new(),
         ..application_group.clone()
-    };
-    let mut update = config_update(
-        channel_id,
-        &root_with_application(group_with_only_orgs),
-        &root_with_application(application_group),
-    )
-    .ok_or_else(|| {
+    });
+    let updated_root = root_with_application(application_group);
+    let mut update = config_update(channel_id, &original_root, &updated_root).ok_or_else(|| {
         Stop::Internal(format!(
             "the Application section of channel `{channel_id}` is empty"
         ))
@@ -127,9 +125,10 @@ pub(crate) fn anchor_peers_transaction(
         .iter()
         .any(|(name, _)| !STANDARD_ORG_POLICIES.contains(&name.as_str()));
     let mimics_configtxgen = request.address_form == AddressForm::AsWritten;
+    let must_keep_extra_policies = has_extra_policies && !mimics_configtxgen;
     // The format of Fabric 1.4 would remove the extra policies.
-    let uses_v2_format = request.network.fabric_version.is_at_least(2, 0)
-        || (has_extra_policies && !mimics_configtxgen);
+    let uses_v2_format =
+        request.network.fabric_version.is_at_least(2, 0) || must_keep_extra_policies;
     if has_extra_policies && !uses_v2_format {
         let message = format!(
             "the transaction removes all policies of `{}` except {}",
@@ -281,14 +280,16 @@ fn anchor_update_v1(channel_id: &str, org: &MemberOrg, address_form: AddressForm
         ..ConfigGroup::default()
     };
 
-    let placeholder_msp = MspConfig::default();
-    let mut org_group =
-        groups::new_application_org_group_with_msp(org, &placeholder_msp, address_form);
     let mut org_write_set = ConfigGroup {
         version: 1,
         mod_policy: groups::ADMINS.into(),
         ..org_read_set.clone()
     };
+
+    // Only the encoded anchor peers are taken from this group.
+    let placeholder_msp = MspConfig::default();
+    let mut org_group =
+        groups::new_application_org_group_with_msp(org, &placeholder_msp, address_form);
     if let Some((key, anchor_peers)) = org_group.values.remove_entry(groups::ANCHOR_PEERS) {
         org_write_set.values.insert(key, anchor_peers);
     }

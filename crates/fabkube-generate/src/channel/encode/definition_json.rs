@@ -42,10 +42,11 @@ fn collection_json(config: &StaticCollectionConfig) -> Value {
         .and_then(|policy| policy.signature_policy.as_ref())
         .map(policy_json);
     let endorsement = config.endorsement_policy.as_ref().map(|policy| {
-        json!({"Type": without_empty_fields(json!({
+        let policy_fields = without_empty_fields(json!({
             "SignaturePolicy": policy.signature_policy.as_ref().map(policy_json),
             "ChannelConfigPolicyReference": policy.channel_config_policy_reference,
-        }))})
+        }));
+        json!({"Type": policy_fields})
     });
 
     without_empty_fields(json!({

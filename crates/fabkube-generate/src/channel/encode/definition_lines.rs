@@ -10,19 +10,7 @@ use serde_json::{Value, json};
 /// The YAML lines for a chaincode's entry in network.yaml that lead to this definition in a
 /// channel. Other companies have chosen the values, so they are written as JSON.
 pub fn definition_lines(definition: &Definition, channel: &str) -> String {
-    let mut channel_entry = format!("name: {channel}");
-    let default_policy = encode_endorsement(None);
-    if definition.validation_parameter != default_policy {
-        let policy =
-            ApplicationPolicy::decode(&*definition.validation_parameter).unwrap_or_default();
-        let quoted_policy = match policy.channel_config_policy_reference {
-            Some(path) => json!(path),
-            None => quoted_rule(policy.signature_policy.as_ref()),
-        };
-        channel_entry += &format!(", policy: {quoted_policy}");
-    }
-
-    let mut lines = vec![format!("version: {}", json!(definition.version))];
+    let mut lines = vec![format!("version: {}", quoted(&definition.version))];
     let has_sequence = definition.sequence > 0;
     if has_sequence {
         lines.push(format!("sequence: {}", definition.sequence));
@@ -33,10 +21,10 @@ pub fn definition_lines(definition: &Definition, channel: &str) -> String {
         ("validationPlugin", &definition.validation_plugin, "vscc"),
     ] {
         if plugin != default_plugin {
-            lines.push(format!("{key}: {}", json!(plugin)));
+            lines.push(format!("{key}: {}", quoted(plugin)));
         }
     }
-    lines.push(format!("channels: [{{{channel_entry}}}]"));
+    lines.push(format!("channels: [{}]", channel_yaml(definition, channel)));
 
     let collections: Vec<String> = definition
         .collections
@@ -53,13 +41,33 @@ pub fn definition_lines(definition: &Definition, channel: &str) -> String {
     lines.join("\n")
 }
 
+fn channel_yaml(definition: &Definition, channel: &str) -> String {
+    let default_policy = encode_endorsement(None);
+    if definition.validation_parameter == default_policy {
+        return format!("{{name: {channel}}}");
+    }
+
+    let policy =
+        ApplicationPolicy::decode(definition.validation_parameter.as_slice()).unwrap_or_default();
+    let quoted_policy = match &policy.channel_config_policy_reference {
+        Some(path) => quoted(path),
+        None => quoted_rule(policy.signature_policy.as_ref()),
+    };
+    format!("{{name: {channel}, policy: {quoted_policy}}}")
+}
+
+/// Quotes a text as in JSON, which is also valid YAML.
+fn quoted(text: &str) -> Value {
+    json!(text)
+}
+
 fn collection_yaml(config: &StaticCollectionConfig) -> String {
     let member_policy = config
         .member_orgs_policy
         .as_ref()
         .and_then(|policy| policy.signature_policy.as_ref());
     let mut lines = vec![
-        format!("- name: {}", json!(config.name)),
+        format!("- name: {}", quoted(&config.name)),
         format!("policy: {}", quoted_rule(member_policy)),
         format!("requiredPeerCount: {}", config.required_peer_count),
         format!("maxPeerCount: {}", config.maximum_peer_count),
@@ -70,7 +78,7 @@ fn collection_yaml(config: &StaticCollectionConfig) -> String {
 
     if let Some(policy) = &config.endorsement_policy {
         let entry = match &policy.channel_config_policy_reference {
-            Some(path) => format!("channelConfigPolicy: {}", json!(path)),
+            Some(path) => format!("channelConfigPolicy: {}", quoted(path)),
             None => format!(
                 "signaturePolicy: {}",
                 quoted_rule(policy.signature_policy.as_ref())

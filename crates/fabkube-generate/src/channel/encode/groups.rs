@@ -66,6 +66,7 @@ pub(crate) fn new_channel_group(
         name: "SHA256".to_owned(),
     };
     group.add_value("HashingAlgorithm", &hashing_algorithm, ADMINS);
+    // Fabric supports no other width.
     let hashing_structure = BlockDataHashingStructure { width: u32::MAX };
     group.add_value("BlockDataHashingStructure", &hashing_structure, ADMINS);
     if let Some(name) = consortium.clone() {
@@ -255,6 +256,8 @@ pub(super) fn new_consortiums_group(
         mod_policy: ORDERER_ADMINS.into(),
         ..ConfigGroup::default()
     };
+    // As in configtxgen: this policy accepts everyone, so that `/Channel/Admins` depends only on
+    // the orderers' administrators.
     let admins_policy = ConfigPolicy {
         version: 0,
         policy: Some(policy::accept_all_policy()),

@@ -4,7 +4,7 @@ use super::input::Encoding;
 use crate::channel::config::policy::encode_endorsement;
 use crate::channel::config::trial::{Identity, IdentityKind, TrialInputs};
 use crate::crypto::Certificate;
-use fabkube_model::network::{Channel, Lifecycle, OrgKind, Role, chaincodes_in_channels};
+use fabkube_model::network::{Channel, Lifecycle, Org, OrgKind, Role, chaincodes_in_channels};
 use std::collections::BTreeMap;
 
 /// The most clients of one organization with which a configuration is tried. Policies seldom tell
@@ -21,42 +21,8 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
             .orgs()
             .any(|(_, member)| member.local_org_id() == Some(org.id));
         // A channel can inherit its orderers, so ordering orgs count even if it does not list them.
-        if !is_member && org.kind == OrgKind::Peer {
-            continue;
-        }
-
-        let org_material = encoding.public_material.org(org.id);
-        let new_identity = |kind: IdentityKind, certificate: &Certificate| Identity {
-            msp_id: org.msp_id.clone(),
-            kind: kind.into(),
-            certificate: certificate.pem.clone(),
-        };
-        for (node, node_material) in org.nodes.iter().zip(&org_material.nodes) {
-            let kind = match node.role {
-                Role::Peer => IdentityKind::Peer,
-                Role::Orderer => IdentityKind::Orderer,
-            };
-            identities.push(new_identity(kind, &node_material.certificate));
-        }
-
-        let is_revoked =
-            |certificate: &Certificate| org_material.revocations.is_revoked(certificate);
-        let (admins, mut clients): (Vec<_>, Vec<_>) = org_material
-            .users_with_certificates(org)
-            .filter(|(_, user_material)| !is_revoked(&user_material.certificate))
-            .partition(|(user, _)| user.has_admin_rights());
-        clients.truncate(MAX_CLIENTS);
-        for (_, user_material) in admins {
-            identities.push(new_identity(
-                IdentityKind::Admin,
-                &user_material.certificate,
-            ));
-        }
-        for (_, user_material) in clients {
-            identities.push(new_identity(
-                IdentityKind::Client,
-                &user_material.certificate,
-            ));
+        if is_member || org.kind != OrgKind::Peer {
+            identities.extend(org_identities(org, encoding));
         }
     }
 
@@ -64,6 +30,38 @@ pub(crate) fn trial_inputs(channel: &Channel, encoding: Encoding<'_>) -> TrialIn
         identities,
         chaincodes: endorsement_policies_by_chaincode(encoding, channel),
     }
+}
+
+/// An org's nodes, and its administrators and first clients that are not revoked.
+fn org_identities(org: &Org, encoding: Encoding<'_>) -> Vec<Identity> {
+    let org_material = encoding.public_material.org(org.id);
+    let new_identity = |kind: IdentityKind, certificate: &Certificate| Identity {
+        msp_id: org.msp_id.clone(),
+        kind: kind.into(),
+        certificate: certificate.pem.clone(),
+    };
+
+    let mut identities = Vec::new();
+    // The material lists the nodes in the same order as the org.
+    for (node, material) in org.nodes.iter().zip(&org_material.nodes) {
+        let kind = match node.role {
+            Role::Peer => IdentityKind::Peer,
+            Role::Orderer => IdentityKind::Orderer,
+        };
+        identities.push(new_identity(kind, &material.certificate));
+    }
+
+    let (admins, clients): (Vec<_>, Vec<_>) = org_material
+        .users_with_certificates(org)
+        .filter(|(_, material)| !org_material.revocations.is_revoked(&material.certificate))
+        .partition(|(user, _)| user.has_admin_rights());
+    for (_, material) in admins {
+        identities.push(new_identity(IdentityKind::Admin, &material.certificate));
+    }
+    for (_, material) in clients.into_iter().take(MAX_CLIENTS) {
+        identities.push(new_identity(IdentityKind::Client, &material.certificate));
+    }
+    identities
 }
 
 fn endorsement_policies_by_chaincode(

@@ -67,19 +67,21 @@ fn read_idemix_key(
     file_name: &str,
     problems: &mut Problems,
 ) -> Result<Vec<u8>, Stop> {
-    dir.check_link_type(file_name.as_ref())?;
-    if let Some(bytes) = none_if_folder(dir.read(file_name.as_ref()))? {
+    let path = Path::new(file_name);
+    dir.check_link_type(path)?;
+    if let Some(bytes) = none_if_folder(dir.read(path))? {
         return Ok(bytes);
     }
 
     let message = format!(
         "the Idemix key `{}` of `{}` was not found",
-        dir.display_path(file_name.as_ref()).display(),
+        dir.display_path(path).display(),
         org.name
     );
     let help = "`MSPDir` of an Idemix MSP must contain the folder `msp` with IssuerPublicKey and \
                 RevocationPublicKey, as created by idemixgen";
     problems.report_at(Code::MissingMsp, &org.place, message, help);
+    // A placeholder lets encoding find the other errors.
     Ok(Vec::new())
 }
 
@@ -109,6 +111,7 @@ pub(super) fn external_msp_config(
              if another company runs it, import the file that it exported: {}",
             command::fabkube("import FILE")
         )));
+        // A placeholder lets encoding find the other errors.
         return Ok(MspConfig::default());
     }
 
@@ -144,15 +147,7 @@ impl MspEncoder<'_> {
     fn encode(&self, problems: &mut Problems) -> Result<MspConfig, Stop> {
         let root_certs = file_contents(&self.files.cacerts);
         if root_certs.is_empty() {
-            let dir = self.msp_path.display();
-            let message = format!("`{dir}` has no CA certificate in `cacerts`");
-            let problem = Problem::new(Code::MissingMsp, message)
-                .at(&self.org.place)
-                .help(
-                    "set `MSPDir` to an `msp` folder that has the organization's CA certificate in \
-                 `cacerts`",
-                );
-            self.report_if_external(problem, problems);
+            self.report_if_external(self.missing_ca_problem(), problems);
         }
 
         let tls_root_certs = file_contents(&self.files.tlscacerts);
@@ -162,18 +157,10 @@ impl MspEncoder<'_> {
         } else {
             file_contents(&self.files.tlsintermediatecerts)
         };
-        let config_file = self.files.config.as_ref();
         let OuConfig {
             organizational_unit_identifiers,
             node_ous,
-        } = match self.external_dir {
-            Some(dir) => OuConfig::read(
-                &dir.display_path("config.yaml".as_ref()),
-                config_file,
-                problems,
-            ),
-            None => OuConfig::parse_or_default(config_file),
-        };
+        } = self.read_ou_config(problems);
 
         let config = FabricMspConfig {
             name: self.org.msp_id.clone(),
@@ -201,6 +188,28 @@ impl MspEncoder<'_> {
             r#type: MSP_FABRIC,
             config: config.encode_to_vec(),
         })
+    }
+
+    fn missing_ca_problem(&self) -> Problem {
+        let dir = self.msp_path.display();
+        let message = format!("`{dir}` has no CA certificate in `cacerts`");
+        let help = "set `MSPDir` to an `msp` folder that has the organization's CA certificate in \
+                    `cacerts`";
+        Problem::new(Code::MissingMsp, message)
+            .at(&self.org.place)
+            .help(help)
+    }
+
+    fn read_ou_config(&self, problems: &mut Problems) -> OuConfig {
+        let config_file = self.files.config.as_ref();
+        match self.external_dir {
+            Some(dir) => {
+                let path = dir.display_path(Path::new("config.yaml"));
+                OuConfig::read(&path, config_file, problems)
+            }
+            // `crypto` reports the errors in the project's own MSPs.
+            None => OuConfig::parse_or_default(config_file),
+        }
     }
 
     fn encode_ou_identifiers(
@@ -261,7 +270,9 @@ impl MspEncoder<'_> {
 
         let certificate_path = identifier.certificate.unwrap_or_default();
         let certificate = self.certificate_at(&certificate_path)?;
-        if certificate.is_none() && !certificate_path.is_empty() {
+        // A node OU does not have to name a certificate.
+        let names_certificate = !certificate_path.is_empty();
+        if names_certificate && certificate.is_none() {
             let owner = format!("the node OU `{ou_name}`");
             self.report_missing_certificate(
                 Code::MissingOuCertificate,
@@ -288,9 +299,9 @@ impl MspEncoder<'_> {
             "the certificate `{path}` of {owner} was not found in `{}`",
             self.msp_path.display()
         );
+        let config_place = Place::file(&self.msp_path.join("config.yaml"));
         let problem = Problem::new(code, message)
-            .at(&Place::file(&self.msp_path.join("config.yaml")))
-            .at(&self.org.place)
+            .at_places([config_place, self.org.place.clone()])
             .help(
                 "set `Certificate` to a file that exists in the MSP folder, such as \
                  `cacerts/FILE.pem`",

@@ -33,6 +33,7 @@ pub(crate) fn org_group_json(
     };
 
     let group = match org {
+        // An org with `SkipAsForeign` has no definition, so its group is empty.
         StandaloneOrg::Foreign => ConfigGroup {
             mod_policy: groups::ADMINS.into(),
             ..ConfigGroup::default()

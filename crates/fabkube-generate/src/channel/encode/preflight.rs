@@ -59,11 +59,13 @@ fn check_consenter_certificates(
         if let CertificateSource::File(path) = &consenter.client_tls_cert {
             read_certificate_file(path, &consenter.place, problems)?;
         }
-        if let CertificateSource::File(path) = &consenter.server_tls_cert
-            && let Some(bytes) = read_certificate_file(path, &consenter.place, problems)?
-            && address_form == AddressForm::Deployed
-        {
-            compatibility::check_consenter_host(consenter, path, &bytes, problems);
+        if let CertificateSource::File(path) = &consenter.server_tls_cert {
+            let server_pem = read_certificate_file(path, &consenter.place, problems)?;
+            if address_form == AddressForm::Deployed
+                && let Some(pem) = server_pem
+            {
+                compatibility::check_consenter_host(consenter, path, &pem, problems);
+            }
         }
     }
     Ok(())
@@ -119,8 +121,8 @@ fn warn_if_msp_dir_differs(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let configured_dir = &member.msp_dir;
-    // An unreadable `MSPDir` gets no warning, because only the store's folder is used.
     let stored_path = store.dir().real_path().join(org.dir()).join("msp");
+    // An unreadable `MSPDir` gets no warning, because only the store's folder is used.
     let is_outside_store =
         Dir::at_any_path(configured_dir).is_ok_and(|msp_dir| msp_dir.real_path() != stored_path);
     if !is_outside_store {

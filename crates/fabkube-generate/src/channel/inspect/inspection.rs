@@ -137,39 +137,36 @@ fn decode_problem(schema: &Schema, reason: &str) -> Problem {
 
 /// Reports what the JSON does not show.
 fn report_remarks(remarks: &[Remark], place: &Place, problems: &mut Problems) {
-    for Remark { path, kind } in remarks.iter().take(MAX_REPORTED_REMARKS) {
-        problems.push(match kind {
-            RemarkKind::UnknownField {
-                message: type_name,
-                number,
-            } => {
-                let location = if path.is_empty() {
-                    String::new()
-                } else {
-                    format!(" at `{path}`")
-                };
-                let message =
-                    format!("unknown field {number} of `{type_name}`{location} is omitted");
-                Problem::new(Code::UnknownFields, message).at(place).help(
-                    "the file comes from a newer version of Fabric, or has another type; \
-                     configtxlator omits the field, too",
-                )
-            }
-            RemarkKind::Undecodable(reason) => Problem::new(
-                Code::UndecodablePart,
-                format!("`{path}` is not decoded: {reason}"),
-            )
-            .at(place)
-            .help(
-                "the JSON contains this part in base64; configtxlator would refuse the \
-                         whole file",
-            ),
-        });
+    for remark in remarks.iter().take(MAX_REPORTED_REMARKS) {
+        problems.push(remark_problem(remark).at(place));
     }
 
     if remarks.len() > MAX_REPORTED_REMARKS {
         let omitted_count = remarks.len() - MAX_REPORTED_REMARKS;
         let message = format!("{omitted_count} more fields and parts are unknown or not decoded");
         problems.push(Problem::new(Code::UnknownFields, message).at(place));
+    }
+}
+
+fn remark_problem(remark: &Remark) -> Problem {
+    let path = &remark.path;
+    match &remark.kind {
+        RemarkKind::UnknownField { type_name, number } => {
+            let location = if path.is_empty() {
+                String::new()
+            } else {
+                format!(" at `{path}`")
+            };
+            let message = format!("unknown field {number} of `{type_name}`{location} is omitted");
+            let help = "the file comes from a newer version of Fabric, or has another type; \
+                        configtxlator omits the field, too";
+            Problem::new(Code::UnknownFields, message).help(help)
+        }
+        RemarkKind::Undecodable(reason) => {
+            let message = format!("`{path}` is not decoded: {reason}");
+            let help =
+                "the JSON contains this part in base64; configtxlator would refuse the whole file";
+            Problem::new(Code::UndecodablePart, message).help(help)
+        }
     }
 }

@@ -92,15 +92,26 @@ impl MspContent {
                 .map(OrganizationalUnit::from_json)
                 .map(MspPart::Unit),
         );
-        parts.extend(node_ous(&config["fabric_node_ous"]));
-        parts.extend(custom_hashes(&config["crypto_config"]));
-        parts.extend(bytes_if_string(&config["ipk"]).map(MspPart::IdemixIssuerKey));
-        parts.extend(bytes_if_string(&config["revocation_pk"]).map(MspPart::IdemixRevocationKey));
+
+        if let Some(part) = node_ous(&config["fabric_node_ous"]) {
+            parts.insert(part);
+        }
+        if let Some(part) = custom_hashes(&config["crypto_config"]) {
+            parts.insert(part);
+        }
+        if let Some(key) = bytes_if_string(&config["ipk"]) {
+            parts.insert(MspPart::IdemixIssuerKey(key));
+        }
+        if let Some(key) = bytes_if_string(&config["revocation_pk"]) {
+            parts.insert(MspPart::IdemixRevocationKey(key));
+        }
         // A `config` that could not be decoded is a base64 string instead of an object.
-        parts.extend(bytes_if_string(config).map(|config| MspPart::Unreadable {
-            msp_type: value["type"].as_i64().unwrap_or_default(),
-            config,
-        }));
+        if config.is_string() {
+            parts.insert(MspPart::Unreadable {
+                msp_type: value["type"].as_i64().unwrap_or_default(),
+                config: json_bytes(config),
+            });
+        }
 
         Self {
             id: json_str(&config["name"]).to_owned(),
@@ -184,12 +195,13 @@ fn revocations(config: &Value) -> BTreeSet<MspPart> {
     }
 
     let pem_files = |field: &str| json_array(&config[field]).iter().map(json_bytes).collect();
-    let revocations = Revocations::from_msp(&MspFolder::from_channel_msp(&FabricMspConfig {
+    let msp_config = FabricMspConfig {
         root_certs: pem_files("root_certs"),
         intermediate_certs: pem_files("intermediate_certs"),
         revocation_list: pem_files("revocation_list"),
         ..FabricMspConfig::default()
-    }));
+    };
+    let revocations = Revocations::from_msp(&MspFolder::from_channel_msp(&msp_config));
 
     let mut parts: BTreeSet<_> = revocations
         .serials_with_issuers()

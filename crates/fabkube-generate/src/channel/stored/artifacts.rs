@@ -1,6 +1,6 @@
 //! Returns the genesis blocks of a network, and creates and stores the missing ones.
 
-use super::genesis::{ReceivedBlock, sha256, without_peer_metadata};
+use super::genesis::{ReceivedBlock, StoredGenesis, sha256, without_peer_metadata};
 use super::history::StoredChannels;
 use super::overrides::{OrdererHistory, orderer_endpoints};
 use super::{drift, followed, imported, ownership};
@@ -14,6 +14,7 @@ use fabkube_model::lock::{ChannelLock, Lock};
 use fabkube_model::network::{Channel, Network};
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
+use fabric_proto::configtx::ConfigGroup;
 use std::path::{Path, PathBuf};
 
 /// The stored genesis blocks of a network.
@@ -109,21 +110,14 @@ pub(crate) fn ensure_genesis_blocks(
             .cloned()
             .unwrap_or_default();
 
-        if channel.followed.is_some() {
+        let is_ordered_by_partner = channel.followed.is_some();
+        if is_ordered_by_partner {
             let Some(stored_genesis) = stored_genesis else {
                 problems.push(followed::missing_followed_block_problem(channel));
                 continue;
             };
-            drift::check(&stored_genesis, channel, encoding, problems);
+            check_followed_genesis(&stored_genesis, channel, encoding, problems);
             if let Some(newest_block) = &stored_genesis.newest_block {
-                if let Some(problem) = ownership::conflict_problem(
-                    &newest_block.content,
-                    channel,
-                    network,
-                    public_material,
-                ) {
-                    problems.push(problem);
-                }
                 let genesis_endpoints = orderer_endpoints(&stored_genesis.group);
                 orderer_history.add_followed_channel(
                     &channel.name,
@@ -151,15 +145,7 @@ pub(crate) fn ensure_genesis_blocks(
         );
 
         if let Some(stored_genesis) = stored_genesis {
-            drift::check(&stored_genesis, channel, encoding, problems);
-            if let Some(problem) = imported::unexpected_rights_problem(
-                &stored_genesis,
-                channel,
-                network,
-                desired_config,
-            ) {
-                problems.push(problem);
-            }
+            check_own_genesis(&stored_genesis, channel, desired_config, encoding, problems);
             blocks.push(ChannelBlock::new(channel, stored_genesis.bytes));
         } else if let Some(system_channel) = &stored.former_system_channel {
             problems.push(may_be_running_problem(channel, system_channel, store));
@@ -184,6 +170,40 @@ pub(crate) fn ensure_genesis_blocks(
         created_files,
         orderer_history,
     })
+}
+
+fn check_followed_genesis(
+    genesis: &StoredGenesis,
+    channel: &Channel,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) {
+    drift::check(genesis, channel, encoding, problems);
+    if let Some(newest_block) = &genesis.newest_block
+        && let Some(problem) = ownership::conflict_problem(
+            &newest_block.content,
+            channel,
+            encoding.network,
+            encoding.public_material,
+        )
+    {
+        problems.push(problem);
+    }
+}
+
+fn check_own_genesis(
+    genesis: &StoredGenesis,
+    channel: &Channel,
+    desired_config: ConfigGroup,
+    encoding: Encoding<'_>,
+    problems: &mut Problems,
+) {
+    drift::check(genesis, channel, encoding, problems);
+    if let Some(problem) =
+        imported::unexpected_rights_problem(genesis, channel, encoding.network, desired_config)
+    {
+        problems.push(problem);
+    }
 }
 
 /// The problem of a channel without a block that orderers may have created through the former

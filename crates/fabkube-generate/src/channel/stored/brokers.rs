@@ -91,10 +91,11 @@ fn broker_addresses(kafka: &Kafka, network: &Network) -> BTreeSet<String> {
             host_ports.insert(format!("{}-{ordinal}.{headless_address}", pods.name));
         }
     }
-    let shared_service = kafka.service.iter();
-    let per_broker_services = kafka.services.iter().map(|service| &service.name);
-    for service in shared_service.chain(per_broker_services) {
-        host_ports.extend(service_addresses(service));
+    if let Some(shared_service) = &kafka.service {
+        host_ports.extend(service_addresses(shared_service));
+    }
+    for broker_service in &kafka.services {
+        host_ports.extend(service_addresses(&broker_service.name));
     }
     host_ports
 }

@@ -70,21 +70,16 @@ fn describe_unusual_elements(group: &ConfigGroup, path: &[&str]) -> Vec<String> 
         };
 
     let no_value_key = None;
-    let default_policy = default_mod_policy(path, no_value_key);
-    note_if_unusual(&path_text, group.version, &group.mod_policy, default_policy);
+    let group_default = default_mod_policy(path, no_value_key);
+    note_if_unusual(&path_text, group.version, &group.mod_policy, group_default);
     for (name, policy) in &group.policies {
         let element = format!("{path_text} policy {name}");
-        note_if_unusual(&element, policy.version, &policy.mod_policy, default_policy);
+        note_if_unusual(&element, policy.version, &policy.mod_policy, group_default);
     }
     for (key, value) in &group.values {
         let element = format!("{path_text} {key}");
-        let default_value_policy = default_mod_policy(path, Some(key));
-        note_if_unusual(
-            &element,
-            value.version,
-            &value.mod_policy,
-            default_value_policy,
-        );
+        let value_default = default_mod_policy(path, Some(key));
+        note_if_unusual(&element, value.version, &value.mod_policy, value_default);
     }
     if msp_of(group).is_some_and(|msp| msp.signing_identity.is_some()) {
         lines.push(format!("{path_text} MSP has a signing identity"));
@@ -104,38 +99,8 @@ fn describe_rights_beyond(
     baseline: &ConfigGroup,
     path: &[&str],
 ) -> Vec<String> {
-    let path_text = absolute_path(path);
-    let mut lines = Vec::new();
-    for (key, entry) in &group.values {
-        let baseline_bytes = baseline.values.get(key).map(|entry| &entry.value);
-        if baseline_bytes == Some(&entry.value) {
-            continue;
-        }
-        let baseline_facts = baseline_bytes
-            .map(|bytes| changes::decode_facts(path, key, bytes))
-            .unwrap_or_default();
-        for (fact_name, text) in changes::decode_facts(path, key, &entry.value) {
-            if decides_rights(key, &fact_name) && baseline_facts.get(&fact_name) != Some(&text) {
-                let fact = format!("{fact_name} {text}");
-                lines.push(format!("{path_text} {key} {}", fact.trim()));
-            }
-        }
-    }
-
-    for (name, entry) in &group.policies {
-        let baseline_policy = baseline
-            .policies
-            .get(name)
-            .and_then(|entry| entry.policy.as_ref());
-        if baseline_policy != entry.policy.as_ref() {
-            // Different bytes can encode the same policy.
-            let text = changes::full_policy_text(entry.policy.as_ref());
-            if text != changes::full_policy_text(baseline_policy) {
-                lines.push(format!("{path_text} policy {name} {text}"));
-            }
-        }
-    }
-
+    let mut lines = describe_values_beyond(group, baseline, path);
+    lines.extend(describe_policies_beyond(group, baseline, path));
     for (name, subgroup) in &group.groups {
         let subgroup_path = [path, &[name.as_str()]].concat();
         match baseline.groups.get(name) {
@@ -147,6 +112,55 @@ fn describe_rights_beyond(
                 ));
             }
             None => lines.push(absolute_path(&subgroup_path)),
+        }
+    }
+    lines
+}
+
+fn describe_values_beyond(
+    group: &ConfigGroup,
+    baseline: &ConfigGroup,
+    path: &[&str],
+) -> Vec<String> {
+    let path_text = absolute_path(path);
+    let mut lines = Vec::new();
+    for (key, entry) in &group.values {
+        let baseline_bytes = baseline.values.get(key).map(|entry| &entry.value);
+        if baseline_bytes == Some(&entry.value) {
+            continue;
+        }
+        let baseline_facts = baseline_bytes
+            .map(|bytes| changes::decode_facts(path, key, bytes))
+            .unwrap_or_default();
+        for (fact_name, text) in changes::decode_facts(path, key, &entry.value) {
+            let is_in_baseline = baseline_facts.get(&fact_name) == Some(&text);
+            if decides_rights(key, &fact_name) && !is_in_baseline {
+                let fact = format!("{fact_name} {text}");
+                lines.push(format!("{path_text} {key} {}", fact.trim()));
+            }
+        }
+    }
+    lines
+}
+
+fn describe_policies_beyond(
+    group: &ConfigGroup,
+    baseline: &ConfigGroup,
+    path: &[&str],
+) -> Vec<String> {
+    let path_text = absolute_path(path);
+    let mut lines = Vec::new();
+    for (name, entry) in &group.policies {
+        let baseline_policy = baseline
+            .policies
+            .get(name)
+            .and_then(|entry| entry.policy.as_ref());
+        if baseline_policy != entry.policy.as_ref() {
+            // Different bytes can encode the same policy.
+            let text = changes::full_policy_text(entry.policy.as_ref());
+            if text != changes::full_policy_text(baseline_policy) {
+                lines.push(format!("{path_text} policy {name} {text}"));
+            }
         }
     }
     lines

@@ -23,8 +23,9 @@ pub(super) fn check(
     check_root_cas(genesis, channel, encoding, problems);
     let roots_match = problems.count(Severity::Error) == errors_before;
 
-    // The orderers of a followed channel are not ours, even if they have the same names.
-    if roots_match && channel.followed.is_none() {
+    // Another company's orderers are not ours, even if they have the same names.
+    let has_own_orderers = channel.followed.is_none();
+    if roots_match && has_own_orderers {
         check_hosts(genesis, channel, encoding.network, problems);
     }
 }
@@ -98,7 +99,8 @@ fn check_root_cas(
                 org.name,
                 encoding.network.org(org_id).dir().join("msp").display()
             );
-            let help = if channel.followed.is_some() {
+            let is_ordered_by_partner = channel.followed.is_some();
+            let help = if is_ordered_by_partner {
                 format!(
                     "{SAME_MSP_ID_HELP}; otherwise, restore the keys with which you became a member"
                 )

@@ -68,7 +68,10 @@ impl BlockContent {
     /// safe.
     pub(crate) fn rejection_reason(&self) -> Option<&'static str> {
         let is_printable = |id: &String| id.chars().all(|c| c.is_ascii_graphic() || c == ' ');
-        let has_printable_msp_ids = || self.lock_entry().members.iter().all(is_printable);
+        let has_printable_msp_ids = || {
+            let msp_ids = self.lock_entry().members;
+            msp_ids.iter().all(is_printable)
+        };
         if self.channel.len() > MAX_CHANNEL_NAME_LENGTH || !has_printable_msp_ids() {
             return Some("the channel's name is too long, or an MSP ID has odd characters");
         }
@@ -108,6 +111,7 @@ impl BlockContent {
     /// A capability that the network's peers lack. They would crash when they reach it.
     fn unsupported_capability(&self, network: &Network) -> Option<String> {
         let root_path: &[&str] = &[];
+        // Peers do not need the capabilities of the `Orderer` group.
         for path in [root_path, &["Application"]] {
             let value: Capabilities = self
                 .group
@@ -134,11 +138,11 @@ pub(crate) fn stored_newest_block(
     genesis: &[u8],
     store: &Store,
 ) -> Result<Option<ReceivedBlock>, Stop> {
-    let is_genesis_newest = lock_entry.newest.is_empty();
+    let locked_hash = &lock_entry.newest;
+    let is_genesis_newest = locked_hash.is_empty();
     let bytes = if is_genesis_newest {
         Some(genesis.to_vec())
     } else {
-        let locked_hash = &lock_entry.newest;
         store
             .read(&newest_block_file(channel_name))?
             .filter(|bytes| sha256(bytes) == *locked_hash)
@@ -182,17 +186,10 @@ pub(super) fn read_newest_block(
         let message = format!(
             "`importedChannels.{name}.{field}` in `fabkube.lock` does not match the channel's blocks"
         );
-        let files = [channel.artifact_file().into(), newest_block_file(name)];
-        let mut import_args = vec!["import".to_owned()];
-        for file in files {
-            if store.exists(&file)? {
-                let quoted_path = command::shell_quoted_path(store.path(&file).display());
-                import_args.push(quoted_path);
-            }
-        }
+        let import_args = import_args_for_stored_blocks(channel, store)?;
         let help = advice!(
             "restore `fabkube.lock` from git; or, if these blocks are the right ones, run {}",
-            command::fabkube(import_args.join(" "))
+            command::fabkube(import_args)
         );
         problems.report_at(Code::ChangedBlock, &lock::place(), message, help);
     }
@@ -206,6 +203,20 @@ pub(super) fn read_newest_block(
         problems.report_at(Code::UnsupportedCapability, &channel.place, message, help);
     }
     Ok(Some(newest_block))
+}
+
+fn import_args_for_stored_blocks(channel: &Channel, store: &Store) -> Result<String, Stop> {
+    let files = [
+        channel.artifact_file().into(),
+        newest_block_file(&channel.name),
+    ];
+    let mut args = vec!["import".to_owned()];
+    for file in files {
+        if store.exists(&file)? {
+            args.push(command::shell_quoted_path(store.path(&file).display()));
+        }
+    }
+    Ok(args.join(" "))
 }
 
 /// The name of the first field in a channel's entry in the lock file that its blocks contradict.
@@ -255,6 +266,7 @@ pub(crate) fn imported_orderers(
         if channel.followed.is_none() {
             continue;
         }
+        // A missing block reads as empty, and is reported because it does not match the lock file.
         let genesis = store
             .read(channel.artifact_file().as_ref())?
             .unwrap_or_default();

@@ -11,6 +11,7 @@ use fabkube_model::lock::{ChannelLock, Lock, OrdererStates};
 use fabkube_model::network::{Channel, CreatedBy, HostPort, Network, Role, SYSTEM_BLOCK_FILE};
 use fabkube_model::store::Store;
 use fabkube_model::{advice, command};
+use fabric_proto::smartbft;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -55,6 +56,26 @@ impl StoredChannels {
                 command::fabkube("render")
             );
             problems.report_at(Code::MissingBlock, &channel.place, message, help);
+        }
+    }
+
+    /// Records the project's consenter keys and orgs that a genesis block contains.
+    fn record_keys_and_orgs(
+        &mut self,
+        network: &Network,
+        channel: &Channel,
+        genesis: &StoredGenesis,
+    ) {
+        self.consenter_keys
+            .extend(consenter_keys(network, channel, genesis));
+        for org_in_block in orgs_in_blocks(channel, genesis) {
+            let is_already_listed = self
+                .orgs_in_blocks
+                .iter()
+                .any(|listed| listed.org == org_in_block.org);
+            if !is_already_listed {
+                self.orgs_in_blocks.push(org_in_block);
+            }
         }
     }
 
@@ -107,39 +128,26 @@ pub(crate) fn read_stored_channels(
         let channel_lock = lock.channels.get(&channel.name);
         let file = channel.artifact_file();
         let path = store.path(Path::new(&file));
-        let bytes = store.read(Path::new(&file))?;
-        if bytes.is_none() {
+        let is_own_channel = channel.followed.is_none();
+        let Some(bytes) = store.read(Path::new(&file))? else {
             match channel_lock {
                 Some(_) => problems.push(missing_block_problem(channel, &path)),
+                None if is_own_channel => stored.blockless_channels.push(channel.name.clone()),
                 // fabkube never creates this block, so only a command that needs it reports it.
-                None if channel.followed.is_some() => {}
-                None => stored.blockless_channels.push(channel.name.clone()),
+                None => {}
             }
-        }
+            stored.genesis_per_channel.push(None);
+            continue;
+        };
 
-        let mut genesis = bytes
-            .and_then(|bytes| parse_stored_genesis(channel, path, bytes, channel_lock, problems));
+        let mut genesis = parse_stored_genesis(channel, path, bytes, channel_lock, problems);
         if let Some(genesis) = &mut genesis {
             genesis.newest_block =
                 followed::read_newest_block(channel, &genesis.bytes, network, store, problems)?;
-        }
-
-        // Names in the block of a followed channel do not show that anything in it is ours.
-        if let Some(genesis) = &genesis
-            && channel.followed.is_none()
-        {
-            brokers::check(genesis, channel, network, problems);
-            stored
-                .consenter_keys
-                .extend(consenter_keys(network, channel, genesis));
-            for org_in_block in orgs_in_blocks(channel, genesis) {
-                let is_already_listed = stored
-                    .orgs_in_blocks
-                    .iter()
-                    .any(|listed| listed.org == org_in_block.org);
-                if !is_already_listed {
-                    stored.orgs_in_blocks.push(org_in_block);
-                }
+            // Another company's block can use our names for its own nodes.
+            if is_own_channel {
+                brokers::check(genesis, channel, network, problems);
+                stored.record_keys_and_orgs(network, channel, genesis);
             }
         }
         stored.genesis_per_channel.push(genesis);
@@ -189,22 +197,7 @@ fn parse_stored_genesis(
     if let Some(locked_hash) = channel_lock.map(|channel_lock| &channel_lock.block)
         && *locked_hash != hash
     {
-        let name = &channel.name;
-        let message = format!(
-            "the genesis block of channel `{name}` has changed: its hash is not the one in \
-             `fabkube.lock`"
-        );
-        let restore_help = format!(
-            "restore the original block, which has the hash `{locked_hash}`; if another company \
-             has also created this channel, see `fabkube explain parties`"
-        );
-        let help = advice!(
-            "if this file is the real block of the running channel, from {}, delete the entry of \
-             `{name}` under `channels` in `fabkube.lock`\n{}",
-            command::on_cluster(format!("channel fetch 0 --channel {name} -o FILE")),
-            help_start_again_or(restore_help)
-        );
-        problems.report_at(Code::ChangedBlock, &place, message, help);
+        problems.push(changed_block_problem(&channel.name, locked_hash).at(&place));
         return None;
     }
 
@@ -227,7 +220,8 @@ fn parse_stored_genesis(
                 "this block belongs to channel `{}`, not to `{}`",
                 block.channel_id, channel.name
             );
-            // The channel's name is only on configtxgen's command line, not in any file.
+            // configtxgen takes the system channel's name from its command line, so the user's
+            // files may not have it yet.
             let help = match channel.created_by {
                 CreatedBy::SystemBlock => help_start_again_or(format!(
                     "write `network: {{systemChannelID: {}}}` in network.yaml",
@@ -247,6 +241,24 @@ fn parse_stored_genesis(
     }
 }
 
+fn changed_block_problem(channel_name: &str, locked_hash: &str) -> Problem {
+    let message = format!(
+        "the genesis block of channel `{channel_name}` has changed: its hash is not the one in \
+         `fabkube.lock`"
+    );
+    let restore_help = format!(
+        "restore the original block, which has the hash `{locked_hash}`; if another company has \
+         also created this channel, see `fabkube explain parties`"
+    );
+    let help = advice!(
+        "if this file is the real block of the running channel, from {}, delete the entry of \
+         `{channel_name}` under `channels` in `fabkube.lock`\n{}",
+        command::on_cluster(format!("channel fetch 0 --channel {channel_name} -o FILE")),
+        help_start_again_or(restore_help)
+    );
+    Problem::new(Code::ChangedBlock, message).help(help)
+}
+
 /// The keys of a block's consenters that are nodes of this network. Finds nodes by a consenter's
 /// address in the files, else by their names.
 fn consenter_keys(
@@ -256,20 +268,7 @@ fn consenter_keys(
 ) -> Vec<KeyInBlock> {
     let mut keys = Vec::new();
     for consenter in consenters(&genesis.group) {
-        let is_same_address = |address: &HostPort| {
-            address.host == consenter.host && u32::from(address.port) == consenter.port
-        };
-        let configtx_entry = channel.config.consenters().into_iter().find(|entry| {
-            is_same_address(&entry.address.written) || is_same_address(entry.address.deployed())
-        });
-        let is_project_node = match configtx_entry {
-            Some(entry) => entry.certificate_node().is_some(),
-            None => network
-                .nodes()
-                .filter(|node| node.role == Role::Orderer)
-                .any(|node| node.host == consenter.host || node.sans.contains(&consenter.host)),
-        };
-        if !is_project_node {
+        if !is_project_consenter(&consenter, channel, network) {
             continue;
         }
 
@@ -289,6 +288,27 @@ fn consenter_keys(
         }
     }
     keys
+}
+
+fn is_project_consenter(
+    consenter: &smartbft::Consenter,
+    channel: &Channel,
+    network: &Network,
+) -> bool {
+    let is_same_address = |address: &HostPort| {
+        address.host == consenter.host && u32::from(address.port) == consenter.port
+    };
+    let configtx_entry = channel.config.consenters().into_iter().find(|entry| {
+        is_same_address(&entry.address.written) || is_same_address(entry.address.deployed())
+    });
+    match configtx_entry {
+        Some(entry) => entry.certificate_node().is_some(),
+        // configtx.yaml no longer lists the consenter, so only its host can tell.
+        None => network
+            .nodes()
+            .filter(|node| node.role == Role::Orderer)
+            .any(|node| node.host == consenter.host || node.sans.contains(&consenter.host)),
+    }
 }
 
 /// The orgs of this network that have an MSP in the block.

@@ -43,35 +43,13 @@ pub(super) fn unexpected_rights_problem(
     genesis: &StoredGenesis,
     channel: &Channel,
     network: &Network,
-    mut desired_config: ConfigGroup,
+    desired_config: ConfigGroup,
 ) -> Option<Problem> {
     if !genesis.has_unchecked_rights {
         return None;
     }
 
-    adopt_org_names(&genesis.group, &mut desired_config);
-    // `normalize` hides differences in `mod_policy`, so they are collected first.
-    let mut differences = changes::changes_between(&desired_config, &genesis.group);
-    differences.retain(|change| matches!(change.kind, ChangeKind::ModPolicy { .. }));
-
-    let root_path = &[];
-    normalize(&genesis.group, &mut desired_config, root_path);
-    adopt_consenter_addresses(&genesis.group, &mut desired_config);
-    adopt_revocations(&genesis.group, &mut desired_config);
-
-    // Only a founder's files describe the genesis block. Those of a later member describe the
-    // channel as it is now.
-    let is_founder = all_orgs(&genesis.group)
-        .filter_map(msp_of)
-        .any(|msp| network.orgs.iter().any(|org| org.msp_id == msp.name));
-    differences.extend(
-        changes::changes_between(&desired_config, &genesis.group)
-            .into_iter()
-            .filter(|change| {
-                gives_rights(change, &desired_config)
-                    || (is_founder && changes_members_or_consensus(change))
-            }),
-    );
+    let differences = differences_in_rights(&genesis.group, desired_config, network);
     if differences.is_empty() {
         return None;
     }
@@ -92,10 +70,39 @@ pub(super) fn unexpected_rights_problem(
     );
     Some(
         Problem::new(Code::NewTrust, message)
-            .at(&Place::file(&genesis.path))
-            .at(&channel.place)
+            .at_places([Place::file(&genesis.path), channel.place.clone()])
             .help(help),
     )
+}
+
+fn differences_in_rights(
+    block_config: &ConfigGroup,
+    mut desired_config: ConfigGroup,
+    network: &Network,
+) -> Vec<ConfigChange> {
+    adopt_org_names(block_config, &mut desired_config);
+    // The next step hides differences in `mod_policy`, so they are collected first.
+    let mut differences = changes::changes_between(&desired_config, block_config);
+    differences.retain(|change| matches!(change.kind, ChangeKind::ModPolicy { .. }));
+
+    let no_renewed_msps = &[];
+    normalize(block_config, &mut desired_config, no_renewed_msps);
+    adopt_consenter_addresses(block_config, &mut desired_config);
+    adopt_revocations(block_config, &mut desired_config);
+
+    // Only a founder's files describe the genesis block. Those of a later member describe the
+    // channel as it is now.
+    let is_founder = all_orgs(block_config)
+        .filter_map(msp_of)
+        .any(|msp| network.orgs.iter().any(|org| org.msp_id == msp.name));
+    for change in changes::changes_between(&desired_config, block_config) {
+        if gives_rights(&change, &desired_config)
+            || (is_founder && changes_members_or_consensus(&change))
+        {
+            differences.push(change);
+        }
+    }
+    differences
 }
 
 /// Copies the revocation list of each MSP from the block to `desired_config`, so that the
@@ -162,7 +169,9 @@ fn adopt_consenter_addresses(block_config: &ConfigGroup, desired_config: &mut Co
             consenter.port = block_consenter.port;
         }
     }
-    if !desired_consenters.is_empty() {
+
+    let is_solo_or_kafka = desired_consenters.is_empty();
+    if !is_solo_or_kafka {
         replace_consenters(desired_config, desired_consenters);
     }
 }

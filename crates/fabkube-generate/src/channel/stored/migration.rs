@@ -31,7 +31,9 @@ pub(crate) fn check_migration(
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
+    // One edit usually affects all channels, so only the first problem is reported.
     let mut first_problem = None;
+    // `genesis_per_channel` was read in the order of `channels_with_block`.
     for (channel, genesis) in network
         .channels_with_block()
         .zip(&stored.genesis_per_channel)
@@ -72,7 +74,8 @@ fn migration_problem(
     genesis_config: &ConfigGroup,
     block_path: &Path,
 ) -> Option<Problem> {
-    if channel.followed.is_some() {
+    let is_ordered_by_partner = channel.followed.is_some();
+    if is_ordered_by_partner {
         return None;
     }
 
@@ -91,8 +94,7 @@ fn migration_problem(
     let help = help_start_again_or("undo this edit of configtx.yaml");
     Some(
         Problem::new(Code::UnusableBlock, message)
-            .at(&Place::file(block_path))
-            .at(&channel.place)
+            .at_places([Place::file(block_path), channel.place.clone()])
             .help(help),
     )
 }

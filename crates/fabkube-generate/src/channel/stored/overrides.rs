@@ -67,6 +67,7 @@ pub(super) fn orderer_endpoints(group: &ConfigGroup) -> Endpoints {
             roots_by_address.insert(address.to_string(), roots.clone());
         }
     }
+    // Peers use the global addresses only if no org has endpoints.
     if roots_by_address.is_empty() {
         let roots = TlsRoots::from_orgs(orgs_in(group, "Orderer"));
         for address in addresses_in_value(group, "OrdererAddresses") {
@@ -118,6 +119,7 @@ impl ChannelOrderers {
             .cloned()
             .collect();
         for address in addresses {
+            // The state of an address is the ID of its TLS roots, as long as the channel has it.
             let current_state = current_endpoints
                 .get(&address)
                 .map_or(REMOVED_STATE, |roots| roots.id.as_str());
@@ -232,33 +234,8 @@ impl OrdererHistory {
         let mut overrides = BTreeMap::new();
         for channel in self.followed_channels.values() {
             for (index, old_address) in channel.states_since_genesis.keys().enumerate() {
-                let is_own_address = self.configured_addresses.contains(old_address)
-                    || self
-                        .own_channels
-                        .values()
-                        .any(|other_channel| other_channel.ever_had_address(old_address));
-                let affected_channels: Vec<_> = self
-                    .followed_channels
-                    .values()
-                    .filter(|other_channel| other_channel.ever_had_address(old_address))
-                    .collect();
-                let is_in_use = affected_channels
-                    .iter()
-                    .any(|other_channel| other_channel.current_endpoints.contains_key(old_address));
-                if is_own_address || is_in_use {
-                    continue;
-                }
-
-                let common_orderers: Vec<_> = channel
-                    .current_endpoints
-                    .iter()
-                    .filter(|(new_address, roots)| {
-                        affected_channels.iter().all(|other_channel| {
-                            other_channel.has_current_orderer(new_address, roots)
-                        })
-                    })
-                    .collect();
-                if let Some((new_address, roots)) = pick_round_robin(&common_orderers, index) {
+                let targets = self.followed_redirect_targets(channel, old_address);
+                if let Some((new_address, roots)) = pick_round_robin(&targets, index) {
                     overrides.entry(old_address).or_insert(AddressOverride {
                         from: old_address,
                         to: new_address,
@@ -270,6 +247,41 @@ impl OrdererHistory {
         overrides.into_values().collect()
     }
 
+    /// The current orderers of `channel` that serve every followed channel that ever had
+    /// `old_address`. Empty if that address must not be redirected.
+    fn followed_redirect_targets<'a>(
+        &self,
+        channel: &'a ChannelOrderers,
+        old_address: &str,
+    ) -> Vec<(&'a String, &'a TlsRoots)> {
+        let is_own_address = self.configured_addresses.contains(old_address)
+            || self
+                .own_channels
+                .values()
+                .any(|own_channel| own_channel.ever_had_address(old_address));
+        let affected_channels: Vec<_> = self
+            .followed_channels
+            .values()
+            .filter(|followed| followed.ever_had_address(old_address))
+            .collect();
+        let is_in_use = affected_channels
+            .iter()
+            .any(|affected| affected.current_endpoints.contains_key(old_address));
+        if is_own_address || is_in_use {
+            return Vec::new();
+        }
+
+        channel
+            .current_endpoints
+            .iter()
+            .filter(|(new_address, roots)| {
+                affected_channels
+                    .iter()
+                    .all(|affected| affected.has_current_orderer(new_address, roots))
+            })
+            .collect()
+    }
+
     /// Warns of each former orderer of a followed channel that gets no override because of another
     /// channel.
     pub(super) fn warnings(&self) -> Vec<Problem> {
@@ -277,11 +289,12 @@ impl OrdererHistory {
         let mut problems = Vec::new();
         for (name, orderers) in &self.followed_channels {
             for address in orderers.states_since_genesis.keys() {
-                if orderers.current_endpoints.contains_key(address)
-                    || redirected_addresses.contains(address.as_str())
-                {
+                let is_reachable = orderers.current_endpoints.contains_key(address)
+                    || redirected_addresses.contains(address.as_str());
+                if is_reachable {
                     continue;
                 }
+
                 let channel_with_same_address = self
                     .own_channels
                     .iter()
@@ -342,8 +355,8 @@ impl OrdererHistory {
         for channel in self.own_channels.values() {
             for (address, states) in &channel.states_since_genesis {
                 // An orderer that was added after genesis has one state until it changes.
-                let has_changed =
-                    states.len() > 1 || channel.genesis_endpoints.contains_key(address);
+                let is_in_genesis = channel.genesis_endpoints.contains_key(address);
+                let has_changed = is_in_genesis || states.len() > 1;
                 if has_changed {
                     changed_addresses.insert(address.as_str());
                 }
@@ -364,6 +377,7 @@ impl OrdererHistory {
     /// channels of a peer. So an address that any channel still uses is its own successor, and
     /// others get the orderers that serve most of their channels.
     fn redirect_targets(&self, address: &str) -> Vec<(&String, &TlsRoots)> {
+        // An orderer that still exists keeps its address, and only gets its current TLS roots.
         for channel in self.own_channels.values() {
             if let Some(same_orderer) = channel.current_endpoints.get_key_value(address) {
                 return vec![same_orderer];

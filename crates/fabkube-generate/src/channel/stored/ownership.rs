@@ -55,6 +55,7 @@ impl BlockContent {
         if let Some(orderer_section) = self.group.group_at_mut(&["Orderer"]) {
             for org in orderer_section.groups.values_mut() {
                 if let Some(mut msp) = msp_of(org).filter(|msp| msp.name == msp_id) {
+                    // With this ID, the org no longer matches any org of the project.
                     msp.name = format!("{msp_id} of another company");
                     let value = MspConfig {
                         config: msp.encode_to_vec(),
@@ -125,24 +126,20 @@ pub(super) fn conflict_problem(
             );
         }
 
-        // Our members are compared with the running channel, which may have newer CAs.
+        // Our members are compared with the running channel instead, which may have newer CAs.
         let is_member = channel.members.contains(&org.id)
             && section_has_msp_id(&newest_block.group, "Application", &org.msp_id);
-        let has_other_identity_ca = || {
-            newest_block
-                .org_roots
-                .iter()
-                .filter(|roots| roots.msp_id == org.msp_id)
-                .any(|roots| {
-                    roots
-                        .mismatched_ca_kinds(&org_material.msp, &retired_cas)
-                        .contains(&"CA")
-                })
-        };
-        if !is_member
-            && !newest_block.may_share_msp_id(&org.msp_id, network)
-            && has_other_identity_ca()
-        {
+        if is_member || newest_block.may_share_msp_id(&org.msp_id, network) {
+            continue;
+        }
+
+        let has_other_identity_ca = newest_block
+            .org_roots
+            .iter()
+            .filter(|roots| roots.msp_id == org.msp_id)
+            .flat_map(|roots| roots.mismatched_ca_kinds(&org_material.msp, &retired_cas))
+            .any(|ca_kind| ca_kind == "CA");
+        if has_other_identity_ca {
             let message = format!(
                 "`{name}` has an organization with other CAs, but the same MSP ID as your `{}`: `{}`",
                 org.short_name, org.msp_id

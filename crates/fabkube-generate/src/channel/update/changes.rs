@@ -187,6 +187,7 @@ impl Changes<'_> {
         let has_other_bytes = old.map(|old| &old.value) != new.map(|new| &new.value);
         if old_facts == new_facts && has_other_bytes {
             let kind = match (old, new) {
+                // An absent value has no facts, so the other one has none either.
                 (None, _) => ChangeKind::Added("empty".to_owned()),
                 (_, None) => ChangeKind::Removed("empty".to_owned()),
                 (Some(old), Some(new))
@@ -221,6 +222,7 @@ impl Changes<'_> {
         self.compare_text(element.clone(), old_text.as_ref(), new_text.as_ref());
 
         let Some(new) = new else { return };
+        // A policy can change although its text stays the same.
         if let Some(old) = old
             && old_text == new_text
             && old.policy != new.policy

@@ -49,8 +49,9 @@ pub(super) fn report_refused_structure(
 
     let target_msp_ids = msp_ids_by_path(&target.root_group);
     for (path, old_id) in msp_ids_by_path(&running.root_group) {
-        let new_id = target_msp_ids.get(&path).and_then(Option::as_ref);
-        if let (Some(old_id), Some(new_id)) = (old_id, new_id)
+        // An org whose MSP cannot be read has no ID to compare.
+        if let Some(old_id) = old_id
+            && let Some(Some(new_id)) = target_msp_ids.get(&path)
             && old_id != *new_id
         {
             report(
@@ -96,6 +97,7 @@ pub(super) fn report_refused_changes(
              all orderers have restarted and elected a leader",
         );
     } else if old_consensus.state != new_consensus.state {
+        // Applying only the new state shows what else the update changes.
         let mut config_with_new_state = running.root_group.clone();
         if let Some(orderer) = config_with_new_state.group_at_mut(&["Orderer"]) {
             let consensus = ConsensusType {

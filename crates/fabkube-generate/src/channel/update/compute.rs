@@ -48,7 +48,7 @@ impl RunningConfig {
             .channel_group
             .filter(|root| !root.groups.is_empty());
 
-        let mut group = match (block::read_config(&bytes), bare_config_root) {
+        let mut root_group = match (block::read_config(&bytes), bare_config_root) {
             (Ok(block), _) => {
                 self.check_same_channel(&block.channel_id, &place, problems)?;
                 block.group
@@ -64,9 +64,9 @@ impl RunningConfig {
             }
         };
 
-        normalize::normalize_values(&self.root_group, &mut group);
+        normalize::normalize_values(&self.root_group, &mut root_group);
         Ok(TargetConfig {
-            root_group: group,
+            root_group,
             places: ChannelPlaces::single(&place),
             trial_inputs: TrialInputs::default(),
         })
@@ -97,11 +97,8 @@ impl RunningConfig {
                 UpdateFormat::Bare => update.encode_to_vec(),
                 UpdateFormat::Envelope => {
                     let envelope = ConfigUpdateEnvelope::unsigned(&update);
-                    block::unsigned_update_transaction(
-                        &self.channel,
-                        &envelope,
-                        Some(block::current_timestamp()),
-                    )
+                    let timestamp = Some(block::current_timestamp());
+                    block::unsigned_update_transaction(&self.channel, &envelope, timestamp)
                 }
             };
             updates.push(ChannelUpdate {

@@ -177,11 +177,11 @@ impl OwnOrg {
         }
         let admins_path = format!("/Channel/{}/{ADMINS}", path.join("/"));
 
-        let mut texts = Vec::new();
+        let mut descriptions = Vec::new();
         for (element, mod_policy) in elements {
             let needs_own_admins = mod_policy == ADMINS || *mod_policy == admins_path;
             if !needs_own_admins {
-                texts.push(format!(
+                descriptions.push(format!(
                     "{element} of `{msp_id}` has the `mod_policy` `{}`",
                     mod_policy.escape_debug()
                 ));
@@ -190,9 +190,9 @@ impl OwnOrg {
 
         let is_admins_configured = self.configured_policies(ADMINS).next().is_some();
         if is_admins_configured && !group.policies.contains_key(ADMINS) {
-            texts.push(format!("`{msp_id}` lacks its policy `{ADMINS}`"));
+            descriptions.push(format!("`{msp_id}` lacks its policy `{ADMINS}`"));
         }
-        texts
+        descriptions
             .into_iter()
             .map(DetectedRight::not_fixable_by_files)
             .collect()
@@ -232,21 +232,7 @@ impl OwnOrg {
             let channel_rule = required_signatures(root, path, name);
             let policy_label = format!("the policy `{}` of `{}`", name.escape_debug(), self.msp_id);
             let text = if self.gives_others_more_rights(&channel_rule, configured_rule) {
-                let other_msp_ids: Vec<_> = channel_rule
-                    .msp_ids()
-                    .into_iter()
-                    .filter(|id| *id != self.msp_id)
-                    .map(|id| id.escape_debug().to_string())
-                    .collect();
-                let needs_no_signature = channel_rule.is_satisfiable_by(|_| false);
-                if other_msp_ids.is_empty() || needs_no_signature {
-                    format!("others can satisfy {policy_label}")
-                } else {
-                    format!(
-                        "{policy_label} gives `{}` a say",
-                        other_msp_ids.join("`, `")
-                    )
-                }
+                self.describe_rights_of_others(&channel_rule, &policy_label)
             } else if name == ADMINS
                 && let Some(configured_rule) = configured_rule
                 && let Some(who_can_phrase) =
@@ -263,6 +249,22 @@ impl OwnOrg {
             });
         }
         rights
+    }
+
+    fn describe_rights_of_others(&self, rule: &Rule, policy_label: &str) -> String {
+        let other_msp_ids: Vec<_> = rule
+            .msp_ids()
+            .into_iter()
+            .filter(|id| *id != self.msp_id)
+            .map(|id| id.escape_debug().to_string())
+            .collect();
+        let needs_no_signature = rule.is_satisfiable_by(|_| false);
+        if other_msp_ids.is_empty() || needs_no_signature {
+            format!("others can satisfy {policy_label}")
+        } else {
+            let other_orgs = other_msp_ids.join("`, `");
+            format!("{policy_label} gives `{other_orgs}` a say")
+        }
     }
 
     /// Whether other organizations can satisfy or block a rule in a way that `configured_rule`
@@ -282,11 +284,11 @@ impl OwnOrg {
             channel_rule.is_satisfiable_by(is_signer)
                 && !configured_rule.is_satisfiable_by(is_signer)
         };
-        let no_signer = |_: &Principal| false;
+        let needs_no_signature = is_newly_open_to(&|_| false);
         let names_new_principal = foreign_principals
             .iter()
             .any(|principal| !configured_rule.principals().contains(principal));
-        if is_newly_open_to(&no_signer) || names_new_principal || is_newly_open_to(&is_foreign) {
+        if needs_no_signature || names_new_principal || is_newly_open_to(&is_foreign) {
             return true;
         }
 
@@ -368,6 +370,7 @@ impl OwnOrg {
             let channel_trusts_ca = channel_ca_keys.contains(ca.key_fingerprint.as_bytes());
             if channel_trusts_ca && !channel_revocations.contains(&cert_name) {
                 let cert_name = cert_name.escape_debug();
+                // Any definition from before the revocation accepts the certificate.
                 add_right(
                     format!("`{msp_id}` accepts the revoked certificate {cert_name}"),
                     Origin::FormerDefinition,
@@ -442,6 +445,7 @@ impl OwnOrg {
             .flat_map(|msp| &msp.admincerts)
             .filter_map(|file| file.certificate().ok())
             .any(|admin| admin.common_name == certificate.common_name);
+        // A revoked administrator may no longer be in `admincerts`.
         let is_revoked = || {
             self.all_msps()
                 .any(|msp| Revocations::from_msp(msp).is_revoked(certificate))
@@ -466,25 +470,25 @@ impl OwnOrg {
 
         let present_ca_keys = ca_keys(&self.msp);
         let former_ca_keys: BTreeSet<_> = self.former_msps.iter().flat_map(ca_keys).collect();
-        let accepted_keys = |keys: &BTreeSet<Vec<u8>>| {
-            let allows_any_ca = keys.contains(ANY_CA);
+        let accepted_cas = |issuers: &BTreeSet<Vec<u8>>| {
+            let allows_any_ca = issuers.contains(ANY_CA);
             if allows_any_ca {
                 present_ca_keys.clone()
             } else {
-                keys.clone()
+                issuers.clone()
             }
         };
 
-        let mut added_keys = BTreeSet::new();
-        for (ou, channel_keys) in &channel_ous {
-            let accepted_by_channel = accepted_keys(channel_keys);
-            let accepted_by_files = accepted_keys(&self.ou_issuers[ou]);
-            added_keys.extend(accepted_by_channel.difference(&accepted_by_files).cloned());
+        let mut added_ca_keys = BTreeSet::new();
+        for (ou, channel_issuers) in &channel_ous {
+            let accepted_by_channel = accepted_cas(channel_issuers);
+            let accepted_by_files = accepted_cas(&self.ou_issuers[ou]);
+            added_ca_keys.extend(accepted_by_channel.difference(&accepted_by_files).cloned());
         }
-        if added_keys.is_empty() {
+        if added_ca_keys.is_empty() {
             return None;
         }
-        Some(Origin::former_if(added_keys.is_subset(&former_ca_keys)))
+        Some(Origin::former_if(added_ca_keys.is_subset(&former_ca_keys)))
     }
 }
 
@@ -508,6 +512,7 @@ pub(in crate::channel) fn foreign_rights(
                 .filter_map(msp_id_of)
                 .any(|id| id == org.msp_id)
         };
+        // If the earlier configuration lacks the org, no right over it counts as newly granted.
         let earlier_rights = earlier
             .filter(|earlier_root| contains_org(earlier_root))
             .map(|earlier_root| org.foreign_rights_in(earlier_root));

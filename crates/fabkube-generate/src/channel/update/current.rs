@@ -117,8 +117,8 @@ impl RunningConfig {
         state: ConsensusState,
         problems: &mut Problems,
     ) -> Result<TargetConfig, Stop> {
-        let mut group = self.root_group.clone();
-        let orderer = group.groups.entry("Orderer".into()).or_default();
+        let mut root_group = self.root_group.clone();
+        let orderer = root_group.groups.entry("Orderer".into()).or_default();
         let capabilities: Capabilities = orderer.value("Capabilities").unwrap_or_default();
         // `V1_1` is the only orderer capability that is older than maintenance mode.
         let supports_maintenance = capabilities.capabilities.keys().any(|name| name != "V1_1");
@@ -133,14 +133,14 @@ impl RunningConfig {
             return Err(Stop::Reported);
         }
 
-        let state = state.into();
+        let state = i32::from(state);
         if let Some(consensus) = orderer.value::<ConsensusType>("ConsensusType")
             && consensus.state != state
         {
             orderer.replace_value("ConsensusType", &ConsensusType { state, ..consensus });
         }
         Ok(TargetConfig {
-            root_group: group,
+            root_group,
             places: ChannelPlaces::single(&self.place),
             trial_inputs: TrialInputs::default(),
         })

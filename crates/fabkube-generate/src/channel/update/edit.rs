@@ -47,26 +47,14 @@ impl RunningConfig {
             Edit::State(state) => self.target_with_state(*state, problems)?.root_group,
             Edit::RemoveConsenter(fingerprint) => {
                 let target = wanted_config.clone().into_target(self, problems)?;
-                let old_fingerprints_by_new =
-                    replaced_tls_keys(&self.root_group, &target.root_group);
-                let running_fingerprint = old_fingerprints_by_new
-                    .get(fingerprint)
-                    .unwrap_or(fingerprint);
-                let mut config = self.root_group.clone();
-                let mut remaining_consenters = consenters(&self.root_group);
-                remaining_consenters
-                    .retain(|consenter| tls_key_fingerprint(consenter) != *running_fingerprint);
-                replace_consenters(&mut config, remaining_consenters);
-                config
+                without_consenter(&self.root_group, &target.root_group, fingerprint)
             }
-            Edit::Revoke {
-                msp: msp_setting,
-                serials,
-            } => {
+            Edit::Revoke { msp, serials } => {
+                let org_path = &msp.group;
                 let target = wanted_config.clone().into_target(self, problems)?;
                 let mut config = self.root_group.clone();
-                if let Some(target_org) = target.root_group.group_at(&msp_setting.group)
-                    && let Some(org) = config.group_at_mut(&msp_setting.group)
+                if let Some(target_org) = target.root_group.group_at(org_path)
+                    && let Some(org) = config.group_at_mut(org_path)
                 {
                     copy_revocations(serials, target_org, org);
                 }
@@ -147,7 +135,7 @@ pub(super) fn with_settings_from(
     let mut consenters_changed = false;
     for key in keys {
         let Some(parent) = key.parent() else { continue };
-        let (Some(source), Some(destination)) = (
+        let (Some(wanted_group), Some(edited_group)) = (
             target.group_at(&parent.group),
             config.group_at_mut(&parent.group),
         ) else {
@@ -157,14 +145,14 @@ pub(super) fn with_settings_from(
         match &key.part {
             SettingPart::Group => {
                 if let Some(name) = key.group.last() {
-                    copy_or_remove(name, &source.groups, &mut destination.groups);
+                    copy_or_remove(name, &wanted_group.groups, &mut edited_group.groups);
                 }
             }
             SettingPart::Value(name) => {
-                copy_or_remove(name, &source.values, &mut destination.values);
+                copy_or_remove(name, &wanted_group.values, &mut edited_group.values);
             }
             SettingPart::Policy(name) => {
-                copy_or_remove(name, &source.policies, &mut destination.policies);
+                copy_or_remove(name, &wanted_group.policies, &mut edited_group.policies);
             }
             SettingPart::Consenter(fingerprint) => {
                 adopt_consenter(fingerprint, current, target, &mut new_consenters);
@@ -173,7 +161,7 @@ pub(super) fn with_settings_from(
         }
         if key.is_value_named("ConsensusType") {
             // BFT lists its consenters in `Orderers`, which must change with the type.
-            copy_or_remove("Orderers", &source.values, &mut destination.values);
+            copy_or_remove("Orderers", &wanted_group.values, &mut edited_group.values);
             consenters_changed = true;
         }
     }
@@ -197,10 +185,7 @@ fn adopt_consenter(
     let mut replacements = consenters(target);
     replacements.retain(|consenter| tls_key_fingerprint(consenter) == fingerprint);
 
-    let old_fingerprints_by_new = replaced_tls_keys(current, target);
-    let running_fingerprint = old_fingerprints_by_new
-        .get(fingerprint)
-        .map_or(fingerprint, String::as_str);
+    let running_fingerprint = running_tls_key(current, target, fingerprint);
     let position = consenter_list
         .iter()
         .position(|consenter| tls_key_fingerprint(consenter) == running_fingerprint);
@@ -208,6 +193,29 @@ fn adopt_consenter(
         consenter_list.splice(index..=index, replacements);
     } else {
         consenter_list.extend(replacements);
+    }
+}
+
+fn without_consenter(
+    current: &ConfigGroup,
+    target: &ConfigGroup,
+    fingerprint: &str,
+) -> ConfigGroup {
+    let running_fingerprint = running_tls_key(current, target, fingerprint);
+    let mut remaining_consenters = consenters(current);
+    remaining_consenters.retain(|consenter| tls_key_fingerprint(consenter) != running_fingerprint);
+
+    let mut config = current.clone();
+    replace_consenters(&mut config, remaining_consenters);
+    config
+}
+
+/// The fingerprint of a consenter's TLS key in `current`, which differs if `target` replaces it.
+fn running_tls_key(current: &ConfigGroup, target: &ConfigGroup, fingerprint: &str) -> String {
+    let old_fingerprints_by_new = replaced_tls_keys(current, target);
+    match old_fingerprints_by_new.get(fingerprint) {
+        Some(old_fingerprint) => old_fingerprint.clone(),
+        None => fingerprint.to_owned(),
     }
 }
 

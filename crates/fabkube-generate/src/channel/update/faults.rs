@@ -36,14 +36,16 @@ impl Faults {
             SettingPart::Value(_) => key.is_value_named("ACLs"),
             SettingPart::Group | SettingPart::Policy(_) | SettingPart::Consenter(_) => true,
         };
+        let concerns_setting = |doubt_key: &str| match doubt_key {
+            trial::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
+            // Every update must fit into a batch.
+            trial::SIGNED_SIZE_DOUBT_KEY => true,
+            trial::ENDPOINTS_DOUBT_KEY | trial::SLOW_ELECTION_DOUBT_KEY => false,
+            _ => is_about_rights,
+        };
         let relevant_doubt = doubts
             .iter()
-            .find(|(doubt_key, _)| match doubt_key.as_str() {
-                trial::BATCH_TIMEOUT_DOUBT_KEY => key.is_value_named("BatchTimeout"),
-                trial::SIGNED_SIZE_DOUBT_KEY => true,
-                trial::ENDPOINTS_DOUBT_KEY | trial::SLOW_ELECTION_DOUBT_KEY => false,
-                _ => is_about_rights,
-            })
+            .find(|(doubt_key, _)| concerns_setting(doubt_key))
             .map(|(_, reason)| reason);
         fatal_reason.as_ref().or(relevant_doubt)
     }
@@ -103,6 +105,7 @@ impl WantedConfig {
         }
         let mut problems = reported_objections.warnings(channel);
 
+        // The following doubts are added after the warnings, so they get none of their own.
         if let Some(problem) = first_serious_problem {
             objections.doubts.insert(
                 trial::ENDORSERS_DOUBT_KEY_PREFIX.to_owned(),

@@ -31,10 +31,10 @@ pub(super) fn with_own_members(
 
     let mut target = current.clone();
     for (name, wanted_org) in wanted_config.groups_at(&[APPLICATION]) {
-        if let Some(running_org) = target.group_at_mut(&[APPLICATION, name])
-            && msp_id_of(running_org) == msp_id_of(wanted_org)
+        if let Some(target_org) = target.group_at_mut(&[APPLICATION, name])
+            && msp_id_of(target_org) == msp_id_of(wanted_org)
         {
-            running_org.clone_from(wanted_org);
+            target_org.clone_from(wanted_org);
         }
     }
     target

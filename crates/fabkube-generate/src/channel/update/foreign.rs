@@ -87,24 +87,32 @@ impl ForeignParts {
             }
         }
 
-        let consensus = config
-            .orderer
-            .as_mut()
-            .map(|orderer| &mut orderer.consensus);
+        if let Some(orderer) = &mut config.orderer {
+            foreign_parts.extract_consenters(&mut orderer.consensus, current, problems)?;
+        }
+        Ok(foreign_parts)
+    }
+
+    fn extract_consenters(
+        &mut self,
+        consensus: &mut Consensus,
+        current: Option<&RunningConfig>,
+        problems: &mut Problems,
+    ) -> Result<(), Stop> {
         match consensus {
-            Some(Consensus::Raft { consenters, .. }) => {
-                let bft_entry = None;
+            Consensus::Raft { consenters, .. } => {
+                let no_bft_entry = None;
                 for consenter in std::mem::take(consenters) {
-                    let is_foreign = foreign_parts
-                        .add_consenter_if_foreign(&consenter, bft_entry, current, problems)?;
+                    let is_foreign =
+                        self.add_consenter_if_foreign(&consenter, no_bft_entry, current, problems)?;
                     if !is_foreign {
                         consenters.push(consenter);
                     }
                 }
             }
-            Some(Consensus::Bft { consenters, .. }) => {
+            Consensus::Bft { consenters, .. } => {
                 for entry in std::mem::take(consenters) {
-                    let is_foreign = foreign_parts.add_consenter_if_foreign(
+                    let is_foreign = self.add_consenter_if_foreign(
                         &entry.consenter,
                         Some(&entry),
                         current,
@@ -115,9 +123,9 @@ impl ForeignParts {
                     }
                 }
             }
-            Some(Consensus::Solo | Consensus::Kafka { .. }) | None => {}
+            Consensus::Solo | Consensus::Kafka { .. } => {}
         }
-        Ok(foreign_parts)
+        Ok(())
     }
 
     /// Adds the ordering orgs and the consenters of another channel.
@@ -141,7 +149,7 @@ impl ForeignParts {
         current: Option<&RunningConfig>,
         problems: &mut Problems,
     ) -> Result<bool, Stop> {
-        let dir_exists = |dir: &Path| Dir::at_any_path(dir)?.is_dir(Path::new(""));
+        let dir_exists = |dir: &Path| Dir::at_any_path(dir)?.is_dir(Dir::itself());
         let (reason, remedy) = if org.skip_as_foreign.is_some() {
             (
                 "it is marked `SkipAsForeign`".to_owned(),
@@ -195,6 +203,7 @@ impl ForeignParts {
         let foreign_consenter = ForeignConsenter::new(consenter, bft_entry);
         let identity_cert = bft_entry.map(|entry| &entry.identity);
         let tls_certs = [&consenter.client_tls_cert, &consenter.server_tls_cert];
+        // A consenter counts as foreign if the project lacks one of its certificates.
         let Some(missing_path) = missing_certificate(identity_cert.into_iter().chain(tls_certs))?
         else {
             return Ok(false);
@@ -228,9 +237,9 @@ impl ForeignParts {
         for org in self.orgs {
             if let Some(key) = org_group_key(current, &org.section, &org.msp_id, &org.name)
                 && let Some(running_org) = current.groups_at(&org.section).get(&key)
-                && let Some(section) = target.group_at_mut(&org.section)
+                && let Some(target_section) = target.group_at_mut(&org.section)
             {
-                section.groups.insert(key, running_org.clone());
+                target_section.groups.insert(key, running_org.clone());
             } else {
                 let section = org.section.join("/");
                 missing_parts.push(format!("the org `{}` in `/Channel/{section}`", org.name));
@@ -301,8 +310,9 @@ pub(super) fn org_group_key(
     msp_id: &str,
     org_name: &str,
 ) -> Option<String> {
+    let is_msp_id_unknown = msp_id.is_empty();
     let (key, _) = root.groups_at(section).iter().find(|(key, org)| {
-        if msp_id.is_empty() {
+        if is_msp_id_unknown {
             *key == org_name
         } else {
             msp_id_of(org).is_some_and(|id| id == msp_id)

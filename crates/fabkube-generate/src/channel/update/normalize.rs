@@ -69,6 +69,7 @@ fn normalize_values_at<'a>(
 }
 
 fn normalize_elements(current: &ConfigGroup, target: &mut ConfigGroup, renewed_msps: &[String]) {
+    // The files cannot set a `mod_policy`, so the channel keeps its own.
     target.mod_policy.clone_from(&current.mod_policy);
     for (key, target_value) in &mut target.values {
         if let Some(current_value) = current.values.get(key) {
@@ -121,7 +122,7 @@ fn normalized_msp(
     let mut target_msp = target.fabric_config()?;
     let accepts_renewals = renewed_msps.contains(&target_msp.name);
 
-    // Both MSPs return their lists of certificates in the same order.
+    // Both MSPs return their lists in the same order. Only those of the target are changed.
     let cert_lists = current_msp
         .certificates_mut()
         .into_iter()
@@ -157,7 +158,7 @@ fn reuse_current_certs(
     let has_renewal = target_certs
         .iter()
         .any(|certificate| is_accepted_renewal(certificate));
-    // The list may contain both the old and the renewed certificate.
+    // Keys are compared as sets, because a list may have several certificates for one key.
     if !has_renewal && fingerprint_set(current_certs) == fingerprint_set(target_certs) {
         current_certs.clone_into(target_certs);
         return;
@@ -233,6 +234,8 @@ fn normalize_consensus(current: &ConfigGroup, target: &mut ConfigGroup) {
     else {
         return;
     };
+
+    // The files do not say whether the channel is in maintenance mode.
     if let Some(orderer) = target.groups.get_mut("Orderer") {
         let consensus = ConsensusType {
             state: current_consensus.state,
@@ -240,12 +243,16 @@ fn normalize_consensus(current: &ConfigGroup, target: &mut ConfigGroup) {
         };
         orderer.replace_value("ConsensusType", &consensus);
     }
+    reuse_consenter_certs_and_order(current, target);
+}
 
+fn reuse_consenter_certs_and_order(current: &ConfigGroup, target: &mut ConfigGroup) {
     let current_consenters = consenters(current);
     let mut target_consenters = consenters(target);
     if target_consenters.is_empty() {
         return;
     }
+
     for consenter in &mut target_consenters {
         if let Some(index) = consenter_position(&current_consenters, consenter) {
             let counterpart = &current_consenters[index];

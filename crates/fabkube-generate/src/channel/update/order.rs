@@ -141,7 +141,7 @@ pub(super) fn successive_configs(current: &ConfigGroup, target: ConfigGroup) -> 
         }
     }
 
-    // The target already has the last list of consenters.
+    // The target replaces the last step: it has the same consenters, and the deferred settings too.
     steps.pop();
     steps.push(target);
     steps

@@ -47,7 +47,7 @@ pub(super) fn ou_issuers_from_folder(msp: &MspFolder) -> OuIssuers {
 }
 
 pub(super) fn ou_issuers_from_config(config: &FabricMspConfig) -> OuIssuers {
-    let mut roles_and_ous: Vec<(_, &FabricOuIdentifier)> = config
+    let mut roles_and_ous: Vec<(Option<PrincipalRole>, &FabricOuIdentifier)> = config
         .organizational_unit_identifiers
         .iter()
         .map(|ou| (None, ou))

@@ -82,14 +82,14 @@ pub(crate) fn consenter_identities(root: &ConfigGroup) -> BTreeMap<String, Strin
             &["Orderer"],
             SettingPart::Consenter(tls_key_fingerprint(&consenter)),
         );
-        let identity = json!([
+        let identifying_fields = json!([
             consenter.address(),
             consenter.id,
             consenter.msp_id,
             key_fingerprint(&consenter.client_tls_cert),
             key_fingerprint(&consenter.identity)
         ]);
-        identities.insert(key.to_string(), identity.to_string());
+        identities.insert(key.to_string(), identifying_fields.to_string());
     }
     identities
 }
@@ -108,12 +108,17 @@ pub(super) fn texts_by_subject(root: &ConfigGroup) -> BTreeMap<String, String> {
             && let Some(element) = element_json(root, &key)
         {
             texts.insert(
-                format!("value of {key}"),
+                value_subject(&key),
                 comparable_content(&element).to_string(),
             );
         }
     }
     texts
+}
+
+/// The subject under which the content of a setting is compared, rather than its digest.
+pub(super) fn value_subject(key: &SettingKey) -> String {
+    format!("value of {key}")
 }
 
 fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
@@ -140,26 +145,30 @@ fn editable_keys(group: &ConfigGroup, path: &[&str]) -> BTreeSet<SettingKey> {
 
 /// The part with this key in `root`; `None` if the files do not have the group that contains it.
 fn editable_part(root: &ConfigGroup, key: SettingKey) -> Option<EditablePart> {
-    let mut json_path = vec!["channel_group"];
-    for name in &key.group {
-        json_path.extend(["groups", name]);
-    }
-    match &key.part {
-        SettingPart::Value(name) => json_path.extend(["values", name]),
-        SettingPart::Policy(name) => json_path.extend(["policies", name]),
-        SettingPart::Group | SettingPart::Consenter(_) => {}
-    }
-
     // The files give these elements the `mod_policy` of the group that contains them.
     let parent = key.parent()?;
     let parent_path: Vec<_> = parent.group.iter().map(String::as_str).collect();
     let mod_policy = &root.group_at(&parent_path)?.mod_policy;
     Some(EditablePart {
-        path: json_path.into_iter().map(str::to_owned).collect(),
+        path: json_path(&key),
         element: element_json(root, &key).unwrap_or_default(),
         required_signers: required_signatures(root, &parent_path, mod_policy),
         key,
     })
+}
+
+/// The keys that lead to a setting in configtxlator's JSON.
+fn json_path(key: &SettingKey) -> Vec<String> {
+    let mut path = vec!["channel_group"];
+    for name in &key.group {
+        path.extend(["groups", name]);
+    }
+    match &key.part {
+        SettingPart::Value(name) => path.extend(["values", name]),
+        SettingPart::Policy(name) => path.extend(["policies", name]),
+        SettingPart::Group | SettingPart::Consenter(_) => {}
+    }
+    path.into_iter().map(str::to_owned).collect()
 }
 
 fn element_json(root: &ConfigGroup, key: &SettingKey) -> Option<Value> {
@@ -178,6 +187,7 @@ fn element_json(root: &ConfigGroup, key: &SettingKey) -> Option<Value> {
             Some(json!({"mod_policy": entry.mod_policy, "policy": decoded.value}))
         }
         SettingPart::Group => {
+            // The only editable groups are member orgs.
             let decoded =
                 json::decode_org(&group.encode_to_vec(), "Application", MajorVersion::V2).ok()?;
             Some(decoded.value)
@@ -212,7 +222,7 @@ fn inline_identities(rule: &Value, identities: &Value) -> Value {
         .as_array()
         .into_iter()
         .flatten()
-        .map(|rule| inline_identities(rule, identities))
+        .map(|subrule| inline_identities(subrule, identities))
         .collect();
     json!({"n_out_of": {"n": n_out_of["n"], "rules": rules}})
 }

@@ -92,36 +92,29 @@ impl RunningConfig {
             return ProposalState::Outdated(path);
         }
 
-        let mut deviations = self.deviations_from_files(wanted_config, &updated_config, &changes);
+        let differences = self.deviations_from_files(wanted_config, &updated_config, &changes);
         let mut hazards = hazards_between(&self.root_group, &updated_config);
-        if let Some(wanted_config) = wanted_config
+        let deviations = if let Some(wanted_config) = wanted_config
             && wanted_config.is_followed()
         {
-            let needs_consent = deviations.iter().any(|change| {
+            let needs_consent = differences.iter().any(|change| {
                 followed::needs_consent(change, &self.root_group, wanted_config.root_group())
             });
-            // The files say nothing about the rest of such a channel.
-            deviations.clear();
             if needs_consent {
                 hazards.insert(
                     "changes members, policies, ACLs, capabilities or your organization".to_owned(),
                 );
             }
-        } else if !deviations.is_empty() {
+            // The files do not define another company's channel, so nothing deviates from them.
+            Vec::new()
+        } else {
+            differences
+        };
+        if !deviations.is_empty() {
             hazards.insert("differs from your files".to_owned());
         }
-
-        let own_orgs = wanted_config
-            .map(WantedConfig::own_orgs)
-            .unwrap_or_default();
-        let existing_rights = self.foreign_rights(&own_orgs);
-        for right in foreign_rights(&updated_config, Some(&self.root_group), &own_orgs) {
-            let is_new = existing_rights
-                .iter()
-                .all(|old_right| old_right.text != right.text);
-            if is_new {
-                hazards.insert(format!("afterwards, {}", right.text));
-            }
+        if let Some(wanted_config) = wanted_config {
+            hazards.extend(self.new_foreign_right_hazards(wanted_config, &updated_config));
         }
 
         let objections = self.objections_to(
@@ -139,6 +132,24 @@ impl RunningConfig {
         })
     }
 
+    fn new_foreign_right_hazards(
+        &self,
+        wanted_config: &WantedConfig,
+        updated_config: &ConfigGroup,
+    ) -> Vec<String> {
+        let own_orgs = wanted_config.own_orgs();
+        let old_rights = self.foreign_rights(&own_orgs);
+        foreign_rights(updated_config, Some(&self.root_group), &own_orgs)
+            .into_iter()
+            .filter(|right| {
+                old_rights
+                    .iter()
+                    .all(|old_right| old_right.text != right.text)
+            })
+            .map(|right| format!("afterwards, {}", right.text))
+            .collect()
+    }
+
     /// The differences between `updated_config` and the files that the proposed changes cause.
     fn deviations_from_files(
         &self,
@@ -154,6 +165,7 @@ impl RunningConfig {
                 .into_target(self, &mut ignored_problems)
                 .ok()
         });
+        // Without usable files, every change of the running configuration is a deviation.
         let expected_config = target_config
             .as_ref()
             .map_or(&self.root_group, |target| &target.root_group);
@@ -263,16 +275,15 @@ fn overlaps(left: &ConfigChange, right: &ConfigChange) -> bool {
     let contains = |outer: &ConfigChange, inner: &ConfigChange| {
         outer.element == ChangedElement::Group && inner.group_path.starts_with(&outer.group_path)
     };
-    let is_same_element = match (&left.element, &right.element) {
+    let has_same_name = match (&left.element, &right.element) {
         (
             ChangedElement::Value { key: left_key, .. },
             ChangedElement::Value { key: right_key, .. },
         ) => left_key == right_key,
         _ => left.element == right.element,
     };
-    (is_same_element && left.group_path == right.group_path)
-        || contains(left, right)
-        || contains(right, left)
+    let is_same_element = has_same_name && left.group_path == right.group_path;
+    is_same_element || contains(left, right) || contains(right, left)
 }
 
 #[cfg(test)]

@@ -95,17 +95,17 @@ impl Setting {
             (SettingPart::Group, Some(_), None) => vec![SettingHazard::RemovesMember(org_name)],
             (SettingPart::Consenter(_), Some(_), None) => vec![SettingHazard::RemovesConsenter],
             (_, Some(old), Some(new)) if key.is_value_named("MSP") => {
-                let old = old.msp_or_empty();
-                let new = new.msp_or_empty();
+                let old_msp = old.msp_or_empty();
+                let new_msp = new.msp_or_empty();
                 let mut hazards = Vec::new();
-                if new.lacks_revocations_of(&old) {
+                if new_msp.lacks_revocations_of(&old_msp) {
                     hazards.push(SettingHazard::UndoesRevocation(org_name.clone()));
                 }
-                let adds_root = !new.root_ca_keys.is_subset(&old.root_ca_keys);
+                let adds_root = !new_msp.root_ca_keys.is_subset(&old_msp.root_ca_keys);
                 if adds_root {
                     hazards.push(SettingHazard::AddsRoot(org_name.clone()));
                 }
-                let drops_root = !old.root_ca_keys.is_subset(&new.root_ca_keys);
+                let drops_root = !old_msp.root_ca_keys.is_subset(&new_msp.root_ca_keys);
                 if drops_root {
                     hazards.push(SettingHazard::DropsRoot(org_name));
                 }
@@ -197,27 +197,15 @@ impl RunningConfig {
 
         let objections = self.objections_to(&target.root_group, &target.trial_inputs);
         if let Some(refusal) = objections.refusal(&self.channel, &target.places) {
-            let mut help = "correct configtx.yaml, which changes:".to_owned();
-            for change in changes::changes_between(&self.root_group, &target.root_group) {
-                help.push('\n');
-                help.push_str(change.to_string().trim_start());
-            }
+            let help = correct_changes_help(&self.root_group, &target.root_group);
             return Err(vec![refusal.help(help)]);
         }
 
         let consensus_state = consensus::consensus_type_of(&self.root_group)
             .unwrap_or_default()
             .state;
-        let mut membership = Membership::from_group(&self.root_group);
         let old_keys_by_new = replaced_tls_keys(&self.root_group, &target.root_group);
-        // A consenter whose TLS key is being replaced is listed under its new key.
-        for (new_key, old_key) in &old_keys_by_new {
-            for key in &mut membership.consenter_keys {
-                if key == old_key {
-                    key.clone_from(new_key);
-                }
-            }
-        }
+        let membership = membership_with_new_keys(&self.root_group, &old_keys_by_new);
 
         Ok(Comparison {
             running: running_settings(&self.root_group, &target.root_group),
@@ -256,23 +244,48 @@ pub(super) fn replaced_tls_keys(
     current: &ConfigGroup,
     target: &ConfigGroup,
 ) -> BTreeMap<String, String> {
-    let old_addresses = addresses_by_key(current);
-    let new_addresses = addresses_by_key(target);
+    let old_address_by_key = addresses_by_key(current);
+    let new_address_by_key = addresses_by_key(target);
 
     let mut old_keys_by_new = BTreeMap::new();
-    for (new_key, new_address) in &new_addresses {
-        if old_addresses.contains_key(new_key) {
+    for (new_key, new_address) in &new_address_by_key {
+        if old_address_by_key.contains_key(new_key) {
             continue;
         }
-        let replaced_consenter = old_addresses
+        let replaced_consenter = old_address_by_key
             .iter()
-            .filter(|(old_key, _)| !new_addresses.contains_key(*old_key))
+            .filter(|(old_key, _)| !new_address_by_key.contains_key(*old_key))
             .find(|(_, old_address)| *old_address == new_address);
         if let Some((old_key, _)) = replaced_consenter {
             old_keys_by_new.insert(new_key.clone(), old_key.clone());
         }
     }
     old_keys_by_new
+}
+
+/// A channel's membership, in which a consenter whose TLS key is being replaced has its new key.
+fn membership_with_new_keys(
+    root: &ConfigGroup,
+    old_keys_by_new: &BTreeMap<String, String>,
+) -> Membership {
+    let mut membership = Membership::from_group(root);
+    for (new_key, old_key) in old_keys_by_new {
+        for key in &mut membership.consenter_keys {
+            if key == old_key {
+                key.clone_from(new_key);
+            }
+        }
+    }
+    membership
+}
+
+fn correct_changes_help(current: &ConfigGroup, target: &ConfigGroup) -> String {
+    let mut help = "correct configtx.yaml, which changes:".to_owned();
+    for change in changes::changes_between(current, target) {
+        help.push('\n');
+        help.push_str(change.to_string().trim_start());
+    }
+    help
 }
 
 fn addresses_by_key(group: &ConfigGroup) -> BTreeMap<String, String> {

@@ -83,12 +83,20 @@ impl<'a> UpdateSimulator<'a> {
         };
 
         for (key, value) in &read_set.values {
-            if current.values.get(key).map(|entry| entry.version) != Some(value.version) {
+            let is_up_to_date = current
+                .values
+                .get(key)
+                .is_some_and(|entry| entry.version == value.version);
+            if !is_up_to_date {
                 self.note_outdated(path, key);
             }
         }
         for (key, policy) in &read_set.policies {
-            if current.policies.get(key).map(|entry| entry.version) != Some(policy.version) {
+            let is_up_to_date = current
+                .policies
+                .get(key)
+                .is_some_and(|entry| entry.version == policy.version);
+            if !is_up_to_date {
                 self.note_outdated(path, key);
             }
         }
@@ -99,7 +107,7 @@ impl<'a> UpdateSimulator<'a> {
         }
     }
 
-    /// Checks the version of a written element, and adds its `mod_policy` to the guards. A new
+    /// Checks the version of a written element, and requires its `mod_policy`. A new
     /// element has version 0, and the signatures for its group cover it.
     fn record_write(
         &mut self,
@@ -110,7 +118,6 @@ impl<'a> UpdateSimulator<'a> {
     ) {
         let expected_version = match old_header {
             Some(header) => header.version.wrapping_add(1),
-            // A new element starts at version 0.
             None => 0,
         };
         if version != expected_version {
@@ -128,9 +135,10 @@ impl<'a> UpdateSimulator<'a> {
         read_set: Option<&ConfigGroup>,
         write_set: &ConfigGroup,
     ) -> ConfigGroup {
+        // A group that has the same version in both sets is only listed, not written.
+        let is_written = read_set.is_none_or(|read_group| read_group.version != write_set.version);
         let existing_group = self.root.group_at(path);
         let empty_group = ConfigGroup::default();
-        let is_written = read_set.is_none_or(|read_group| read_group.version != write_set.version);
         let old_group = existing_group.unwrap_or(&empty_group);
         let read_set = read_set.unwrap_or(&empty_group);
 
@@ -157,23 +165,16 @@ impl<'a> UpdateSimulator<'a> {
         }
 
         // Only a written group can gain or lose elements, or change its `mod_policy`.
-        let layout = if is_written { write_set } else { old_group };
-        new_group
-            .values
-            .retain(|key, _| layout.values.contains_key(key));
-        new_group
-            .policies
-            .retain(|key, _| layout.policies.contains_key(key));
-        new_group
-            .groups
-            .retain(|key, _| layout.groups.contains_key(key));
-        new_group.mod_policy.clone_from(&layout.mod_policy);
         if is_written {
+            retain_elements_of(write_set, &mut new_group);
+            new_group.mod_policy.clone_from(&write_set.mod_policy);
             let old_header = existing_group.map(|group| ElementHeader {
                 version: group.version,
                 mod_policy: &group.mod_policy,
             });
             self.record_write(path, GROUP_ITSELF, old_header, write_set.version);
+        } else {
+            retain_elements_of(old_group, &mut new_group);
         }
         new_group
     }
@@ -201,4 +202,17 @@ impl<'a> UpdateSimulator<'a> {
         }
         new_elements
     }
+}
+
+/// Removes the values, policies and subgroups of `group` that `listing` does not have.
+fn retain_elements_of(listing: &ConfigGroup, group: &mut ConfigGroup) {
+    group
+        .values
+        .retain(|key, _| listing.values.contains_key(key));
+    group
+        .policies
+        .retain(|key, _| listing.policies.contains_key(key));
+    group
+        .groups
+        .retain(|key, _| listing.groups.contains_key(key));
 }

@@ -3,7 +3,7 @@
 use super::changes::union_of_keys;
 use super::current::RunningConfig;
 use super::edit::with_settings_from;
-use super::parts::{EditablePart, consenter_identities, texts_by_subject};
+use super::parts::{EditablePart, consenter_identities, texts_by_subject, value_subject};
 use super::setting_key::{SettingKey, SettingPart};
 use super::wanted::WantedConfig;
 use crate::channel::config::block::unsigned_update_transaction;
@@ -88,10 +88,10 @@ impl ChannelStart {
                 && let Some(update) = update
             {
                 let envelope = ConfigUpdateEnvelope::unsigned(&update);
-                let timestamp = None;
+                let no_timestamp = None;
                 transactions_by_msp_id.insert(
                     msp_id,
-                    unsigned_update_transaction(&genesis.channel, &envelope, timestamp),
+                    unsigned_update_transaction(&genesis.channel, &envelope, no_timestamp),
                 );
             }
         }
@@ -140,7 +140,7 @@ fn later_member_differences(
         if joined_later {
             let key = SettingKey::new(&path, SettingPart::Value(ANCHOR_PEERS.into()));
             let initial_text = None;
-            differences.insert(format!("value of {key}"), initial_text);
+            differences.insert(value_subject(&key), initial_text);
         }
     }
     differences

@@ -135,6 +135,7 @@ impl WantedConfig {
         }
         let is_followed = channel.followed.is_some();
         if is_followed {
+            // The channel belongs to other companies, so the files define only our members.
             group = followed::only_application_orgs(group);
         }
 
@@ -327,9 +328,11 @@ impl WantedConfig {
 
         keep_anchor_peers(&current.root_group, &mut group);
         if is_followed {
+            // The channel belongs to other companies, so only our members can change.
             group = followed::with_own_members(&current.root_group, group, &own_msp_ids);
         } else {
             if inherits_from_system_channel {
+                // Whatever is outside the profile's sections stays as the channel has inherited it.
                 let wanted_sections = group.groups;
                 group = current.root_group.clone();
                 group.groups.extend(wanted_sections);
@@ -386,7 +389,11 @@ fn keep_foreign_orgs_and_consenters(
         }
     }
 
-    if !foreign_orderer_msps.is_empty() && orderer_type(current) == orderer_type(target) {
+    if foreign_orderer_msps.is_empty() {
+        return;
+    }
+    let is_migration = orderer_type(current) != orderer_type(target);
+    if !is_migration {
         keep_foreign_consenters(
             current,
             target,
@@ -427,7 +434,9 @@ fn keep_foreign_consenters(
             *target_consenter = current_consenter;
         }
     }
-    if !target_consenters.is_empty() {
+
+    let is_solo_or_kafka = target_consenters.is_empty();
+    if !is_solo_or_kafka {
         replace_consenters(target, target_consenters);
     }
 }
@@ -462,10 +471,12 @@ pub(in crate::channel) fn adopt_org_names(current: &ConfigGroup, target: &mut Co
                 .get(target_name)
                 .and_then(msp_id_of)
                 .unwrap_or_default();
-            if let Some(current_name) = org_group_key(current, &section_path, &msp_id, target_name)
-                && !target_names.contains(&current_name)
-                && let Some(org) = section_group.groups.remove(target_name)
-            {
+            let Some(current_name) = org_group_key(current, &section_path, &msp_id, target_name)
+            else {
+                continue;
+            };
+            let is_name_taken = target_names.contains(&current_name);
+            if !is_name_taken && let Some(org) = section_group.groups.remove(target_name) {
                 section_group.groups.insert(current_name, org);
             }
         }

@@ -97,7 +97,10 @@ impl<'c> ChainBuilder<'c> {
             intermediates,
         } = self.authorities;
         for (index, candidate) in roots.iter().chain(intermediates).enumerate() {
-            if candidate.subject != child.issuer || self.signature_checks == MAX_SIGNATURE_CHECKS {
+            if self.signature_checks == MAX_SIGNATURE_CHECKS {
+                return;
+            }
+            if candidate.subject != child.issuer {
                 continue;
             }
             let is_cycle = chain.iter().any(|link| {
@@ -139,7 +142,10 @@ pub(crate) fn chain_towards_root<T>(
     mut candidates: Vec<T>,
     certificate_of: impl Fn(&T) -> &Certificate,
 ) -> Vec<T> {
-    let mut chain: Vec<_> = first_ca.into_iter().collect();
+    let Some(first_ca) = first_ca else {
+        return Vec::new();
+    };
+    let mut chain = vec![first_ca];
     while let Some(child) = chain.last().map(&certificate_of) {
         let is_root = child.subject == child.issuer;
         if is_root {

@@ -126,7 +126,18 @@ impl MspFolder {
         msp_dir: &Path,
         problems: &mut Problems,
     ) -> Result<Self, Stop> {
-        self.read_folders(store, msp_dir, Some(problems), |_| true)
+        let every_folder = |_: &str| true;
+        Self::read_folders(store, msp_dir, every_folder, |dir, files| {
+            for file in &*files {
+                match self.certificate_with_bytes(&file.bytes) {
+                    Some(parsed_certificate) => {
+                        file.certificate
+                            .get_or_init(|| Ok(parsed_certificate.clone()));
+                    }
+                    None => file.check(store, dir, problems),
+                }
+            }
+        })
     }
 
     /// The certificate of a CA or an administrator whose file has exactly these bytes; `None` if
@@ -145,8 +156,8 @@ impl MspFolder {
         let store_root = Path::new("");
         let mut msp = Self::read(&store, store_root, problems)?;
         for (_, files) in msp.folders_mut() {
-            *files = files
-                .drain(..)
+            *files = std::mem::take(files)
+                .into_iter()
                 .filter_map(|file| {
                     let public_pem = keep_public_pem_blocks(file.bytes)?;
                     Some(PemFile::new(file.name, public_pem))
@@ -171,21 +182,32 @@ impl MspFolder {
     /// Reads the MSP folder `msp_dir` of a store without reporting problems. Files that contain a
     /// private key are left out.
     pub fn read_unchecked(store: &Store, msp_dir: &Path) -> Result<Self, Stop> {
-        Self::default().read_folders(store, msp_dir, None, |_| true)
+        Self::read_folders_unchecked(store, msp_dir, |_| true)
     }
 
     /// Reads only what defines administrators: `admincerts` and `config.yaml`. Reports no problems.
     pub fn read_admin_files(store: &Store, msp_dir: &Path) -> Result<Self, Stop> {
-        Self::default().read_folders(store, msp_dir, None, |folder| folder == "admincerts")
+        Self::read_folders_unchecked(store, msp_dir, |folder| folder == "admincerts")
     }
 
-    /// Reads `config.yaml`, and the files of the folders that are wanted.
-    fn read_folders(
-        &self,
+    fn read_folders_unchecked(
         store: &Store,
         msp_dir: &Path,
-        mut problems: Option<&mut Problems>,
         should_read: impl Fn(&str) -> bool,
+    ) -> Result<Self, Stop> {
+        Self::read_folders(store, msp_dir, should_read, |_dir, files| {
+            // A private key is not reported here, so its file must not be passed on.
+            files.retain(|file| !guard::contains_private_key(&file.bytes));
+        })
+    }
+
+    /// Reads `config.yaml`, and the files of the folders that are wanted. `vet_files` can check or
+    /// drop the files of each folder.
+    fn read_folders(
+        store: &Store,
+        msp_dir: &Path,
+        should_read: impl Fn(&str) -> bool,
+        mut vet_files: impl FnMut(&Path, &mut Vec<PemFile>),
     ) -> Result<Self, Stop> {
         // Listing the folder once is faster than looking for each of its seven possible folders.
         let entry_names = store.list(msp_dir)?;
@@ -199,20 +221,7 @@ impl MspFolder {
             let dir = msp_dir.join(folder);
             let read_file = |name: &str| store.read(&dir.join(name));
             *files = read_files(store.list(&dir)?, read_file, PemFile::new)?;
-            if let Some(problems) = problems.as_deref_mut() {
-                for file in &*files {
-                    match self.certificate_with_bytes(&file.bytes) {
-                        Some(certificate) => {
-                            // `self` has an identical file, so this one need not be parsed again.
-                            file.certificate.get_or_init(|| Ok(certificate.clone()));
-                        }
-                        None => file.check(store, &dir, problems),
-                    }
-                }
-            } else {
-                // Nobody is told of a private key here, so its file must not be passed on.
-                files.retain(|file| !guard::contains_private_key(&file.bytes));
-            }
+            vet_files(&dir, files);
             files.retain(PemFile::contains_pem);
         }
 
@@ -303,7 +312,8 @@ impl MspFolder {
                 Component::ParentDir => {
                     parts.pop()?;
                 }
-                _ => {}
+                // Fabric treats absolute paths as relative to the MSP folder.
+                Component::Prefix(_) | Component::RootDir | Component::CurDir => {}
             }
         }
 
@@ -429,7 +439,6 @@ pub(crate) fn read_secret_files(store: &Store, dir: &Path) -> Result<Vec<SecretF
             .iter()
             .any(|extension| name.ends_with(extension))
     };
-    // A key that this user may not read counts as absent.
     let names = match store.list(dir) {
         Err(error) if error.is_permission_denied() => return Ok(Vec::new()),
         result => result?,
@@ -452,11 +461,11 @@ pub(crate) fn read_private_keys(store: &Store, dir: &Path) -> Result<Vec<Private
 }
 
 /// Reads the files (not folders) among these names.
-fn read_files<B, F>(
+fn read_files<Bytes, File>(
     names: Vec<String>,
-    read: impl Fn(&str) -> Result<Option<B>, fs::Error>,
-    new_file: impl Fn(String, B) -> F,
-) -> Result<Vec<F>, Stop> {
+    read: impl Fn(&str) -> Result<Option<Bytes>, fs::Error>,
+    new_file: impl Fn(String, Bytes) -> File,
+) -> Result<Vec<File>, Stop> {
     let mut files = Vec::new();
     for name in names {
         // Skip unfinished files of a killed run.

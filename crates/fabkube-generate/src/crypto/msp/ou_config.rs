@@ -53,6 +53,13 @@ impl OuConfig {
             .is_some_and(|ous| ous.enable == Some(true))
     }
 
+    /// The OUs of which every valid identity needs one. Empty if no OU is required.
+    pub(crate) fn required_ous(&self) -> &[OuIdentifier] {
+        self.organizational_unit_identifiers
+            .as_deref()
+            .unwrap_or_default()
+    }
+
     /// Each role that has a named OU, with that OU. Empty if NodeOUs are not enabled.
     pub(crate) fn role_ous(&self) -> Vec<(PrincipalRole, &OuIdentifier)> {
         let ous = match &self.node_ous {
@@ -75,7 +82,7 @@ impl OuConfig {
     /// identities. A role can name only one CA, so the roles in the result name none.
     pub(crate) fn to_yaml_with_second_ca(&self, second_ca_path: &str) -> Vec<u8> {
         let mut required_ous = Vec::new();
-        for ou in self.organizational_unit_identifiers.iter().flatten() {
+        for ou in self.required_ous() {
             let name = ou.name();
             for ca_path in [ou.ca_path(), second_ca_path] {
                 let entry = json!({"Certificate": ca_path, "OrganizationalUnitIdentifier": name});

@@ -2,7 +2,7 @@
 
 use super::chains::Authorities;
 use super::folder::{MspFolder, PemFile};
-use super::ou_config::OuConfig;
+use super::ou_config::{OuConfig, OuIdentifier};
 use super::revocations::Revocations;
 use crate::crypto::x509::certificate::{Certificate, fingerprint, key_fingerprint};
 use crate::crypto::x509::profile::Usage;
@@ -35,7 +35,7 @@ impl TrustedItem {
     /// An entry for every certificate in a file, because Go's TLS trusts all of them, even though
     /// an MSP reads only the first. An unreadable file gets one entry with its digest.
     pub fn from_pem(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
-        let mut keys: Vec<_> = Certificate::parse_all(bytes)
+        let mut items: Vec<_> = Certificate::parse_all(bytes)
             .into_iter()
             .map(|certificate| Self {
                 kind,
@@ -44,10 +44,21 @@ impl TrustedItem {
             })
             .collect();
         // Fabric may accept a certificate that fabkube cannot parse, so the file still counts.
-        if keys.is_empty() {
-            keys.push(Self::from_file_digest(kind, "unreadable", bytes));
+        if items.is_empty() {
+            items.push(Self::from_file_digest(kind, "unreadable", bytes));
         }
-        keys
+        items
+    }
+
+    /// Like [`Self::from_pem`], for a file that is not used for TLS.
+    fn from_identity_pem(kind: &'static str, bytes: &[u8]) -> Vec<Self> {
+        let mut items = Self::from_pem(kind, bytes);
+        // Only TLS reads past the first certificate of a file. Elsewhere, a later one gains
+        // rights if it moves to the front, so it must not compare equal.
+        for later_item in items.iter_mut().skip(1) {
+            later_item.kind = "unused certificate";
+        }
+        items
     }
 
     /// An entry for a file that is identified by the digest of its bytes, not by a key.
@@ -84,40 +95,36 @@ impl MspFolder {
 
     /// The keys that this MSP trusts: those of its CAs, its TLS CAs and its `admincerts`.
     pub fn trusted_keys(&self) -> Vec<TrustedItem> {
-        let files_by_kind = [
-            ("CA", &self.cacerts),
-            ("intermediate CA", &self.intermediatecerts),
-            ("TLS CA", &self.tlscacerts),
-            ("intermediate TLS CA", &self.tlsintermediatecerts),
-            ("administrator", &self.admincerts),
-        ];
-
-        let mut trusted_keys = Vec::new();
-        for (kind, files) in files_by_kind {
-            for file in files {
-                let mut file_keys = TrustedItem::from_pem(kind, &file.bytes);
-                // Anybody can put a CA's key into a certificate with another key identifier. Fabric
-                // accepts that as a root, and then ignores the CA's revocation lists.
-                let is_identity_ca = matches!(kind, "CA" | "intermediate CA");
-                if is_identity_ca
-                    && let (Ok(ca), Some(first_key)) = (file.certificate(), file_keys.first_mut())
-                    && !ca.is_signed_by_one_of(self.issuers(Usage::Identity))
-                {
-                    first_key.fingerprint = fingerprint(&ca.der);
-                }
-
-                // Only TLS reads past the first certificate of a file. Elsewhere, a later one gains
-                // rights if it moves to the front, so it must not compare equal.
-                let is_tls_ca = matches!(kind, "TLS CA" | "intermediate TLS CA");
-                if !is_tls_ca {
-                    for extra_key in file_keys.iter_mut().skip(1) {
-                        extra_key.kind = "unused certificate";
-                    }
-                }
-                trusted_keys.extend(file_keys);
-            }
+        let mut keys = Vec::new();
+        for file in &self.cacerts {
+            keys.extend(self.identity_ca_keys("CA", file));
         }
-        trusted_keys
+        for file in &self.intermediatecerts {
+            keys.extend(self.identity_ca_keys("intermediate CA", file));
+        }
+        for file in &self.tlscacerts {
+            keys.extend(TrustedItem::from_pem("TLS CA", &file.bytes));
+        }
+        for file in &self.tlsintermediatecerts {
+            keys.extend(TrustedItem::from_pem("intermediate TLS CA", &file.bytes));
+        }
+        for file in &self.admincerts {
+            keys.extend(TrustedItem::from_identity_pem("administrator", &file.bytes));
+        }
+        keys
+    }
+
+    fn identity_ca_keys(&self, kind: &'static str, file: &PemFile) -> Vec<TrustedItem> {
+        let mut keys = TrustedItem::from_identity_pem(kind, &file.bytes);
+        // Anybody can put a CA's key into a certificate with another key identifier. Fabric
+        // accepts that as a root, and then ignores the CA's revocation lists. So without a proven
+        // signature, the fingerprint covers the whole certificate.
+        if let (Ok(ca), Some(ca_key)) = (file.certificate(), keys.first_mut())
+            && !ca.is_signed_by_one_of(self.issuers(Usage::Identity))
+        {
+            ca_key.fingerprint = fingerprint(&ca.der);
+        }
+        keys
     }
 
     /// The keys that this MSP trusts, and that `baseline` does not trust for the same purpose.
@@ -136,26 +143,27 @@ impl MspFolder {
     /// whatever the files are called. `None` if there are no OUs.
     pub(crate) fn trusted_ou_config(&self) -> Option<TrustedItem> {
         let config = OuConfig::parse_or_default(self.config.as_ref());
-        let describe = |purpose: &str, ou_name: &str, ca_path: &str| {
+        let canonical_line = |purpose: &str, ou: &OuIdentifier| {
             let ca_fingerprint = self
-                .file_at(ca_path)
+                .file_at(ou.ca_path())
                 .and_then(|file| key_fingerprint(&file.bytes))
                 .unwrap_or_default();
-            format!("{purpose} {ca_fingerprint} {}\n", hex::encode(ou_name))
+            format!("{purpose} {ca_fingerprint} {}\n", hex::encode(ou.name()))
         };
 
         let mut lines = BTreeSet::new();
         for (role, ou) in config.role_ous() {
-            lines.insert(describe(role.as_str(), ou.name(), ou.ca_path()));
+            lines.insert(canonical_line(role.as_str(), ou));
         }
-        for ou in config.organizational_unit_identifiers.iter().flatten() {
-            lines.insert(describe("required", ou.name(), ou.ca_path()));
+        for ou in config.required_ous() {
+            lines.insert(canonical_line("required", ou));
         }
         if lines.is_empty() {
             return None;
         }
 
         let text: String = lines.into_iter().collect();
+        // This prints as "NodeOUs in `msp/config.yaml`".
         let kind = "NodeOUs in";
         Some(TrustedItem::from_file_digest(
             kind,
@@ -243,10 +251,9 @@ impl<'a> ChannelMsp<'a> {
 
     /// The roles that this MSP gives a certificate; empty if the MSP rejects it.
     pub(crate) fn roles(&self, certificate: &Certificate) -> BTreeSet<PrincipalRole> {
-        let chain = self
-            .authorities
-            .unique_chain(certificate)
-            .unwrap_or_default();
+        let Ok(chain) = self.authorities.unique_chain(certificate) else {
+            return BTreeSet::new();
+        };
         let [_leaf, issuer, ..] = chain.as_slice() else {
             return BTreeSet::new();
         };
@@ -279,10 +286,8 @@ impl<'a> ChannelMsp<'a> {
             .crypto_config
             .as_ref()
             .is_none_or(|crypto| matches!(&*crypto.signature_hash_family, "" | "SHA2"));
-        let is_valid = has_unambiguous_role
-            && has_required_ou
-            && uses_sha2
-            && !chain.iter().any(|link| self.revocations.is_revoked(link));
+        let is_revoked = || chain.iter().any(|link| self.revocations.is_revoked(link));
+        let is_valid = has_unambiguous_role && has_required_ou && uses_sha2 && !is_revoked();
         if !is_valid {
             return BTreeSet::new();
         }

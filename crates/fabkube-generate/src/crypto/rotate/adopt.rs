@@ -33,23 +33,9 @@ impl Adoption<'_> {
     pub(super) fn pair_to_adopt(&self, usage: Usage) -> Option<NewPair> {
         let certificate = self.holder.stored_member.pair(usage).certificate()?;
         let fingerprint = &certificate.key_fingerprint;
-        let needs_adoption = match self.recorded_key(usage) {
-            // Until the adoption is complete, the org's MSP still lists an old administrator.
-            Some(recorded_key) => {
-                recorded_key != fingerprint
-                    || (usage == Usage::Identity && self.has_old_cert_in_admincerts())
-            }
-            // Without an entry in the lock file, only a valid old certificate shows the change.
-            None if usage == Usage::Identity => {
-                let revocations = Revocations::from_msp(&self.stored_org.msp);
-                self.old_certificates()
-                    .iter()
-                    .any(|old_cert| !revocations.is_revoked(old_cert))
-            }
-            None => false,
-        };
-        let is_retired_key = self.org_lock.replaced_keys.contains(fingerprint);
-        if !needs_adoption || is_retired_key {
+        if !self.needs_adoption(usage, fingerprint)
+            || self.org_lock.replaced_keys.contains(fingerprint)
+        {
             return None;
         }
 
@@ -58,6 +44,25 @@ impl Adoption<'_> {
             generated_key: None,
             certificate: certificate.clone(),
         })
+    }
+
+    fn needs_adoption(&self, usage: Usage, stored_key: &str) -> bool {
+        let recorded_key = self.recorded_key(usage);
+        if recorded_key.is_some_and(|recorded_key| recorded_key != stored_key) {
+            return true;
+        }
+        match (usage, recorded_key) {
+            (Usage::Tls, _) => false,
+            // Until the adoption is complete, the org's MSP still lists an old administrator.
+            (Usage::Identity, Some(_)) => self.has_old_cert_in_admincerts(),
+            // Without an entry in the lock file, only a valid old certificate shows the change.
+            (Usage::Identity, None) => {
+                let revocations = Revocations::from_msp(&self.stored_org.msp);
+                self.old_certificates()
+                    .iter()
+                    .any(|old_cert| !revocations.is_revoked(old_cert))
+            }
+        }
     }
 
     fn has_old_cert_in_admincerts(&self) -> bool {
@@ -146,12 +151,12 @@ impl Adoption<'_> {
     /// The reasons to refuse the `new_pairs`; empty if they fit the member.
     pub(super) fn problems_with(&self, new_pairs: &[NewPair]) -> Vec<Problem> {
         let Holder {
-            org,
             member,
             stored_member,
+            ..
         } = self.holder;
         let name = member.common_name();
-        let mut refusals = Vec::new();
+        let mut rejections = Vec::new();
         for pair in new_pairs {
             if let Some(reason) = self.rejection_reason(pair) {
                 let message = format!("the new key of `{name}` cannot be adopted: {reason}");
@@ -159,28 +164,38 @@ impl Adoption<'_> {
                     .request
                     .store
                     .place(&stored_member.pair(pair.usage).path);
-                refusals.push(
+                rejections.push(
                     Problem::new(Code::CannotAdopt, message)
                         .at(&place)
                         .help(self.certificate_order_help(&[pair.usage])),
                 );
             }
         }
-        if !refusals.is_empty() {
-            return refusals;
+        if !rejections.is_empty() {
+            return rejections;
         }
 
         // The usual checks find the rest: a missing private key, wrong dates, a revocation.
+        self.member_check_errors()
+    }
+
+    fn member_check_errors(&self) -> Vec<Problem> {
+        let Holder {
+            org,
+            member,
+            stored_member,
+        } = self.holder;
         let request = KeyRequest {
             private_keys: PrivateKeys::Required,
             checks_hosts: false,
             ..*self.request
         };
         let missing_material = MissingMaterial::for_org(org, self.stored_org);
-        let member_index = Member::all(org).position(|candidate| candidate.common_name() == name);
+        let member_index = Member::all(org)
+            .position(|candidate| candidate.common_name() == member.common_name())
+            .unwrap_or_default();
         let org_check = OrgCheck::new(&request, org, self.stored_org, &missing_material);
-        let mut problems =
-            org_check.member_problems(member_index.unwrap_or_default(), member, stored_member);
+        let mut problems = org_check.member_problems(member_index, member, stored_member);
 
         // A wrong role also forbids the adoption, even where it is otherwise only a warning.
         for problem in &mut problems {

@@ -52,31 +52,38 @@ impl Renewal<'_> {
 
         let stored_ca = stored_org.ca_pair(usage);
         let place = self.request.store.place(&stored_ca.path);
-        let failure_reason = match &stored_ca.state {
-            PairState::WithKey(old_cert, key) => {
-                let profile = CertProfile::for_authority(org, usage);
-                match reissue::renew_root_ca(old_cert, key, &profile, self.now) {
-                    Ok(new_cert) => {
-                        problems.push(self.old_ca_in_channels_problem(old_cert, usage).at(&place));
-                        return Some(new_cert);
-                    }
-                    Err(reason) => reason,
-                }
+        let report_failure = |reason: &str, problems: &mut Problems| {
+            let name = usage.ca_name(org);
+            let message = format!("the CA `{name}` cannot be renewed here: {reason}");
+            let help = "run this command on the machine that has the CA's key; if it is an \
+                        intermediate CA, have its parent CA reissue the certificate for the same \
+                        key, with the same subject and start date, and replace all copies of the \
+                        old one in the `crypto-config` folder";
+            problems.report_at(Code::CaCannotIssue, &place, message, help);
+        };
+        let (old_cert, key) = match &stored_ca.state {
+            PairState::WithKey(old_cert, key) => (old_cert, key),
+            PairState::Missing => {
+                report_failure("its certificate was not found", problems);
+                return None;
             }
-            PairState::Missing => "its certificate was not found".to_owned(),
             PairState::CertificateOnly(_) | PairState::Broken => {
-                "its private key was not found".to_owned()
+                report_failure("its private key was not found", problems);
+                return None;
             }
         };
 
-        let name = usage.ca_name(org);
-        let message = format!("the CA `{name}` cannot be renewed here: {failure_reason}");
-        let help = "run this command on the machine that has the CA's key; if it is an \
-                    intermediate CA, have its parent CA reissue the certificate for the same key, \
-                    with the same subject and start date, and replace all copies of the old one in \
-                    the `crypto-config` folder";
-        problems.report_at(Code::CaCannotIssue, &place, message, help);
-        None
+        let profile = CertProfile::for_authority(org, usage);
+        match reissue::renew_root_ca(old_cert, key, &profile, self.now) {
+            Ok(new_cert) => {
+                problems.push(self.old_ca_in_channels_problem(old_cert, usage).at(&place));
+                Some(new_cert)
+            }
+            Err(reason) => {
+                report_failure(&reason, problems);
+                None
+            }
+        }
     }
 
     /// The problem of a CA that expires within the requested time.
@@ -118,10 +125,13 @@ impl Renewal<'_> {
             if has_expired { "expired" } else { "expires" },
             old_cert.not_after.date()
         );
-        let deadline = match (has_expired, usage) {
-            (false, _) => "before that day",
-            (true, Usage::Identity) => "now, because channels reject new identities until then",
-            (true, Usage::Tls) => "now, because nodes of other orgs refuse connections until then",
+        let deadline = if has_expired {
+            match usage {
+                Usage::Identity => "now, because channels reject new identities until then",
+                Usage::Tls => "now, because nodes of other orgs refuse connections until then",
+            }
+        } else {
+            "before that day"
         };
         Problem::new(Code::OldCaInChannels, message).help(advice!(
             "add the new certificate with {} {deadline}",
@@ -183,6 +193,7 @@ pub(super) fn files_with_ca_certificates<'f>(
     }
 
     for (dir, msp) in stored_org.msps(org) {
+        // A file in `signcerts` can also contain its chain.
         let signcerts = msp.signcerts.iter().map(|file| ("signcerts", file));
         for (folder, file) in msp.certificate_files().chain(signcerts) {
             files.push((dir.join(folder).join(&file.name), &file.bytes));

@@ -7,7 +7,7 @@ use crate::crypto::x509::issue;
 use crate::crypto::x509::profile::{CertProfile, Member, Usage};
 use fabkube_model::diag::{Code, Place, Problem, Problems};
 use fabkube_model::network::{NodeOus, Org};
-use fabkube_model::{advice, command, lock};
+use fabkube_model::{advice, command};
 use std::iter::zip;
 
 /// The problem of a name on the command line that belongs to no node or user.
@@ -150,7 +150,11 @@ impl Renewal<'_> {
             let help = "change the name in crypto-config.yaml";
             problems.report_at(Code::InvalidSubjectName, &place, reason, help);
         }
+        Self::check_server_cert_holder(task, &place, problems);
+        self.check_consenter_stays_accepted(task, &place, problems);
+    }
 
+    fn check_server_cert_holder(task: &RenewalTask<'_>, place: &Place, problems: &mut Problems) {
         // A renewal adds the member's hosts, so a certificate that was copied from another member
         // could then act as this server.
         let name = task.member.common_name();
@@ -170,9 +174,16 @@ impl Renewal<'_> {
                 "restore its own certificate, or run {}",
                 command::fabkube(format!("crypto renew --new-key --node {name}"))
             );
-            problems.report_at(Code::CaCannotIssue, &place, message, help);
+            problems.report_at(Code::CaCannotIssue, place, message, help);
         }
+    }
 
+    fn check_consenter_stays_accepted(
+        &self,
+        task: &RenewalTask<'_>,
+        place: &Place,
+        problems: &mut Problems,
+    ) {
         if self.is_pinned_by_certificate(task) {
             let version = self.request.network.fabric_version;
             let message = format!(
@@ -183,7 +194,7 @@ impl Renewal<'_> {
             let help = "upgrade Fabric first (Raft: 1.4.9, 2.2.1 or later; BFT: 3.1.2 or later); \
                         or renew one consenter at a time: put its new certificate into every \
                         channel with a config update, then restart it";
-            problems.report_at(Code::PinnedConsenter, &place, message, help);
+            problems.report_at(Code::PinnedConsenter, place, message, help);
         }
 
         if let Member::Node(node) = task.member
@@ -197,7 +208,7 @@ impl Renewal<'_> {
             );
             let help = "set `EnableNodeOUs: false` for this organization, because it already uses \
                         BFT";
-            problems.report_at(Code::RefusedIdentity, &place, message, help);
+            problems.report_at(Code::RefusedIdentity, place, message, help);
         }
     }
 
@@ -205,8 +216,7 @@ impl Renewal<'_> {
     /// of only its key.
     pub(super) fn is_pinned_by_certificate(&self, task: &RenewalTask<'_>) -> bool {
         let features = self.request.network.fabric_version.features();
-        let org_key = lock::folder_key(&task.org.dir());
-        let Some(org_lock) = self.request.lock.orgs.get(&org_key) else {
+        let Some(org_lock) = self.request.org_lock(task.org) else {
             return false;
         };
         let (compares_only_keys, keys_by_consenter) = match task.usage {
@@ -219,6 +229,7 @@ impl Renewal<'_> {
                 &org_lock.consenter_signing_keys,
             ),
         };
-        !compares_only_keys && keys_by_consenter.contains_key(task.member.common_name())
+        let is_consenter = keys_by_consenter.contains_key(task.member.common_name());
+        is_consenter && !compares_only_keys
     }
 }

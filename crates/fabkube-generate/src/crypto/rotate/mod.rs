@@ -147,19 +147,13 @@ pub(crate) fn renew(
 
     let mut replacements: Vec<Replacement> = Vec::new();
     for (org, stored_org, renewed_cas) in &usable_orgs {
-        for usage in Usage::BOTH {
-            if let Some(new_cert) = renewed_cas.get(usage)
-                && let Some(replacement) = Replacement::for_ca(org, stored_org, usage, new_cert)
-            {
-                replacements.push(replacement);
-            }
-        }
+        replacements.extend(renewed_cas.replacements(org, stored_org));
     }
-    let member_replacements: Result<Vec<_>, Stop> = tasks
+    let member_replacements: Vec<_> = tasks
         .par_iter()
         .map(|(task, issuer)| renewal.issue_replacement(task, issuer))
-        .collect();
-    replacements.extend(member_replacements?);
+        .collect::<Result<_, Stop>>()?;
+    replacements.extend(member_replacements);
 
     let archive_paths = replace::archive_old_certificates(store, &replacements, renewal.now)?;
     store.sync_to_disk()?;
@@ -190,6 +184,13 @@ impl RenewedCas {
             Usage::Identity => self.identity.as_ref(),
             Usage::Tls => self.tls.as_ref(),
         }
+    }
+
+    fn replacements(&self, org: &Org, stored_org: &StoredOrg) -> Vec<Replacement> {
+        Usage::BOTH
+            .into_iter()
+            .filter_map(|usage| Replacement::for_ca(org, stored_org, usage, self.get(usage)?))
+            .collect()
     }
 }
 
@@ -231,30 +232,13 @@ impl<'a> Renewal<'a> {
         let mut tasks = Vec::new();
         for usage in Usage::BOTH {
             let selected_tasks = self.selected_tasks(org, stored_org, usage);
-            let Some(first_task) = selected_tasks.first() else {
+            if selected_tasks.is_empty() {
                 continue;
-            };
+            }
             let issuer = match open_issuer(org, stored_org, usage, renewed_cas.get(usage)) {
                 Ok(issuer) => Arc::new(issuer),
-                Err(Obstacle { reason, help }) => {
-                    let order = CertificateOrder {
-                        store: self.request.store,
-                        org,
-                        stored_org,
-                        usage,
-                        keys: KeysToCertify::Current,
-                        old_san_policy: self.selection.old_san_policy,
-                    };
-                    let members = selected_tasks
-                        .iter()
-                        .map(|task| (task.member, task.stored_member));
-                    let help = help.unwrap_or_else(|| order.help(members));
-                    let name = first_task.member.common_name();
-                    let shown_count = 1;
-                    let and_others = and_more(selected_tasks.len(), shown_count);
-                    let message = format!("`{name}`{and_others} cannot be renewed: {reason}");
-                    let place = self.request.store.place(&stored_org.ca_pair(usage).path);
-                    problems.report_at(Code::CaCannotIssue, &place, message, help);
+                Err(obstacle) => {
+                    self.report_obstacle(obstacle, &selected_tasks, problems);
                     continue;
                 }
             };
@@ -275,6 +259,45 @@ impl<'a> Renewal<'a> {
         tasks
     }
 
+    /// Reports why the CA that all of `tasks` share cannot issue their certificates.
+    fn report_obstacle(
+        &self,
+        obstacle: Obstacle,
+        tasks: &[RenewalTask<'a>],
+        problems: &mut Problems,
+    ) {
+        let Some(first_task) = tasks.first() else {
+            return;
+        };
+        let RenewalTask {
+            org,
+            stored_org,
+            usage,
+            ..
+        } = *first_task;
+
+        let name = first_task.member.common_name();
+        let shown_count = 1;
+        let and_others = and_more(tasks.len(), shown_count);
+        let message = format!(
+            "`{name}`{and_others} cannot be renewed: {}",
+            obstacle.reason
+        );
+        let help = obstacle.help.unwrap_or_else(|| {
+            let external_ca_order = CertificateOrder {
+                store: self.request.store,
+                org,
+                stored_org,
+                usage,
+                keys: KeysToCertify::Current,
+                old_san_policy: self.selection.old_san_policy,
+            };
+            external_ca_order.help(tasks.iter().map(|task| (task.member, task.stored_member)))
+        });
+        let place = self.request.store.place(&stored_org.ca_pair(usage).path);
+        problems.report_at(Code::CaCannotIssue, &place, message, help);
+    }
+
     /// The chosen certificates of an org's members for one usage, except those of revoked keys.
     fn selected_tasks(
         &self,
@@ -282,19 +305,20 @@ impl<'a> Renewal<'a> {
         stored_org: &'a StoredOrg,
         usage: Usage,
     ) -> Vec<RenewalTask<'a>> {
-        let enables_node_ous = usage == Usage::Identity && self.enables_node_ous(org, stored_org);
+        let adds_roles = usage == Usage::Identity && self.enables_node_ous(org, stored_org);
         let mut tasks = Vec::new();
         for (member, stored_member) in stored_org.members_of(org) {
             let pair = stored_member.pair(usage);
             let Some(old_cert) = pair.certificate() else {
                 continue;
             };
-            let needs_role = enables_node_ous && old_cert.role().is_none();
+            let needs_role = adds_roles && old_cert.role().is_none();
             let is_renewable =
                 member.usages().contains(&usage) && !is_revoked(stored_org, stored_member);
-            if is_renewable
-                && (needs_role || self.is_selected(stored_org, member, stored_member, usage))
-            {
+            if !is_renewable {
+                continue;
+            }
+            if needs_role || self.is_selected(stored_org, member, stored_member, usage) {
                 tasks.push(RenewalTask {
                     org,
                     stored_org,
@@ -360,8 +384,8 @@ impl<'a> Renewal<'a> {
             .selection
             .expiring_within
             .is_some_and(|window| time_left <= window);
-        // Without the CA's key, the user has to order the certificate, which only required names
-        // justify.
+        // Without the CA's key, the user has to order the certificate from an external CA. That is
+        // only worth the effort if a required name is missing.
         let has_ca_key = stored_org.ca_pair(usage).key().is_some();
         let sans_to_add = if has_ca_key {
             missing_sans(member, certificate)
@@ -386,8 +410,8 @@ impl<'a> Renewal<'a> {
         issuer: &Issuer,
     ) -> Result<Replacement, Stop> {
         let mut profile = CertProfile::for_member(task.org, task.member, task.usage);
-        // No new attributes are passed, so the old ones are kept. The old certificate stays valid,
-        // so only a new key and a revocation can take rights away.
+        // `reissue` keeps the old attributes if the profile has none. Changing them would take no
+        // rights away, because the old certificate stays valid until it is revoked.
         profile.attributes.clear();
         let new_cert = issuer.reissue(
             task.old_cert,

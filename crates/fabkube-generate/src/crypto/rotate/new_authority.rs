@@ -81,7 +81,7 @@ impl CaReplacementSelection<'_> {
         let mut new_replacements = Vec::new();
         let mut interrupted_replacements = Vec::new();
         for (org, stored_org) in network.orgs.iter().zip(&stored_orgs) {
-            let rotation = request.lock.ca_rotations.get(&lock::folder_key(&org.dir()));
+            let rotation = request.recorded_rotation(org);
             let is_selected = |usage: &Usage| {
                 self.ca_names
                     .iter()
@@ -179,7 +179,11 @@ impl<'a> CaReplacement<'a> {
             let is_root_ca = stored_ca
                 .certificate()
                 .is_some_and(|ca| ca.is_issued_by(ca));
-            let is_orderer_tls_ca = usage == Usage::Tls && org.kind == OrgKind::Orderer;
+            // The old TLS CA of orderers must certify the new one (`RetiredCa::successor_cert`).
+            let must_cross_certify = usage == Usage::Tls && org.kind == OrgKind::Orderer;
+            // With sealed keys, a missing key is not lost, but withheld from this user, who must
+            // not get a CA by replacing it.
+            let may_withhold_key = || sealed::has_sealed_keys(self.store);
 
             if has_pending_rotation {
                 let help = advice!("finish that with {} first", command::apply());
@@ -194,10 +198,7 @@ impl<'a> CaReplacement<'a> {
                     command::fabkube("crypto generate")
                 );
                 problems.push(refusal_problem("it is not a root CA", help));
-            } else if is_orderer_tls_ca || sealed::has_sealed_keys(self.store) {
-                // The old CA must be able to certify the new one (`RetiredCa::successor`). With
-                // sealed keys, a missing key is not lost: it is withheld from this user, who must
-                // not get a CA in this way either.
+            } else if must_cross_certify || may_withhold_key() {
                 self.check_can_sign(usage, problems);
             }
         }
@@ -266,6 +267,7 @@ impl<'a> CaReplacement<'a> {
                 }
                 let keeps_tls_ca = !self.selected_usages.contains(&Usage::Tls);
                 if keeps_tls_ca {
+                    // The current TLS CA has to certify the member's new TLS key.
                     self.check_can_sign(Usage::Tls, problems);
                 }
             }
@@ -309,7 +311,7 @@ impl<'a> CaReplacement<'a> {
             ..
         } = *self;
         let ca_dir = layout::authority_dir(org, usage);
-        let ca_folder_name = Path::new(layout::authority_dir_name(usage));
+        let ca_dir_name = Path::new(layout::authority_dir_name(usage));
         let ca_files = read_secret_files(store, &ca_dir)?;
         let (key_files, non_key_files): (Vec<_>, Vec<_>) = ca_files
             .iter()
@@ -317,11 +319,11 @@ impl<'a> CaReplacement<'a> {
 
         let mut public_files: Vec<(PathBuf, &[u8])> = non_key_files
             .iter()
-            .map(|file| (ca_folder_name.join(&file.name), file.bytes.expose()))
+            .map(|file| (ca_dir_name.join(&file.name), file.bytes.expose()))
             .collect();
         let is_cert_in_ca_dir = stored_org.ca_pair(usage).path.starts_with(&ca_dir);
         if !is_cert_in_ca_dir {
-            public_files.push((ca_folder_name.join("certificate.pem"), &old_cert.pem));
+            public_files.push((ca_dir_name.join("certificate.pem"), &old_cert.pem));
         }
         if usage == Usage::Identity {
             let admincerts = with_paths_under("msp/admincerts", &stored_org.msp.admincerts);
@@ -335,7 +337,7 @@ impl<'a> CaReplacement<'a> {
 
         let archive_dir = archive_files(store, &org.dir(), &public_files, issue::now().date())?;
         for key_file in key_files {
-            let path = archive_dir.join(ca_folder_name).join(&key_file.name);
+            let path = archive_dir.join(ca_dir_name).join(&key_file.name);
             spare_keys::write_key(store, &path, key_file.bytes.expose())?;
         }
         Ok(())
@@ -354,8 +356,8 @@ impl<'a> CaReplacement<'a> {
             stored_org,
             ..
         } = *self;
-        let org_key = lock::folder_key(&org.dir());
-        let rotation = lock.ca_rotations.entry(org_key.clone()).or_default();
+        let org_folder = lock::folder_key(&org.dir());
+        let rotation = lock.ca_rotations.entry(org_folder).or_default();
         let unfinished_ca_keys = std::mem::take(&mut rotation.unfinished_ca_keys);
         let mut retired_cas = retired::archived_cas(store, org)?;
         retired_cas.retain(|retired_ca| unfinished_ca_keys.contains(retired_ca.key_fingerprint()));
@@ -367,16 +369,7 @@ impl<'a> CaReplacement<'a> {
         let mut issuers = Vec::new();
         for retired_ca in &retired_cas {
             let issuer = self.write_new_ca(retired_ca)?;
-            let org_lock = lock.orgs.entry(org_key.clone()).or_default();
-            let pinned_ca_key = match retired_ca.usage {
-                Usage::Identity => &mut org_lock.ca_key,
-                Usage::Tls => &mut org_lock.tlsca_key,
-            };
-            pinned_ca_key.clone_from(&issuer.certificate.key_fingerprint);
-            if retired_ca.usage == Usage::Identity {
-                // Channels drop the old CA, so its certificates need no revocation.
-                org_lock.holders.clear();
-            }
+            self.record_new_ca(retired_ca.usage, &issuer.certificate, lock);
             issuers.push((retired_ca.usage, issuer));
         }
 
@@ -434,15 +427,23 @@ impl<'a> CaReplacement<'a> {
             .collect())
     }
 
+    fn record_new_ca(&self, usage: Usage, new_ca: &Certificate, lock: &mut Lock) {
+        let org_folder = lock::folder_key(&self.org.dir());
+        let org_lock = lock.orgs.entry(org_folder).or_default();
+        match usage {
+            Usage::Identity => {
+                org_lock.ca_key.clone_from(&new_ca.key_fingerprint);
+                // Channels drop the old CA, so its certificates need no revocation.
+                org_lock.holders.clear();
+            }
+            Usage::Tls => org_lock.tlsca_key.clone_from(&new_ca.key_fingerprint),
+        }
+    }
+
     /// Writes a CA with the name of the old one, because that is part of each client's ID in
     /// chaincodes (fabric-chaincode-go `pkg/cid/cid.go`, GetID).
     fn write_new_ca(&self, retired_ca: &RetiredCa) -> Result<Issuer, Stop> {
-        let Self {
-            store,
-            org,
-            stored_org,
-            ..
-        } = *self;
+        let Self { store, org, .. } = *self;
         let usage = retired_ca.usage;
         let old_cert = &retired_ca.certificate;
         let now = issue::now();
@@ -459,26 +460,33 @@ impl<'a> CaReplacement<'a> {
             )?;
         }
 
-        // The old certificate, or the one with which a killed run has replaced it.
-        let has_same_ca_subject =
-            |candidate: &Certificate| candidate.is_ca && candidate.subject == old_cert.subject;
-        let ca_dir = layout::authority_dir(org, usage);
-        for (path, bytes) in files_with_ca_certificates(org, stored_org) {
-            let is_copy = !path.starts_with(&ca_dir);
-            if is_copy && bundle::contains_certificate(bytes, has_same_ca_subject) {
-                let old_pem = store.read(&path)?.unwrap_or_default();
-                let new_pem =
-                    bundle::replace_certificates(&old_pem, has_same_ca_subject, &new_cert.pem);
-                store.replace(&path, &new_pem)?;
-            }
-        }
+        self.replace_ca_copies(retired_ca, &new_cert)?;
 
+        let ca_dir = layout::authority_dir(org, usage);
         for file in read_secret_files(store, &ca_dir)? {
             store.remove(&ca_dir.join(file.name))?;
         }
         spare_keys::write_key(store, &ca_dir.join(layout::KEY_FILE), key.pem().as_bytes())?;
         store.replace(&layout::authority_cert_path(org, usage), &new_cert.pem)?;
         Ok(issuer)
+    }
+
+    fn replace_ca_copies(&self, old_ca: &RetiredCa, new_cert: &Certificate) -> Result<(), Stop> {
+        // The subject also matches the certificate that a killed run has written.
+        let is_outdated = |candidate: &Certificate| {
+            candidate.is_ca && candidate.subject == old_ca.certificate.subject
+        };
+        let ca_dir = layout::authority_dir(self.org, old_ca.usage);
+        for (path, bytes) in files_with_ca_certificates(self.org, self.stored_org) {
+            let is_copy = !path.starts_with(&ca_dir);
+            if is_copy && bundle::contains_certificate(bytes, is_outdated) {
+                // `bytes` is stale if the org's other CA was just replaced in the same file.
+                let old_pem = self.store.read(&path)?.unwrap_or_default();
+                let new_pem = bundle::replace_certificates(&old_pem, is_outdated, &new_cert.pem);
+                self.store.replace(&path, &new_pem)?;
+            }
+        }
+        Ok(())
     }
 
     /// Replaces the administrators and the revocation lists of the old identity CA in all MSPs.
@@ -508,8 +516,8 @@ impl<'a> CaReplacement<'a> {
             }
         }
 
-        let crl_path = layout::org_msp_dir(org).join("crls/revoked-before.pem");
-        store.remove(&crl_path)?;
+        let carried_over_crl_path = layout::org_msp_dir(org).join("crls/revoked-before.pem");
+        store.remove(&carried_over_crl_path)?;
         for (dir, msp) in stored_org.msps(org) {
             for file in msp
                 .crls
@@ -524,7 +532,7 @@ impl<'a> CaReplacement<'a> {
 
         if !certs_to_revoke.is_empty() {
             let crl = issuer.revoke(&certs_to_revoke, issue::now())?;
-            store.replace(&crl_path, crl.as_bytes())?;
+            store.replace(&carried_over_crl_path, crl.as_bytes())?;
         }
         Ok(())
     }
@@ -557,6 +565,7 @@ impl<'a> CaReplacement<'a> {
                 self.store.replace(&path, &new_cert.pem)?;
                 written_certs.push(new_cert);
             } else {
+                // This administrator has no new certificate, or another file already lists it.
                 self.store.remove(&path)?;
             }
         }

@@ -61,22 +61,20 @@ impl KeyReplacementSelection<'_> {
         let stored_orgs = reader::read_orgs(network, store, problems)?;
         lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
 
-        // This command is the remedy for a changed, shared or replaced key. Unrevoked certificates
-        // are reported again after the new keys are saved.
         let shared_key_problems: Vec<_> = problems
             .iter()
             .filter(|problem| problem.code == Code::SharedKey)
             .cloned()
             .collect();
-        problems.retain(|problem| {
-            !matches!(
-                problem.code,
-                Code::ChangedConsenterKey
-                    | Code::SharedKey
-                    | Code::ReplacedKey
-                    | Code::OldKeyNotRevoked
-            )
-        });
+        // This command is the remedy for these problems. Shared keys and unrevoked certificates
+        // are reported again below if they may remain.
+        let remedied_codes = [
+            Code::ChangedConsenterKey,
+            Code::SharedKey,
+            Code::ReplacedKey,
+            Code::OldKeyNotRevoked,
+        ];
+        problems.retain(|problem| !remedied_codes.contains(&problem.code));
 
         self.check_members_exist(request, problems);
         let selected_org_ids: Vec<_> = self
@@ -125,7 +123,7 @@ impl KeyReplacementSelection<'_> {
         let has_adopted_key = replacements
             .iter()
             .flat_map(|replacement| &replacement.pairs)
-            .any(|pair| pair.generated_key.is_none());
+            .any(NewPair::has_existing_key);
         if has_adopted_key {
             problems.extend(shared_key_problems);
         }
@@ -278,6 +276,7 @@ impl<'a> KeyReplacer<'a> {
                 PairState::CertificateOnly(_)
             );
             if lacks_ca_key {
+                // The keys for this usage can only be adopted.
                 continue;
             }
             match require_issuer(request.store, org, stored_org, usage) {
@@ -289,11 +288,10 @@ impl<'a> KeyReplacer<'a> {
             }
         }
 
-        let org_lock = request.lock.orgs.get(&lock::folder_key(&org.dir()));
         Ok(Some(Self {
             request,
             stored_org,
-            org_lock: org_lock.cloned().unwrap_or_default(),
+            org_lock: request.org_lock(org).cloned().unwrap_or_default(),
             issued_certs: IssuedCerts::read(request.store, org)?,
             issuers,
             old_san_policy,
@@ -355,11 +353,11 @@ impl<'a> KeyReplacer<'a> {
             return Ok(None);
         }
 
-        // Raft knows a consenter only by its TLS key.
-        let keeps_only_tls_key = unchanged_usages == [Usage::Tls];
+        // Raft knows a consenter only by its TLS key, but BFT also by its signing key.
+        let changes_only_signing_key = unchanged_usages == [Usage::Tls];
         let is_non_bft_node =
             matches!(member, Member::Node(node) if !network.is_signing_consenter(node.id));
-        let keeps_consenter_identity = keeps_only_tls_key && is_non_bft_node;
+        let keeps_consenter_identity = changes_only_signing_key && is_non_bft_node;
         if !keeps_consenter_identity
             && let Some(problem) = holder.too_few_consenters_problem(network)
         {
@@ -371,7 +369,7 @@ impl<'a> KeyReplacer<'a> {
             problems.extend(adoption.problems_with(&adopted_pairs));
         }
         for usage in unchanged_usages {
-            // A TLS key that the lock file lacks may be new too.
+            // Without a record to compare with, the TLS key may be as new as the adopted key.
             let may_already_be_replaced = usage == Usage::Tls
                 && !adopted_pairs.is_empty()
                 && !adoption.has_recorded_key(usage);
@@ -404,14 +402,14 @@ impl<'a> KeyReplacer<'a> {
             "`{}` needs new keys from its CA, whose private key was not found",
             member.common_name()
         );
-        let usages = if usages.is_empty() {
+        let usages_to_order = if usages.is_empty() {
             &[Usage::Identity]
         } else {
             usages
         };
         let place = self.request.store.place(&layout::member_dir(org, member));
 
-        let mut help = adoption.certificate_order_help(usages);
+        let mut help = adoption.certificate_order_help(usages_to_order);
         let holder_lock = self.org_lock.holders.get(member.common_name());
         let has_old_certs =
             holder_lock.is_some_and(|holder_lock| holder_lock.old_certificates().next().is_some());
@@ -460,17 +458,14 @@ impl<'a> KeyReplacer<'a> {
         let store = self.request.store;
         let name = adoption.holder.member.common_name();
         let org = self.request.network.org(adoption.holder.org.id);
+        let without_crl =
+            |old_certs| Revocation::without_crl(org, self.stored_org, name, old_certs);
         let Some(signing_pair) = pairs.iter().find(|pair| pair.usage == Usage::Identity) else {
-            let old_certs = Vec::new();
-            return Ok(Revocation::without_crl(
-                org,
-                self.stored_org,
-                name,
-                old_certs,
-            ));
+            // A new TLS key revokes nothing.
+            return Ok(without_crl(Vec::new()));
         };
 
-        let is_adopted = signing_pair.generated_key.is_none();
+        let is_adopted = signing_pair.has_existing_key();
         let old_certs = if is_adopted {
             adoption.old_certificates()
         } else {
@@ -488,12 +483,8 @@ impl<'a> KeyReplacer<'a> {
         }
 
         if is_adopted {
-            return Ok(Revocation::without_crl(
-                org,
-                self.stored_org,
-                name,
-                old_certs,
-            ));
+            // The user has to revoke these at the CA that has issued the adopted certificate.
+            return Ok(without_crl(old_certs));
         }
         if let Some(problem) = possible_forgery_problem(org, self.stored_org, name) {
             problems.push(problem);
@@ -539,7 +530,6 @@ impl KeyReplacement<'_> {
             .filter(|pair| pair.generated_key.is_some())
             .map(|pair| pair.usage)
             .collect();
-        let are_all_keys_adopted = generated_usages.is_empty();
         if !generated_usages.is_empty() {
             self.holder.archive_pairs(store, &generated_usages)?;
         }
@@ -555,6 +545,7 @@ impl KeyReplacement<'_> {
             .find(|pair| pair.usage == Usage::Identity)
             .map(|pair| &pair.certificate);
         let mut revoked = self.revocation.write(store, new_signing_cert)?;
+        let are_all_keys_adopted = self.pairs.iter().all(NewPair::has_existing_key);
         if are_all_keys_adopted {
             revoked.needs_revocation_at_ca = true;
         }

@@ -33,6 +33,13 @@ pub(super) struct NewPair {
     pub certificate: Certificate,
 }
 
+impl NewPair {
+    /// Whether the certificate is for a key that fabkube has not just generated.
+    pub(super) fn has_existing_key(&self) -> bool {
+        self.generated_key.is_none()
+    }
+}
+
 /// The consenters that a channel needs to keep its quorum while one of them cannot vote.
 const MIN_CONSENTERS_FOR_KEY_CHANGE: usize = 3;
 
@@ -93,22 +100,19 @@ impl Holder<'_> {
         } = self;
         let profile = CertProfile::for_member(org, member, usage);
         let now = issue::now();
-        let role_to_add = None;
+        let reissue = |template: &Certificate| {
+            let role_to_add = None;
+            issuer.reissue(template, &profile, role_to_add, old_san_policy, now)
+        };
         let old_cert = stored_member.pair(usage).certificate();
-        let needs_key_file = member.usages_with_key_file().contains(&usage);
-        if let Some(old_cert) = old_cert
-            && !needs_key_file
-        {
+
+        // A key without a file, such as one in an HSM, stays and only gets a new certificate.
+        let has_key_file = member.usages_with_key_file().contains(&usage);
+        if !has_key_file && let Some(old_cert) = old_cert {
             return Ok(NewPair {
                 usage,
                 generated_key: None,
-                certificate: issuer.reissue(
-                    old_cert,
-                    &profile,
-                    role_to_add,
-                    old_san_policy,
-                    now,
-                )?,
+                certificate: reissue(old_cert)?,
             });
         }
 
@@ -126,13 +130,7 @@ impl Holder<'_> {
             && old_ca.is_some_and(|old_ca| self.is_certified_by(old_cert, old_ca))
             && let Some(old_cert_with_new_key) = with_key_of(old_cert, &certificate)
         {
-            certificate = issuer.reissue(
-                &old_cert_with_new_key,
-                &profile,
-                role_to_add,
-                old_san_policy,
-                now,
-            )?;
+            certificate = reissue(&old_cert_with_new_key)?;
         }
         Ok(NewPair {
             usage,
@@ -161,10 +159,9 @@ impl Holder<'_> {
                         Usage::Identity => &mut org_lock.consenter_signing_keys,
                         Usage::Tls => &mut org_lock.consenter_tls_keys,
                     };
-                    let old_key = if pinned_keys.contains_key(&node.common_name) {
-                        pinned_keys.insert(node.common_name.clone(), new_key.clone())
-                    } else {
-                        self.stored_member.pair(usage).fingerprint()
+                    let old_key = match pinned_keys.get_mut(&node.common_name) {
+                        Some(pinned_key) => Some(std::mem::replace(pinned_key, new_key.clone())),
+                        None => self.stored_member.pair(usage).fingerprint(),
                     };
                     if let Some(old_key) = old_key
                         && old_key != *new_key
@@ -273,7 +270,8 @@ impl Holder<'_> {
         Ok(())
     }
 
-    /// Writes new keys and certificates over the member's old ones. Call [`Self::keep`] first.
+    /// Writes new keys and certificates over the member's old ones. Call [`Self::archive_pairs`]
+    /// first.
     pub(super) fn write_pairs(self, store: &Store, new_pairs: &[NewPair]) -> Result<(), Stop> {
         for new_pair in new_pairs {
             let old_pair = self.stored_member.pair(new_pair.usage);

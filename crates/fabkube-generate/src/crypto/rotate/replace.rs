@@ -39,52 +39,45 @@ pub(super) fn has_same_key_and_issuer(first: &Certificate, second: &Certificate)
     (&first.key_fingerprint, &first.issuer) == (&second.key_fingerprint, &second.issuer)
 }
 
-/// The newer of two files with certificates, or the second if both are equally new; `None` if
+/// The newer of two files with certificates, or `right_pem` if both are equally new; `None` if
 /// neither can be a renewal of the other.
-pub(crate) fn newer_with_same_key<'a>(
-    first_pem: &'a [u8],
-    second_pem: &'a [u8],
-) -> Option<&'a [u8]> {
-    let first_chain = Certificate::parse_all(first_pem);
-    let second_chain = Certificate::parse_all(second_pem);
-    let is_renewal = first_chain.len() == second_chain.len()
-        && first_chain
+pub(crate) fn newer_with_same_key<'a>(left_pem: &'a [u8], right_pem: &'a [u8]) -> Option<&'a [u8]> {
+    let left_chain = Certificate::parse_all(left_pem);
+    let right_chain = Certificate::parse_all(right_pem);
+    let is_renewal = left_chain.len() == right_chain.len()
+        && left_chain
             .iter()
-            .zip(&second_chain)
+            .zip(&right_chain)
             .all(|(a, b)| has_same_key_and_issuer(a, b));
     if !is_renewal {
         return None;
     }
 
-    let first_cert = first_chain.first()?;
-    let second_cert = second_chain.first()?;
-    let is_first_newer = (first_cert.not_before, first_cert.not_after)
-        > (second_cert.not_before, second_cert.not_after);
-    Some(if is_first_newer {
-        first_pem
-    } else {
-        second_pem
-    })
+    let left_leaf = left_chain.first()?;
+    let right_leaf = right_chain.first()?;
+    let is_left_newer =
+        (left_leaf.not_before, left_leaf.not_after) > (right_leaf.not_before, right_leaf.not_after);
+    Some(if is_left_newer { left_pem } else { right_pem })
 }
 
 /// The newer of two certificates of the same holder, which may have got a new key. `None` if one is
 /// unreadable, or if they have different subjects and neither is a renewal of the other.
 pub(crate) fn newer_with_same_subject<'a>(
-    first_pem: &'a [u8],
-    second_pem: &'a [u8],
+    left_pem: &'a [u8],
+    right_pem: &'a [u8],
 ) -> Option<&'a [u8]> {
-    let first_cert = Certificate::parse(first_pem).ok()?;
-    let second_cert = Certificate::parse(second_pem).ok()?;
-    if let Some(newer_pem) = newer_with_same_key(first_pem, second_pem) {
+    let left_cert = Certificate::parse(left_pem).ok()?;
+    let right_cert = Certificate::parse(right_pem).ok()?;
+    if let Some(newer_pem) = newer_with_same_key(left_pem, right_pem) {
         return Some(newer_pem);
     }
 
-    if first_cert.subject != second_cert.subject {
+    if left_cert.subject != right_cert.subject {
         None
-    } else if first_cert.not_before > second_cert.not_before {
-        Some(first_pem)
+    } else if left_cert.not_before > right_cert.not_before {
+        Some(left_pem)
     } else {
-        Some(second_pem)
+        Some(right_pem)
     }
 }
 
@@ -151,20 +144,21 @@ pub(super) fn archive_files(
     files: &[(PathBuf, impl AsRef<[u8]>)],
     today: Date,
 ) -> Result<PathBuf, Stop> {
+    // Reuse today's last archive, unless it has other content under one of these paths.
     let mut number = last_archive_number(store, dir, today)?;
     loop {
         let archive_dir = dir.join(dated_folder_name(layout::RENEWED_PREFIX, today, number));
         let mut new_files = Vec::new();
-        let mut is_conflict_free = true;
+        let mut has_conflict = false;
         for (path, bytes) in files {
             let bytes = bytes.as_ref();
             let mode = FileMode::Public;
             match store.read(&archive_dir.join(path))? {
-                Some(archived_bytes) => is_conflict_free &= archived_bytes == bytes,
+                Some(archived_bytes) => has_conflict |= archived_bytes != bytes,
                 None => new_files.push(NewFile { path, bytes, mode }),
             }
         }
-        if is_conflict_free {
+        if !has_conflict {
             store.add_all(&archive_dir, &new_files)?;
             return Ok(archive_dir);
         }
@@ -228,7 +222,7 @@ fn write_replacement(
         store.replace(&file, &new_cert.pem)?;
     }
 
-    // The old certificate, or the one with which a killed run replaced it.
+    // This also matches a certificate that a killed run has written in place of the old one.
     let is_old_cert = |candidate: &Certificate| has_same_key_and_issuer(old_cert, candidate);
     // The certificate itself comes last: as long as it is the old one, the next run starts again.
     for target in replacement.copy_paths.iter().chain([path]) {
@@ -252,6 +246,8 @@ pub(super) fn enable_node_ous(
         &config_path,
         config_with_node_ous(org, stored_org).as_bytes(),
     )?;
+
+    // The change is reported like a renewal, with `config.yaml` in place of a certificate.
     Ok(Renewed {
         path: store.path(&config_path),
         archive_path: store.path(&archive_dir),
@@ -289,18 +285,21 @@ fn new_admincert_path(
     let stem = format!("{}-renewed", replacement.name);
     let numbered_path =
         |number| dir.join(format!("{}.pem", dated_folder_name(&stem, today, number)));
-    let mut number = 1;
-    let mut is_last_file_stale = false;
-    while let Some(bytes) = store.read(&numbered_path(number))? {
-        is_last_file_stale = !bundle::contains_certificate(&bytes, |candidate| {
-            candidate.is_same_as(&replacement.old_cert)
-        });
-        number += 1;
+    let mut unused_number = 1;
+    let mut last_pem = None;
+    while let Some(pem) = store.read(&numbered_path(unused_number))? {
+        last_pem = Some(pem);
+        unused_number += 1;
     }
 
-    // A file that lacks the old certificate is left from a killed run, so it is overwritten.
+    // After a finished renewal, the last file has the certificate that is now being replaced.
+    // Otherwise it is left from a killed run, and is overwritten.
+    let is_old_cert = |candidate: &Certificate| candidate.is_same_as(&replacement.old_cert);
+    let is_last_file_stale =
+        last_pem.is_some_and(|pem| !bundle::contains_certificate(&pem, is_old_cert));
     if is_last_file_stale {
-        number -= 1;
+        Ok(numbered_path(unused_number - 1))
+    } else {
+        Ok(numbered_path(unused_number))
     }
-    Ok(numbered_path(number))
 }

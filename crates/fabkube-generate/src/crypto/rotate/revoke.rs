@@ -18,7 +18,6 @@ use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Problems, Stop};
 use fabkube_model::fs::{self, FileMode};
-use fabkube_model::lock;
 use fabkube_model::network::Org;
 use fabkube_model::store::{Store, dated_folder_name};
 use fabkube_model::{advice, command};
@@ -175,7 +174,16 @@ impl<'a> Revocation<'a> {
             revoked.certificate_count = crl.certificate_count;
             revoked.crl_path = Some(store.path(&path));
         }
+        self.replace_in_admincerts(store, new_cert)?;
+        Ok(revoked)
+    }
 
+    /// Removes the revoked certificates from all `admincerts`, and lists `new_cert` in their place.
+    fn replace_in_admincerts(
+        &self,
+        store: &Store,
+        new_cert: Option<&Certificate>,
+    ) -> Result<(), Stop> {
         for (dir, msp) in self.stored_org.msps(self.org) {
             // Users list themselves in `admincerts`, as in cryptogen, and that folder must not
             // become empty. Their MSPs are in `users/NAME/msp`.
@@ -197,7 +205,7 @@ impl<'a> Revocation<'a> {
                 }
             }
         }
-        Ok(revoked)
+        Ok(())
     }
 
     fn revokes(&self, file: &PemFile) -> bool {
@@ -308,23 +316,21 @@ pub(crate) fn revoke(
     let unique_names: BTreeSet<_> = names.iter().collect();
     for name in unique_names {
         // A name is either the path of a certificate or the name of its holder.
-        let path = store.dir().user_path_in_project(name);
-        let cert_from_file = fs::named::read(&path)
-            .ok()
-            .flatten()
-            .and_then(|bytes| Certificate::parse(&bytes).ok());
+        let cert_from_file = try_read_certificate(store, name);
         let mut has_match = false;
         for (org, stored_org, issued_certs) in &orgs {
-            let (holder_name, certificates) = if let Some(certificate) = &cert_from_file {
-                if !stored_org.msp.has_issued(certificate, Usage::Identity) {
-                    continue;
-                }
-                (certificate.common_name.as_str(), vec![certificate.clone()])
-            } else {
-                let holder_name = Member::all(org)
+            let holder_name = match &cert_from_file {
+                Some(certificate) => certificate.common_name.as_str(),
+                None => Member::all(org)
                     .find(|member| member.has_name(name))
-                    .map_or(name.as_str(), Member::common_name);
-                (holder_name, issued_certs.for_holder(holder_name))
+                    .map_or(name.as_str(), Member::common_name),
+            };
+            let certificates = match &cert_from_file {
+                Some(certificate) if stored_org.msp.has_issued(certificate, Usage::Identity) => {
+                    vec![certificate.clone()]
+                }
+                Some(_foreign_certificate) => Vec::new(),
+                None => issued_certs.for_holder(holder_name),
             };
             if certificates.is_empty() {
                 continue;
@@ -366,13 +372,21 @@ pub(crate) fn revoke(
     write_result
 }
 
+fn try_read_certificate(store: &Store, path: &str) -> Option<Certificate> {
+    let Ok(Some(bytes)) = fs::named::read(&store.dir().user_path_in_project(path)) else {
+        return None;
+    };
+    Certificate::parse(&bytes).ok()
+}
+
 /// The problem of a name without a certificate in the store. The users of a Fabric CA have none,
 /// and the lock file may still know those of a holder whose folder was deleted.
 fn unknown_holder_problem(name: &str, request: &KeyRequest<'_>) -> Problem {
     let KeyRequest { network, store, .. } = *request;
     for org in &network.orgs {
-        let org_lock = request.lock.orgs.get(&lock::folder_key(&org.dir()));
-        if let Some(holder_lock) = org_lock.and_then(|org_lock| org_lock.holders.get(name)) {
+        if let Some(org_lock) = request.org_lock(org)
+            && let Some(holder_lock) = org_lock.holders.get(name)
+        {
             let message = format!("`{name}` cannot be revoked here: its folder was not found");
             // A Fabric CA uses the enrollment ID as the common name.
             let identities = holder_lock

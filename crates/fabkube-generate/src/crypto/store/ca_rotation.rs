@@ -51,16 +51,16 @@ pub(crate) fn rewind_to_stage(
     stored_orgs: &mut [StoredOrg],
 ) -> Result<(), Stop> {
     for (org, stored_org) in request.network.orgs.iter().zip(stored_orgs) {
-        let Some((mut trusted_cas, stage)) =
+        let Some((mut trusted_retired_cas, stage)) =
             still_trusted_cas(request.lock, org, &stored_org.retired_cas)
         else {
             continue;
         };
 
-        // The TLS CA comes last. If both CAs are replaced, only the TLS pairs that it selects are
-        // certain to be from the old TLS CA.
-        trusted_cas.sort_by_key(|retired_ca| retired_ca.usage == Usage::Tls);
-        for retired_ca in &trusted_cas {
+        // Rewinding either CA can restore a member's old TLS pair. The TLS CA comes last, so that
+        // its pair wins: only that one is certain to be from the old TLS CA.
+        trusted_retired_cas.sort_by_key(|retired_ca| retired_ca.usage == Usage::Tls);
+        for retired_ca in &trusted_retired_cas {
             add_retired_ca(
                 &mut stored_org.msp,
                 retired_ca,
@@ -77,7 +77,9 @@ pub(crate) fn rewind_to_stage(
         }
 
         for retired_ca in &mut stored_org.retired_cas {
-            let is_still_trusted = trusted_cas.iter().any(|ca| ca.has_same_key(retired_ca));
+            let is_still_trusted = trusted_retired_cas
+                .iter()
+                .any(|ca| ca.has_same_key(retired_ca));
             retired_ca.is_in_use = stage == RotationStage::Trust && is_still_trusted;
         }
     }
@@ -111,8 +113,10 @@ fn rewind_member(
         tls_roots_pem.extend(retired_ca.certificate.pem_block().bytes());
     }
 
-    let rotation = request.lock.ca_rotations.get(&lock::folder_key(&org.dir()));
-    let is_trust_stage = rotation.is_some_and(|rotation| rotation.stage == RotationStage::Trust);
+    // Until channels trust the new CA, the member keeps using its old pair.
+    let is_trust_stage = request
+        .recorded_rotation(org)
+        .is_some_and(|rotation| rotation.stage == RotationStage::Trust);
     if !is_trust_stage {
         return Ok(());
     }
@@ -124,17 +128,9 @@ fn rewind_member(
         && member.has_kubernetes_secret()
         && member.usages_with_key_file().contains(&retired_ca.usage);
     if needs_private_key && archived.pair.key().is_none() {
-        let message = format!(
-            "`{}` needs its old private key until channels trust the new CA",
-            member.common_name()
-        );
-        let help = advice!(
-            "run {}, or copy this folder `renewed-…` with its keys",
-            command::fabkube("crypto unseal -i KEY")
-        );
-        let problem =
-            Problem::new(Code::MissingPrivateKey, message).at(&store.place(&archived.pair.path));
-        return Err(problem.help(help).into());
+        return Err(missing_old_key_problem(member)
+            .at(&store.place(&archived.pair.path))
+            .into());
     }
 
     match retired_ca.usage {
@@ -151,6 +147,18 @@ fn rewind_member(
         }
     }
     Ok(())
+}
+
+fn missing_old_key_problem(member: Member<'_>) -> Problem {
+    let message = format!(
+        "`{}` needs its old private key until channels trust the new CA",
+        member.common_name()
+    );
+    let help = advice!(
+        "run {}, or copy this folder `renewed-…` with its keys",
+        command::fabkube("crypto unseal -i KEY")
+    );
+    Problem::new(Code::MissingPrivateKey, message).help(help)
 }
 
 /// Adds a former CA to an MSP, with the `admincerts` that it has issued. It comes first in the

@@ -111,18 +111,16 @@ pub(crate) fn org_entries(
         }
         for (folder, files) in stored_org.msp.ca_folders(usage) {
             for file in files {
-                if let Ok(ca_cert) = file.certificate()
-                    && seen_keys.insert(ca_cert.key_fingerprint.clone())
-                {
+                let Ok(ca_cert) = file.certificate() else {
+                    continue;
+                };
+                let is_new_key = seen_keys.insert(ca_cert.key_fingerprint.clone());
+                if is_new_key {
+                    let name = ca_cert.common_name.clone();
                     let path = layout::org_msp_dir(org).join(folder).join(&file.name);
-                    let other_ca_pair =
+                    let keyless_pair =
                         StoredPair::new(path, PairState::CertificateOnly(ca_cert.clone()));
-                    entries.push(new_entry(
-                        EntryRole::OtherCa,
-                        usage,
-                        ca_cert.common_name.clone(),
-                        &other_ca_pair,
-                    ));
+                    entries.push(new_entry(EntryRole::OtherCa, usage, name, &keyless_pair));
                 }
             }
         }

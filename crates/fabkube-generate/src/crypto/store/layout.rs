@@ -81,8 +81,7 @@ pub(crate) fn unused_key_path(path: &Path, key: &[u8]) -> PathBuf {
         return Path::new(UNUSED_DIR).join(format!("{short_digest}.{BACKUP_KEY}"));
     }
 
-    let is_member_key = is_deployer_key(path);
-    let holder_depth = if is_member_key {
+    let holder_depth = if is_member_path(path) {
         MEMBER_DIR_DEPTH
     } else {
         ORG_DIR_DEPTH
@@ -162,11 +161,15 @@ pub(crate) fn is_key_folder(name: &str) -> bool {
 /// Whether a deployer may have the key at this path: true for the keys of members and for the key
 /// for backups, false for those of CAs.
 pub(crate) fn is_deployer_key(key_path: &Path) -> bool {
-    let section = key_path
-        .iter()
+    key_path == Path::new(BACKUP_KEY) || is_member_path(key_path)
+}
+
+/// Whether a path in the store is among the folders of members, and not of CAs.
+pub(crate) fn is_member_path(path: &Path) -> bool {
+    path.iter()
         .nth(ORG_DIR_DEPTH)
-        .and_then(|section| section.to_str());
-    key_path == Path::new(BACKUP_KEY) || section.is_some_and(|name| MEMBER_SECTIONS.contains(&name))
+        .and_then(|section| section.to_str())
+        .is_some_and(|section| MEMBER_SECTIONS.contains(&section))
 }
 
 /// The folders that can contain the certificate of the key at this path, the most likely first.

@@ -38,7 +38,7 @@ struct KeyMove {
 
 fn move_keys(store: &Store) -> Result<(), Stop> {
     let _dir_lock = store.lock_exclusive(&NoProgress)?;
-    // Another run may have changed the store meanwhile.
+    // Plan again, because another run may have changed the store before the lock was taken.
     let moves = plan_moves(store);
     for key_move in &moves {
         spare_keys::write_key(store, &key_move.destination, key_move.key.expose())?;
@@ -73,14 +73,14 @@ fn plan_moves(store: &Store) -> Vec<KeyMove> {
         }
     }
 
-    let replaced_dirs = layout::replaced_network_dirs(store).unwrap_or_default();
+    let replaced_network_dirs = layout::replaced_network_dirs(store).unwrap_or_default();
     let mut moves: Vec<_> = holder_dirs
         .par_iter()
         .flat_map_iter(|holder_dir| {
-            plan_holder_moves(store, holder_dir, &replaced_dirs).unwrap_or_default()
+            plan_holder_moves(store, holder_dir, &replaced_network_dirs).unwrap_or_default()
         })
         .collect();
-    if let Ok(Some(backup_move)) = plan_backup_key_move(store, &replaced_dirs) {
+    if let Ok(Some(backup_move)) = plan_backup_key_move(store, &replaced_network_dirs) {
         moves.push(backup_move);
     }
     moves
@@ -129,15 +129,15 @@ fn read_spare_keys(store: &Store, dir: &Path) -> Result<Vec<HeldKey>, Stop> {
 /// The keys in a folder that a holder has had in a replaced network.
 fn read_replaced_keys(
     store: &Store,
-    old_holder_dir: &Path,
+    dir_in_replaced_network: &Path,
     holder_dir: &Path,
 ) -> Result<Vec<HeldKey>, Stop> {
-    if !store.exists(old_holder_dir)? {
+    if !store.exists(dir_in_replaced_network)? {
         return Ok(Vec::new());
     }
-    let mut held_keys = read_spare_keys(store, &old_holder_dir.join(layout::UNUSED_DIR))?;
-    let mut dirs = retired::archive_dirs(store, old_holder_dir)?;
-    dirs.push(old_holder_dir.to_owned());
+    let mut held_keys = read_spare_keys(store, &dir_in_replaced_network.join(layout::UNUSED_DIR))?;
+    let mut dirs = retired::archive_dirs(store, dir_in_replaced_network)?;
+    dirs.push(dir_in_replaced_network.to_owned());
     for dir in dirs {
         for relative_path in layout::relative_key_paths(holder_dir) {
             let key_path = dir.join(relative_path);
@@ -150,14 +150,14 @@ fn read_replaced_keys(
 fn plan_holder_moves(
     store: &Store,
     holder_dir: &Path,
-    replaced_dirs: &[PathBuf],
+    replaced_network_dirs: &[PathBuf],
 ) -> Result<Vec<KeyMove>, Stop> {
     let archive_dirs = retired::archive_dirs(store, holder_dir)?;
     let mut held_keys = read_spare_keys(store, &holder_dir.join(layout::UNUSED_DIR))?;
-    for replaced_dir in replaced_dirs {
+    for network_dir in replaced_network_dirs {
         held_keys.extend(read_replaced_keys(
             store,
-            &replaced_dir.join(holder_dir),
+            &network_dir.join(holder_dir),
             holder_dir,
         )?);
     }
@@ -166,49 +166,67 @@ fn plan_holder_moves(
     }
 
     let dirs_newest_first = std::iter::once(holder_dir.to_owned()).chain(archive_dirs);
-    let mut destinations = Vec::new();
+    let mut slots = Vec::new();
     for dir in dirs_newest_first {
         for path in layout::relative_key_paths(holder_dir).map(|key_path| dir.join(key_path)) {
             let certificates = candidate_certificates(store, &path)?;
             held_keys.extend(read_keys(store, fs::parent(&path), &certificates)?);
-            destinations.push((path, certificates));
+            slots.push(KeySlot { path, certificates });
         }
     }
+    Ok(moves_to_fill_slots(slots, &held_keys))
+}
 
+/// A path at which the key for one of `certificates` is expected.
+struct KeySlot {
+    path: PathBuf,
+    certificates: Vec<Certificate>,
+}
+
+fn moves_to_fill_slots(slots_newest_first: Vec<KeySlot>, held_keys: &[HeldKey]) -> Vec<KeyMove> {
     // After a renewal, a key has several certificates. Only the newest needs it.
     let mut placed_keys = BTreeSet::new();
     let mut moves = Vec::new();
-    for (destination, certificates) in destinations {
+    for slot in slots_newest_first {
         let matching_keys: Vec<_> = held_keys
             .iter()
-            .filter(|held_key| matches_any(&held_key.key, &certificates))
+            .filter(|held_key| matches_any(&held_key.key, &slot.certificates))
             .collect();
         let key_in_place = matching_keys
             .iter()
-            .find(|held_key| held_key.path.parent() == destination.parent());
+            .find(|held_key| held_key.path.parent() == slot.path.parent());
         if let Some(held_key) = key_in_place {
             placed_keys.insert(held_key.key.fingerprint());
-        } else if let Some(misplaced_key) = matching_keys.first()
-            && placed_keys.insert(misplaced_key.key.fingerprint())
-        {
+            continue;
+        }
+
+        let Some(misplaced_key) = matching_keys.first() else {
+            continue;
+        };
+        let is_newest_slot_for_key = placed_keys.insert(misplaced_key.key.fingerprint());
+        if is_newest_slot_for_key {
             // A key that matches a certificate where it is now is copied, not moved.
+            let file_to_remove = if misplaced_key.is_beside_its_certificate {
+                None
+            } else {
+                Some(misplaced_key.path.clone())
+            };
             moves.push(KeyMove {
                 key: SecretBytes::copy_of(misplaced_key.key.pem().as_bytes()),
-                file_to_remove: if misplaced_key.is_beside_its_certificate {
-                    None
-                } else {
-                    Some(misplaced_key.path.clone())
-                },
-                destination,
+                file_to_remove,
+                destination: slot.path,
             });
         }
     }
-    Ok(moves)
+    moves
 }
 
 /// The move that brings back the key that `backup.pub` names, if it was set aside. Its proofs are
 /// checked when it is used.
-fn plan_backup_key_move(store: &Store, replaced_dirs: &[PathBuf]) -> Result<Option<KeyMove>, Stop> {
+fn plan_backup_key_move(
+    store: &Store,
+    replaced_network_dirs: &[PathBuf],
+) -> Result<Option<KeyMove>, Stop> {
     let Some(public_file) = BackupPublicFile::read(store)? else {
         return Ok(None);
     };
@@ -217,7 +235,9 @@ fn plan_backup_key_move(store: &Store, replaced_dirs: &[PathBuf]) -> Result<Opti
         .list(unused_dir)?
         .into_iter()
         .map(|name| unused_dir.join(name));
-    let replaced_paths = replaced_dirs.iter().map(|dir| dir.join(layout::BACKUP_KEY));
+    let replaced_paths = replaced_network_dirs
+        .iter()
+        .map(|dir| dir.join(layout::BACKUP_KEY));
 
     for path in unused_paths.chain(replaced_paths) {
         if let Ok(Some(key)) = store.read_secret(&path)

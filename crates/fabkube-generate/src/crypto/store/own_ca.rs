@@ -49,7 +49,8 @@ pub(crate) fn record_current_certificates(
     let Some(tls_cert) = tls_cert else { return };
     holder_lock.tls_key.clone_from(&tls_cert.key_fingerprint);
     // A Fabric CA lets the holder of any of its certificates enroll again.
-    if tls_cert.is_enrolled() && tls_cert.issuer == signing_cert.issuer {
+    let is_from_same_fabric_ca = tls_cert.is_enrolled() && tls_cert.issuer == signing_cert.issuer;
+    if is_from_same_fabric_ca {
         holder_lock.record_certificate(CertificateLock {
             is_tls: true,
             ..tls_cert.to_lock_entry()
@@ -178,7 +179,8 @@ pub(crate) fn revocation_steps<'a>(
     org: &Org,
     targets: impl IntoIterator<Item = RevocationTarget<'a>>,
 ) -> Advice {
-    let mut commands = String::new();
+    // Each step ends with ", ".
+    let mut revoke_steps = String::new();
     let unique_targets: BTreeSet<_> = targets.into_iter().collect();
     for target in unique_targets {
         let target_options = match target {
@@ -187,7 +189,7 @@ pub(crate) fn revocation_steps<'a>(
                 format!("-s {} -a {}", shell_quoted(serial), hex::encode(ca_key_id))
             }
         };
-        commands += &format!("`fabric-ca-client revoke {target_options}`, ");
+        revoke_steps += &format!("`fabric-ca-client revoke {target_options}`, ");
     }
 
     let crls_dir = store.path(&layout::org_msp_dir(org).join("crls"));
@@ -196,8 +198,8 @@ pub(crate) fn revocation_steps<'a>(
         None => "own-ca",
     };
     advice!(
-        "as the Fabric CA's registrar, run {commands}then `fabric-ca-client gencrl`; save the list \
-         (the registrar's `msp/crls/crl.pem`) under a new name in the folder `{}`, and run {} \
+        "as the Fabric CA's registrar, run {revoke_steps}then `fabric-ca-client gencrl`; save the \
+         list (the registrar's `msp/crls/crl.pem`) under a new name in the folder `{}`, and run {} \
          (`fabkube explain {guide}`)",
         crls_dir.display(),
         command::apply()

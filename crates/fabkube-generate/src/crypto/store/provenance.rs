@@ -63,6 +63,7 @@ fn original_certificate_path(org: &Org, node: &Node, store: &Store) -> Result<Pa
         .strip_prefix(&member_dir)
         .unwrap_or(Path::new(""));
 
+    // The names of archives sort by date, so the first match is the oldest certificate.
     for entry_name in store.list(&member_dir)? {
         let archived_path = member_dir.join(&entry_name).join(relative_path);
         if layout::is_archive_dir(&entry_name) && store.exists(&archived_path)? {

@@ -70,16 +70,7 @@ impl NetworkArchive {
         block_store: &Store,
         lock_bytes: Option<&[u8]>,
     ) -> Result<Self, Stop> {
-        // An unfinished archive with the same lock file is from an interrupted run of this command.
-        let mut interrupted_archive = None;
-        for dir_name in layout::replaced_network_dirs(key_store)? {
-            if key_store.exists(&dir_name.join(UNFINISHED_MARKER))? {
-                let archive = Self::new(key_store, dir_name)?;
-                if archive.read_lock_file()?.as_deref() == lock_bytes {
-                    interrupted_archive = Some(archive);
-                }
-            }
-        }
+        let interrupted_archive = Self::find_interrupted(key_store, lock_bytes)?;
 
         // `*` ignores keys of any name, and the `.gitignore` itself, so none of them is committed.
         let mut files = Files::from([(".gitignore".into(), b"*\n".to_vec())]);
@@ -111,10 +102,30 @@ impl NetworkArchive {
         }
         unstaged_store.sync_to_disk()?;
 
+        // An interrupted run has already archived the original network. The new folder then only
+        // holds what that run left behind.
         match interrupted_archive {
             Some(archive) => Ok(archive),
             None => Self::new(key_store, dir_name),
         }
+    }
+
+    /// The archive of an interrupted run of this command: an unfinished one with the same lock
+    /// file.
+    fn find_interrupted(
+        key_store: &Store,
+        lock_bytes: Option<&[u8]>,
+    ) -> Result<Option<Self>, Stop> {
+        let mut last_match = None;
+        for dir_name in layout::replaced_network_dirs(key_store)? {
+            if key_store.exists(&dir_name.join(UNFINISHED_MARKER))? {
+                let archive = Self::new(key_store, dir_name)?;
+                if archive.read_lock_file()?.as_deref() == lock_bytes {
+                    last_match = Some(archive);
+                }
+            }
+        }
+        Ok(last_match)
     }
 
     /// Records that the next network is completely saved, by removing this folder's marker file.
@@ -139,9 +150,9 @@ impl NetworkArchive {
             if files_to_restore.get(&path) == Some(&bytes) {
                 continue;
             }
-            // A private key leaves together with its public file.
-            let is_member_file = layout::is_deployer_key(&path);
-            let depth = if is_member_file {
+            // The holder's whole folder is hidden, so that the private key is archived together
+            // with its public file.
+            let depth = if layout::is_member_path(&path) {
                 layout::MEMBER_DIR_DEPTH
             } else {
                 layout::ORG_SUBDIR_DEPTH

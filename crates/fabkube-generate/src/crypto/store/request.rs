@@ -1,8 +1,8 @@
 //! What a command needs of a `crypto-config` folder.
 
 use fabkube_model::diag::Place;
-use fabkube_model::lock::Lock;
-use fabkube_model::network::{Network, OrgId};
+use fabkube_model::lock::{self, CaRotation, Lock, OrgLock};
+use fabkube_model::network::{Network, Org, OrgId};
 use fabkube_model::store::Store;
 
 /// The input for reading, checking or generating keys: a network, its store, and the lock file and
@@ -37,6 +37,16 @@ impl<'a> KeyRequest<'a> {
             private_keys: PrivateKeys::Optional,
             checks_hosts: true,
         }
+    }
+
+    /// The org's entry in the lock file; `None` if it has none yet.
+    pub(crate) fn org_lock(&self, org: &Org) -> Option<&'a OrgLock> {
+        self.lock.orgs.get(&lock::folder_key(&org.dir()))
+    }
+
+    /// The unfinished replacement of the org's CAs that the lock file records, if any.
+    pub(crate) fn recorded_rotation(&self, org: &Org) -> Option<&'a CaRotation> {
+        self.lock.ca_rotations.get(&lock::folder_key(&org.dir()))
     }
 }
 

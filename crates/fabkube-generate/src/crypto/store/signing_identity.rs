@@ -162,10 +162,12 @@ fn accepted_msp_dir(
     let KeyRequest { store, lock, .. } = *request;
     let retired_cas = retired::archived_cas(store, org)?;
     // In the first stage of a rotation, channels may not trust the new CA yet.
-    if let Some((old_cas, RotationStage::Trust)) =
+    if let Some((still_trusted_cas, RotationStage::Trust)) =
         ca_rotation::still_trusted_cas(lock, org, &retired_cas)
-        && let Some(old_ca) = old_cas.iter().find(|ca| ca.usage == Usage::Identity)
-        && let Some(retired_pair) = retired::last_pair_issued_by(store, org, member, old_ca)?
+        && let Some(identity_ca) = still_trusted_cas
+            .iter()
+            .find(|ca| ca.usage == Usage::Identity)
+        && let Some(retired_pair) = retired::last_pair_issued_by(store, org, member, identity_ca)?
     {
         return Ok(retired_pair.dir.join("msp"));
     }

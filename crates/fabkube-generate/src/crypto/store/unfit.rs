@@ -25,11 +25,7 @@ use std::path::Path;
 pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
     let KeyRequest { network, store, .. } = *request;
     for dir in orphans::orphaned_dirs(network, store)? {
-        // Deployers get the keys in a member's folder, but not those in the folder of a whole org.
-        let is_member_dir = layout::is_deployer_key(&dir);
-        // An org without the folder of its CA was imported from another company.
-        let ca_dir = dir.join(layout::authority_dir_name(Usage::Identity));
-        if is_member_dir || store.exists(&ca_dir)? {
+        if is_own_material(store, &dir)? {
             store.hide(&dir)?;
         }
     }
@@ -38,12 +34,22 @@ pub(crate) fn hide_unfit(request: &KeyRequest<'_>) -> Result<(), Stop> {
         hide_unfit_in_org(request, org)?;
     }
 
-    // The key for backups stays if a remaining administrator confirms it.
+    // The key for backups is refused unless a remaining administrator confirms it.
     if let Err(Stop::Refused(_)) = backup_key(network, store) {
         store.hide(Path::new(layout::BACKUP_KEY))?;
         store.hide(Path::new(layout::BACKUP_PUBLIC_KEY))?;
     }
     Ok(())
+}
+
+/// Whether `dir` is the folder of a member, or of an org that was not imported from another
+/// company.
+fn is_own_material(store: &Store, dir: &Path) -> Result<bool, Stop> {
+    if layout::is_member_path(dir) {
+        return Ok(true);
+    }
+    let ca_dir = dir.join(layout::authority_dir_name(Usage::Identity));
+    Ok(store.exists(&ca_dir)?)
 }
 
 /// Whether the certificates of an org's servers, even of former ones, name only Services in other
@@ -83,8 +89,10 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
         return Ok(store.hide(&org.dir())?);
     }
 
-    // Without the keys of the CAs, a certificate that works is better than none.
-    problems.retain(|problem| can_issue || problem.severity == Severity::Error);
+    if !can_issue {
+        // Without the keys of the CAs, a certificate that works is better than none.
+        problems.retain(|problem| problem.severity == Severity::Error);
+    }
     for (member, stored_member) in stored_org.members_of(org) {
         let member_dir = store.path(&layout::member_dir(org, member));
         let has_problem = has_problem_under(&problems, &member_dir);
@@ -98,7 +106,11 @@ fn hide_unfit_in_org(request: &KeyRequest<'_>, org: &Org) -> Result<(), Stop> {
     let can_repair = can_issue || can_replace_cas;
     if can_repair && (remaining_problems.has_errors() || msp_differs_from_config(org, &stored_org))
     {
-        hide_all_members(store, org, &stored_org)?;
+        hide_stale_msp_entries(store, org, &stored_org)?;
+        for member in Member::all(org) {
+            hide_member(store, org, member)?;
+        }
+
         let (_, ca_problems) = read_and_check_org(request, org)?;
         if can_replace_cas && ca_problems.has_errors() {
             store.hide(&org.dir())?;
@@ -134,7 +146,7 @@ fn hide_member(store: &Store, org: &Org, member: Member<'_>) -> Result<(), Stop>
 }
 
 /// Leaves only the CAs that issue, with their chains and their revocations.
-fn hide_all_members(store: &Store, org: &Org, stored_org: &StoredOrg) -> Result<(), Stop> {
+fn hide_stale_msp_entries(store: &Store, org: &Org, stored_org: &StoredOrg) -> Result<(), Stop> {
     let mut stale_msp_entries = vec!["admincerts", "config.yaml"];
     for usage in Usage::BOTH {
         if !stored_org.msp_accepts_issuing_ca(usage) {
@@ -148,7 +160,7 @@ fn hide_all_members(store: &Store, org: &Org, stored_org: &StoredOrg) -> Result<
     for name in stale_msp_entries {
         store.hide(&layout::org_msp_dir(org).join(name))?;
     }
-    Member::all(org).try_for_each(|member| hide_member(store, org, member))
+    Ok(())
 }
 
 fn ca_certificates(stored_org: &StoredOrg) -> impl Iterator<Item = (Usage, &Certificate)> {
@@ -187,8 +199,8 @@ fn member_differs_from_config(org: &Org, member: Member<'_>, stored_member: &Sto
 /// Whether the org's MSP has other CAs, roles or administrators than new members would need.
 fn msp_differs_from_config(org: &Org, stored_org: &StoredOrg) -> bool {
     let msp = &stored_org.msp;
-    let config = OuConfig::parse_or_default(msp.config.as_ref());
-    let roles = config.role_ous();
+    let ou_config = OuConfig::parse_or_default(msp.config.as_ref());
+    let roles = ou_config.role_ous();
     let has_roles = !roles.is_empty();
     let needs_roles = org.node_ous.has_roles(org.kind);
     let has_admin_role = roles.iter().any(|(role, _)| *role == PrincipalRole::Admin);

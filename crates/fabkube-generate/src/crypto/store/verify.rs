@@ -20,31 +20,28 @@ use std::path::{Path, PathBuf};
 pub(crate) fn verify(request: &KeyRequest<'_>, problems: &mut Problems) -> Result<usize, Stop> {
     let KeyRequest { network, store, .. } = *request;
     let stored_orgs = reader::read_orgs(network, store, problems)?;
-    let org_indexes_without_ca = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
+    let unusable_org_indices = lock_file::check_recorded_keys(request, &stored_orgs, problems)?;
 
     let mut certificate_count = 0;
     let mut incomplete_dirs = Vec::new();
     for (index, (org, stored_org)) in network.orgs.iter().zip(&stored_orgs).enumerate() {
-        let inventory = org_entries(org, stored_org, store);
-        let missing = MissingMaterial::for_org(org, stored_org);
-        let has_ca = !org_indexes_without_ca.contains(&index);
-        if has_ca {
-            missing.check_can_generate(request, org, stored_org, problems);
-            OrgCheck::new(request, org, stored_org, &missing).run(problems);
-            incomplete_dirs.extend(find_incomplete_dirs(request, org, stored_org, &missing));
-            let key_requirement = stored_org.resolve_key_requirement(request.private_keys);
-            note_missing_keys(
-                org,
-                &store.path(&org.dir()),
-                key_requirement,
-                &inventory,
-                problems,
-            );
-        }
-        certificate_count += inventory
+        let entries = org_entries(org, stored_org, store);
+        certificate_count += entries
             .iter()
             .filter(|entry| entry.certificate.is_some())
             .count();
+        if unusable_org_indices.contains(&index) {
+            continue;
+        }
+
+        let missing = MissingMaterial::for_org(org, stored_org);
+        missing.check_can_generate(request, org, stored_org, problems);
+        OrgCheck::new(request, org, stored_org, &missing).run(problems);
+        incomplete_dirs.extend(find_incomplete_dirs(request, org, stored_org, &missing));
+
+        let org_dir = store.path(&org.dir());
+        let key_requirement = stored_org.resolve_key_requirement(request.private_keys);
+        note_missing_keys(org, &org_dir, key_requirement, &entries, problems);
     }
     merge_missing_key_problems(problems);
 

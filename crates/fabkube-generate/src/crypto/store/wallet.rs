@@ -78,7 +78,8 @@ pub fn read_wallets(
             }
         }
 
-        let cas_by_usage = Usage::BOTH.map(|usage| stored_org.ca_certificates(usage));
+        let identity_cas = stored_org.ca_certificates(Usage::Identity);
+        let tls_cas = stored_org.ca_certificates(Usage::Tls);
         wallets.push(Wallet {
             msp: stored_org.msp.clone(),
             former_msps: archived_msps(store, org)?,
@@ -86,7 +87,7 @@ pub fn read_wallets(
             revoked_user_serials: revoked_user_serials(org, stored_org, request.lock),
             certificates: inventory::org_entries(org, stored_org, store),
             users: user_credentials,
-            ..Wallet::from_authorities(&cas_by_usage, &stored_org.retired_cas)
+            ..Wallet::from_authorities(&identity_cas, &tls_cas, &stored_org.retired_cas)
         });
     }
     Ok(wallets)
@@ -97,12 +98,12 @@ fn revoked_user_serials(org: &Org, stored_org: &StoredOrg, lock: &Lock) -> BTree
     let [user_serials, mut non_user_serials] =
         stored_org.revoked_certs.serials_of_users_and_others(org);
     if let Some(org_lock) = lock.orgs.get(&lock::folder_key(&org.dir())) {
-        let node_and_admin_certificates = Member::all(org)
+        let node_and_admin_serials = Member::all(org)
             .filter(|member| member.is_node_or_admin())
             .filter_map(|member| org_lock.holders.get(member.common_name()))
-            .flat_map(|holder| &holder.certificates);
-        non_user_serials
-            .extend(node_and_admin_certificates.map(|certificate| certificate.serial.clone()));
+            .flat_map(|holder| &holder.certificates)
+            .map(|certificate| certificate.serial.clone());
+        non_user_serials.extend(node_and_admin_serials);
     }
 
     // The project has no certificates of a Fabric CA's users. But an unknown certificate may also
@@ -124,14 +125,18 @@ fn revoked_user_serials(org: &Org, stored_org: &StoredOrg, lock: &Lock) -> BTree
 impl Wallet {
     /// A wallet with only an org's CAs and revocations, for someone who has no private keys.
     pub fn public(org: &OrgCerts) -> Self {
+        let [identity_cas, tls_cas] = &org.authorities;
         Self {
             revocations: org.revocations.clone(),
-            ..Self::from_authorities(&org.authorities, &org.retired_cas)
+            ..Self::from_authorities(identity_cas, tls_cas, &org.retired_cas)
         }
     }
 
-    fn from_authorities(cas_by_usage: &[Vec<Certificate>; 2], retired_cas: &[RetiredCa]) -> Self {
-        let [identity_cas, tls_cas] = cas_by_usage;
+    fn from_authorities(
+        identity_cas: &[Certificate],
+        tls_cas: &[Certificate],
+        retired_cas: &[RetiredCa],
+    ) -> Self {
         Self {
             ca_fingerprints: identity_cas
                 .iter()
@@ -153,8 +158,9 @@ impl Credentials {
     /// Secret. If one is missing or invalid, the result has no TLS pair.
     pub fn with_mounted_tls(identity: &SigningIdentity, tls_path: &UserPath) -> Result<Self, Stop> {
         let tls_dir = Dir::from_user_path(tls_path)?;
-        let certificate_pem = tls_dir.read(Path::new("tls.crt"))?.unwrap_or_default();
-        let tls_certificate = Certificate::parse(&certificate_pem).ok();
+        let tls_certificate = tls_dir
+            .read(Path::new("tls.crt"))?
+            .and_then(|pem| Certificate::parse(&pem).ok());
         let tls_key = fabkube_model::fs::KeyDir::new(&tls_dir)
             .read(Path::new("tls.key"))?
             .and_then(|pem| PrivateKey::parse(pem.expose()))

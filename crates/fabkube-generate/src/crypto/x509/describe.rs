@@ -13,9 +13,8 @@ pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
 
     let mut lines = Vec::new();
     let mut previous_block_end = 0;
-    for block in blocks {
-        let is_first_block = previous_block_end == 0;
-        if !is_first_block {
+    for (index, block) in blocks.into_iter().enumerate() {
+        if index > 0 {
             lines.push(String::new());
         }
         lines.extend(comment_lines(&text[previous_block_end..block.range.start]));
@@ -23,21 +22,17 @@ pub(crate) fn describe(bytes: &[u8]) -> Option<String> {
 
         if let Ok(certificate) = Certificate::parse(&bytes[block.range.clone()]) {
             lines.extend(certificate_lines(&certificate));
-            continue;
-        }
-
-        // Fabric reads a revocation list only at the start of a file.
-        if block.range.start == 0
-            && let Ok(crl) = RevocationList::parse(bytes)
-        {
-            lines.push(format!("issuer: {}", crl.issuer));
-            for serial in crl.serials {
-                lines.push(format!("revokes serial: {}", hex::encode(serial)));
-            }
         } else {
-            lines.push(format!("type: {}", block.label));
+            // Fabric reads a revocation list only at the start of a file.
+            if block.range.start == 0
+                && let Ok(crl) = RevocationList::parse(bytes)
+            {
+                lines.extend(crl_lines(&crl));
+            } else {
+                lines.push(format!("type: {}", block.label));
+            }
+            lines.push(format!("fingerprint: {}", fingerprint(&block.der)));
         }
-        lines.push(format!("fingerprint: {}", fingerprint(&block.der)));
     }
     lines.extend(comment_lines(&text[previous_block_end..]));
 
@@ -74,5 +69,13 @@ fn certificate_lines(certificate: &Certificate) -> Vec<String> {
     lines.push(format!("valid from: {}", certificate.not_before.date()));
     lines.push(format!("expires: {}", certificate.not_after.date()));
     lines.push(format!("checksum: {}", certificate.checksum()));
+    lines
+}
+
+fn crl_lines(crl: &RevocationList) -> Vec<String> {
+    let mut lines = vec![format!("issuer: {}", crl.issuer)];
+    for serial in &crl.serials {
+        lines.push(format!("revokes serial: {}", hex::encode(serial)));
+    }
     lines
 }

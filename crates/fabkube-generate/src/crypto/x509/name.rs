@@ -31,23 +31,24 @@ impl Name {
         }
 
         let mut parsed_name = Self::default();
-        let mut next_separator = "";
+        let mut rdn_texts = Vec::new();
         for rdn in name.iter() {
+            let mut attribute_texts = Vec::new();
             for attribute in rdn.iter() {
                 let oid = attribute.attr_type();
                 let value = decode_string(attribute.attr_value())?;
                 let type_name =
                     oid2abbrev(oid, oid_registry()).map_or_else(|_| oid.to_string(), str::to_owned);
-                parsed_name.text += &format!("{next_separator}{type_name}={value}");
+                attribute_texts.push(format!("{type_name}={value}"));
                 if *oid == OID_X509_COMMON_NAME {
                     parsed_name.common_name = value;
                 } else if *oid == OID_X509_ORGANIZATIONAL_UNIT {
                     parsed_name.organizational_units.push(value);
                 }
-                next_separator = " + ";
             }
-            next_separator = ", ";
+            rdn_texts.push(attribute_texts.join(" + "));
         }
+        parsed_name.text = rdn_texts.join(", ");
         Some(parsed_name)
     }
 }

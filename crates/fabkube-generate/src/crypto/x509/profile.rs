@@ -257,12 +257,15 @@ impl CertProfile {
             (DnType::CommonName, common_name),
         ];
 
-        let (purpose, sans) = match (usage, member) {
-            (Usage::Identity, _) => (Purpose::Identity, Vec::new()),
-            (Usage::Tls, Member::Node(node)) => (Purpose::Tls, node.sans.clone()),
-            (Usage::Tls, Member::User(_)) => (Purpose::Tls, Vec::new()),
-            (Usage::Tls, Member::FabricCa(ca)) => (Purpose::Tls, ca.sans.clone()),
-            (Usage::Tls, Member::Chaincode(server)) => (Purpose::Tls, server.sans.clone()),
+        let purpose = match usage {
+            Usage::Identity => Purpose::Identity,
+            Usage::Tls => Purpose::Tls,
+        };
+        let sans = match (usage, member) {
+            (Usage::Tls, Member::Node(node)) => node.sans.clone(),
+            (Usage::Tls, Member::FabricCa(ca)) => ca.sans.clone(),
+            (Usage::Tls, Member::Chaincode(server)) => server.sans.clone(),
+            (Usage::Tls, Member::User(_)) | (Usage::Identity, _) => Vec::new(),
         };
         let attributes = match (usage, member.named_user()) {
             (Usage::Identity, Some(user)) => user.attributes.clone(),

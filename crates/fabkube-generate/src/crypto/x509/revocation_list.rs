@@ -90,17 +90,22 @@ fn has_valid_tags(body: &[u8]) -> bool {
         .and_then(|list| der::children(list))
         .unwrap_or_default();
 
-    let has_context_tag = |field: &[u8]| FIELD_TAGS.contains(&field[0]);
-    let has_valid_extensions = match fields[..] {
-        // The first field is the version or the algorithm, and each field starts with its tag.
-        [
-            [INTEGER | SEQUENCE, ..],
-            ..,
-            extensions_field @ [EXTENSIONS, ..],
-        ] => der::content(extensions_field).is_some_and(extensions::is_list),
-        _ => !fields.iter().copied().any(has_context_tag),
-    };
-    has_valid_extensions && entries.into_iter().all(is_valid_entry)
+    has_valid_extensions_field(&fields) && entries.into_iter().all(is_valid_entry)
+}
+
+/// Whether the fields end with a valid list of extensions, or have no extensions.
+fn has_valid_extensions_field(fields: &[&[u8]]) -> bool {
+    let tag_of = |field: &[u8]| field[0];
+    // The first field is the version or the algorithm.
+    if let [first, .., last] = *fields
+        && matches!(tag_of(first), INTEGER | SEQUENCE)
+        && tag_of(last) == EXTENSIONS
+    {
+        return der::content(last).is_some_and(extensions::is_list);
+    }
+    !fields
+        .iter()
+        .any(|field| FIELD_TAGS.contains(&tag_of(field)))
 }
 
 /// Whether an entry of a list has a serial number, a date, and at most a valid list of extensions.

@@ -108,16 +108,18 @@ impl BundleContent {
         let settings = SettingDigests::new(&workloads, &bundle.desired);
 
         let mut certificates = BTreeMap::new();
-        for (org, desired_org) in network.orgs.iter().zip(&bundle.desired.orgs) {
+        for org in &network.orgs {
+            let org_name = &bundle.desired.orgs[org.id.index()].name;
+            let wallet = &wallets[org.id.index()];
             let admin_pem = public_material
                 .org(org.id)
                 .admin(org)
                 .map(|admin| &admin.certificate.pem);
             let org_certificates = OrgCertificates {
-                tls_roots: String::from_utf8_lossy(&wallets[org.id.index()].tls_roots).into(),
+                tls_roots: String::from_utf8_lossy(&wallet.tls_roots).into(),
                 admin_digest: admin_pem.map(|pem| digest(pem)).unwrap_or_default(),
             };
-            certificates.insert(desired_org.name.clone(), org_certificates);
+            certificates.insert(org_name.clone(), org_certificates);
         }
         let agent_bundle = AgentBundle {
             bundle,
@@ -184,7 +186,8 @@ fn plan_facts(generated: &Generated, desired: &Desired, packages: &[OrgPackage])
         backup_key: backup_secret.map(|secret| secret.recipient.clone()),
         ..PlanFacts::default()
     };
-    add_key_facts(generated, desired, &mut facts);
+    add_node_key_facts(generated, &mut facts);
+    add_revocation_facts(generated, desired, &mut facts);
     add_package_facts(network, desired, packages, &mut facts);
     facts
 }
@@ -210,10 +213,9 @@ pub(crate) fn channel_faults(
     faults_by_channel
 }
 
-/// Adds the keys that nodes should run with, and the revocations of each org.
-fn add_key_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts) {
-    let network = &generated.network;
-    for node in network.nodes() {
+/// Adds the keys that nodes should run with.
+fn add_node_key_facts(generated: &Generated, facts: &mut PlanFacts) {
+    for node in generated.network.nodes() {
         let workload_key = Key::from(&node.workload);
         let node_certs = generated.material.public().node(node.id);
         let key_fingerprint = node_certs.certificate.key_fingerprint.clone();
@@ -240,8 +242,10 @@ fn add_key_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts
             .certificate_digests
             .insert(workload_key, digests_by_secret.into());
     }
+}
 
-    for (org, desired_org) in network.orgs.iter().zip(&desired.orgs) {
+fn add_revocation_facts(generated: &Generated, desired: &Desired, facts: &mut PlanFacts) {
+    for (org, desired_org) in generated.network.orgs.iter().zip(&desired.orgs) {
         let org_certs = generated.material.public().org(org.id);
         // The revocations of a retired CA stay in force.
         let retired_ca_revocations: Vec<_> = org_certs
@@ -365,8 +369,9 @@ fn add_package_facts(
 
         let msp_id = &network.org(*org).msp_id;
         for channel in &desired.channels {
-            let uses_package = channel.chaincodes.iter().any(|defined| {
-                defined.name == *chaincode && defined.definition.version == *version
+            let uses_package = channel.chaincodes.iter().any(|desired_chaincode| {
+                desired_chaincode.name == *chaincode
+                    && desired_chaincode.definition.version == *version
             });
             if uses_package {
                 let ids_by_chaincode = facts.packages.entry(channel.name.clone()).or_default();

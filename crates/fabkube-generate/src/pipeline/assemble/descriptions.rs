@@ -31,16 +31,16 @@ impl BundleContent {
 
         for channel in &self.public_bundle.desired.channels {
             let name = &channel.name;
-            let block = generated
+            let channel_block = generated
                 .artifacts
                 .blocks
                 .iter()
                 .find(|block| block.channel == *name);
-            let mut config_description = self.describe_channel(channel, block);
-            if let Some(block) = block {
-                let genesis = read_genesis_block(&block.bytes).map_err(Stop::Internal)?;
-                match &block.newest_block {
-                    // Only followed channels have a newest block, so the files define this one.
+            let mut config_description = self.describe_channel(channel, channel_block);
+            if let Some(channel_block) = channel_block {
+                let genesis = read_genesis_block(&channel_block.bytes).map_err(Stop::Internal)?;
+                match &channel_block.newest_block {
+                    // The files define this channel: only imported ones have a newest block.
                     None => {
                         let wanted_config = &self.public_bundle.payload.configs[name];
                         config_description.extend(genesis.rights_differing_from(wanted_config));
@@ -74,8 +74,8 @@ impl BundleContent {
             );
         }
 
-        if let Some(key) = &self.public_bundle.facts.backup_key {
-            let files = [("whoCanReadBackups".to_owned(), key.clone())];
+        if let Some(backup_public_key) = &self.public_bundle.facts.backup_key {
+            let files = [("whoCanReadBackups".to_owned(), backup_public_key.clone())];
             config_maps.insert(format!("{}-backup-config", network.name), files.into());
         }
 
@@ -181,8 +181,9 @@ fn hide_passwords(settings: &mut Value) {
                 let key = key.as_str().unwrap_or_default().to_lowercase();
                 if SENSITIVE_WORDS.iter().any(|word| key.contains(word)) {
                     *value = "(hidden)".into();
+                } else {
+                    hide_passwords(value);
                 }
-                hide_passwords(value);
             }
         }
         _ => {}
@@ -209,14 +210,12 @@ fn describe_fabric_cas(network: &Network) -> BTreeMap<String, String> {
     files
 }
 
-fn describe_definition(
-    network: &Network,
-    ChaincodeInChannel {
+fn describe_definition(network: &Network, chaincode_in_channel: ChaincodeInChannel<'_>) -> Mapping {
+    let ChaincodeInChannel {
         chaincode,
-        channel_settings: channel,
-    }: ChaincodeInChannel<'_>,
-) -> Mapping {
-    let policy = match &channel.endorsement {
+        channel_settings,
+    } = chaincode_in_channel;
+    let policy = match &channel_settings.endorsement {
         None => "the default of the channel".to_owned(),
         Some(Endorsement::Signature(policy)) => policy.to_string(),
         Some(Endorsement::Channel(path)) => path.clone(),
@@ -224,7 +223,7 @@ fn describe_definition(
     let sequence = chaincode
         .sequence
         .map_or("counted by fabkube".into(), Value::from);
-    let running_orgs = channel
+    let running_orgs = channel_settings
         .orgs
         .iter()
         .map(|org| network.org(*org).msp_id.as_str());

@@ -33,7 +33,8 @@ pub(crate) fn find(
     let mut edits_by_channel = BTreeMap::new();
     for prepared_channel in channels {
         let channel = prepared_channel.channel;
-        if channel.followed.is_some() {
+        let belongs_to_other_party = channel.followed.is_some();
+        if belongs_to_other_party {
             continue;
         }
         if channel.created_by == CreatedBy::Transaction {
@@ -170,11 +171,11 @@ pub(crate) fn undeployable_edits_note(
     let Generated {
         network, stores, ..
     } = generated;
-    let runs_scripts = network.agents.has_jobs && network.agents.image.is_none();
+    let jobs_run_scripts = network.agents.has_jobs && network.agents.image.is_none();
 
     let mut edited_channels = Vec::new();
     let mut edited_parts = BTreeSet::new();
-    let mut remedy = Remedy::Apply;
+    let mut most_drastic_remedy = Remedy::Apply;
     for (name, edits) in &stores.new_lock.edits_since_genesis {
         let channel = network.channel(name)?;
         let old_edits = stores.old_lock.edits_since_genesis.get(name);
@@ -185,7 +186,7 @@ pub(crate) fn undeployable_edits_note(
 
         let comparison = compare_with_genesis(channel, content);
         // A Job with fabkube's image makes every change that needs no consent.
-        if !runs_scripts && let Some(comparison) = &comparison {
+        if !jobs_run_scripts && let Some(comparison) = &comparison {
             let parts_needing_consent = destructive_parts(comparison);
             new_edits.retain(|part, _| parts_needing_consent.contains(part));
         }
@@ -197,8 +198,7 @@ pub(crate) fn undeployable_edits_note(
         // A channel that has migrated long ago still has the old type in its block.
         let is_consensus_edit_new = new_edits.contains_key(CONSENSUS_TYPE);
         if channel_remedy == Remedy::Undo || is_consensus_edit_new {
-            // Remedies are ordered from the mildest to the most drastic.
-            remedy = remedy.max(channel_remedy);
+            most_drastic_remedy = most_drastic_remedy.max(channel_remedy);
         }
         edited_channels.push(channel);
         edited_parts.extend(new_edits.into_keys());
@@ -217,7 +217,7 @@ pub(crate) fn undeployable_edits_note(
         list_at_most(MAX_LISTED_CHANNELS, channel_names),
         list_at_most(MAX_LISTED_PARTS, edited_parts.iter().rev())
     );
-    let help = edit_help(network, &edited_channels, remedy.advice());
+    let help = edit_help(network, &edited_channels, most_drastic_remedy.advice());
     Some(Problem::new(Code::BlockDiffers, message).help(help))
 }
 

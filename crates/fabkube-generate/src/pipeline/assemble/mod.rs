@@ -131,7 +131,8 @@ pub fn build_despite_faults(
         agents.push(backup_agent);
     }
     let jobs_run_fabkube = network.agents.has_jobs && network.agents.image.is_some();
-    let bundle_text = if !agents.is_empty() || jobs_run_fabkube {
+    let needs_bundle = !agents.is_empty() || jobs_run_fabkube;
+    let bundle_text = if needs_bundle {
         content.bundle_text(&generated, &objects, problems)?
     } else {
         String::new()
@@ -189,18 +190,17 @@ fn mark_secrets_for_jobs(network: &Network, objects: &mut [Object]) {
 impl Build {
     /// The notes about edits since the last render that `kubectl apply` cannot deploy.
     pub fn notes_on_new_edits(&self) -> Vec<Problem> {
-        let mut notes = genesis_edits::corrected_fault_notes(&self.generated, &self.faults);
-        notes.extend(genesis_edits::undeployable_edits_note(
-            &self.generated,
-            &self.content,
-        ));
+        let generated = &self.generated;
+        let mut notes = genesis_edits::corrected_fault_notes(generated, &self.faults);
+        if let Some(note) = genesis_edits::undeployable_edits_note(generated, &self.content) {
+            notes.push(note);
+        }
 
         // The other notes already ask for `apply`, for example after an orderer was removed.
-        if notes.is_empty() {
-            notes.extend(removals::removal_note(
-                &self.generated.network,
-                &self.generated.stores,
-            ));
+        if notes.is_empty()
+            && let Some(note) = removals::removal_note(&generated.network, &generated.stores)
+        {
+            notes.push(note);
         }
         notes
     }

@@ -21,10 +21,12 @@ pub(super) fn record_parts(network: &Network, lock: &mut Lock) {
         .filter(|name| network.channel(name).is_none())
         .cloned()
         .collect();
-    lock.channels_without_blocks = network
+    let own_channels = network
         .channels
         .iter()
-        .filter(|channel| channel.followed.is_none() && !lock.channels.contains_key(&channel.name))
+        .filter(|channel| channel.followed.is_none());
+    lock.channels_without_blocks = own_channels
+        .filter(|channel| !lock.channels.contains_key(&channel.name))
         .map(|channel| channel.name.clone())
         .collect();
 
@@ -66,12 +68,17 @@ pub(super) fn removal_note(network: &Network, stores: &Stores) -> Option<Problem
 }
 
 /// How to complete a removal, and what Fabric keeps despite it.
-fn removal_help(removed_parts: &BTreeSet<String>, network: &Network, old_lock: &Lock) -> Advice {
+fn removal_help(
+    removed_part_descriptions: &BTreeSet<String>,
+    network: &Network,
+    old_lock: &Lock,
+) -> Advice {
     let version = &network.fabric_version;
-    let removes_peer_channel = rendered_channels(old_lock).any(|name| {
-        *name != old_lock.system_channel && removed_parts.contains(&describe_channel(name))
+    let removes_application_channel = rendered_channels(old_lock).any(|name| {
+        *name != old_lock.system_channel
+            && removed_part_descriptions.contains(&describe_channel(name))
     });
-    if removes_peer_channel && !version.features().can_unjoin {
+    if removes_application_channel && !version.features().can_unjoin {
         return advice!(
             "peers of Fabric {version} cannot leave a channel, so if the network is running, put \
              the channel back into network.yaml; other removals need {}",
@@ -83,11 +90,11 @@ fn removal_help(removed_parts: &BTreeSet<String>, network: &Network, old_lock: &
         "if the network is running, complete the removal with {}",
         command::apply()
     );
-    if removes_peer_channel && network.system_channel().is_some() {
+    if removes_application_channel && network.system_channel().is_some() {
         help += "; orderers with a system channel keep all their channels";
     }
     let removes_serverless_chaincode =
-        serverless_chaincode_parts(old_lock).any(|part| removed_parts.contains(&part));
+        serverless_chaincode_parts(old_lock).any(|part| removed_part_descriptions.contains(&part));
     if removes_serverless_chaincode {
         help += "; clients can still call a chaincode for which fabkube runs no server, because \
                  Fabric keeps its definition and its package";

@@ -44,14 +44,15 @@ pub fn generate(
     chaincode::check_indexes(&network, problems)?;
     new_network::prepare(options, &network, Stage::Deployment, &mut stores)?;
 
-    let (material, artifacts) = namespace::check_orderers_have_not_moved(
+    namespace::check_orderers_have_not_moved(
         options.project,
         &network,
         &stores.blocks,
         &stores.old_lock,
     )
-    .and_then(|()| provision_keys_and_blocks(options, &network, &mut stores, problems))
     .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
+    let (material, artifacts) = provision_keys_and_blocks(options, &network, &mut stores, problems)
+        .map_err(|stop| new_network::replace_shared_block_help(options, stop, problems))?;
 
     let tls_chains = material.public().tls_chains(&network);
     let package_ids = chaincode::compute_package_ids(&network, &tls_chains, problems)?;
@@ -113,7 +114,8 @@ pub(crate) fn provision_keys_and_blocks(
         stage: Stage::Channels,
     };
     let material = provision_material(request, &stored_channels, stores, problems)?;
-    let blockless_channels: Vec<_> = stored_channels.channels_without_block(network).collect();
+    let channels_getting_new_block: Vec<_> =
+        stored_channels.channels_without_block(network).collect();
     let artifacts = channel::ensure_genesis_blocks(
         network,
         material.public(),
@@ -121,8 +123,8 @@ pub(crate) fn provision_keys_and_blocks(
         &stores.blocks,
         problems,
     )?;
-    if !blockless_channels.is_empty() && may_run_elsewhere(request, &material, stores)? {
-        for channel in blockless_channels {
+    if !channels_getting_new_block.is_empty() && may_run_elsewhere(request, &material, stores)? {
+        for channel in channels_getting_new_block {
             problems.push(channel::new_block_for_existing_keys_note(
                 channel,
                 &stores.blocks,
@@ -214,10 +216,9 @@ fn provision_material(
     // An export describes the new CAs, even while the network still runs with the old ones.
     let mut lock = stores.old_lock.clone();
     if stage == Stage::Keys {
-        lock.ca_rotations.retain(|_, rotation| {
-            let are_new_cas_written = rotation.unfinished_ca_keys.is_empty();
-            !are_new_cas_written
-        });
+        // Only the rotations that have not finished writing their new CAs still count.
+        lock.ca_rotations
+            .retain(|_, rotation| !rotation.unfinished_ca_keys.is_empty());
     }
 
     let key_request = crypto::KeyRequest {

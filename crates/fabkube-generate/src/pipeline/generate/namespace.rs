@@ -27,9 +27,8 @@ pub(crate) fn check_orderers_have_not_moved(
 ) -> Result<(), Stop> {
     let mut first_moved = None;
     let mut places = Vec::new();
-    let mut is_shared_or_imported = false;
     for channel in network.channels_with_block() {
-        // The orderers of a followed channel are not ours, even if they have the same names.
+        // The orderers of another company's channel are not ours, even if they have the same names.
         if channel.followed.is_some() {
             continue;
         }
@@ -39,27 +38,22 @@ pub(crate) fn check_orderers_have_not_moved(
             && let Ok(block) = read_genesis_block(&bytes)
             && let Some(moved_orderer) = find_moved_orderer(network, channel, &block.addresses)
         {
-            if first_moved.is_none() {
-                first_moved = Some(moved_orderer);
-                is_shared_or_imported = first_external_participant(channel).is_some()
-                    || lock.imported_channel(&channel.name).is_some();
-            }
+            first_moved.get_or_insert((channel, moved_orderer));
             places.push(Place::file(&block_store.path(&file)));
         }
     }
-    let Some(MovedOrderer {
-        node,
-        old_namespace,
-    }) = first_moved
-    else {
+    let Some((channel, moved_orderer)) = first_moved else {
         return Ok(());
     };
 
-    let new_namespace = &node.namespace;
+    let old_namespace = &moved_orderer.old_namespace;
+    let new_namespace = &moved_orderer.node.namespace;
     let message = format!(
         "the genesis blocks were generated for orderers in the namespace `{old_namespace}`, not in \
          `{new_namespace}`"
     );
+    let is_shared_or_imported = first_external_participant(channel).is_some()
+        || lock.imported_channel(&channel.name).is_some();
     // Another company may have chosen this namespace, so no help may use or delete it.
     let help = if is_shared_or_imported {
         help_start_again_or(
@@ -107,13 +101,7 @@ fn find_moved_orderer<'a>(
     let mut moved_orderer = None;
     for node in orderers {
         for HostPort { host, .. } in block_addresses {
-            let service_name = host.split('.').next();
-            let is_service_of_node =
-                service_name == Some(&node.name) && addresses::is_service_fqdn(host);
-            if !is_service_of_node {
-                continue;
-            }
-            let Some(namespace) = addresses::namespace_of(host) else {
+            let Some(namespace) = namespace_if_service_of(node, host) else {
                 continue;
             };
             // One orderer at its current address shows that the block is for this network.
@@ -135,4 +123,14 @@ fn find_moved_orderer<'a>(
         }
     }
     moved_orderer
+}
+
+/// The namespace in `host`, if that is the full name of a Service that is named like `node`.
+fn namespace_if_service_of<'h>(node: &Node, host: &'h str) -> Option<&'h str> {
+    let service_name = host.split('.').next()?;
+    if service_name == node.name && addresses::is_service_fqdn(host) {
+        addresses::namespace_of(host)
+    } else {
+        None
+    }
 }

@@ -26,10 +26,10 @@ pub(crate) fn prepare(
         return Ok(());
     }
     let lock_file = options.project.lock_file();
-    let previous_lock =
+    let discarded_lock =
         Lock::load(&lock_file, LockPolicy::Merge, &mut Problems::new()).unwrap_or_default();
 
-    if keys_belong_to_other_network(options.project, network, &previous_lock, stores)? {
+    if keys_belong_to_other_network(options.project, network, &discarded_lock, stores)? {
         for org in &network.orgs {
             stores.keys.hide(&org.dir())?;
         }
@@ -45,16 +45,16 @@ pub(crate) fn prepare(
         let is_ca_replaced = stores.keys.is_hidden(&org.dir());
         if is_ca_replaced {
             stores.additions.replaced_cas.push(org.domain.clone());
-        } else if let Some(previous_entry) = previous_lock.orgs.get(&org_key)
-            && !previous_entry.holders.is_empty()
+        } else if let Some(discarded_entry) = discarded_lock.orgs.get(&org_key)
+            && !discarded_entry.holders.is_empty()
         {
             // The CA stays, so the old certificates that it has not revoked stay valid.
             let new_entry = stores.new_lock.orgs.entry(org_key).or_default();
-            new_entry.holders.clone_from(&previous_entry.holders);
+            new_entry.holders.clone_from(&discarded_entry.holders);
         }
     }
 
-    discard_old_blocks(network, stage, &previous_lock, stores)
+    discard_old_blocks(network, stage, &discarded_lock, stores)
 }
 
 /// Removes the stored blocks, except imported config blocks and, after [`Stage::Keys`], those
@@ -62,12 +62,12 @@ pub(crate) fn prepare(
 fn discard_old_blocks(
     network: &Network,
     stage: Stage,
-    previous_lock: &Lock,
+    discarded_lock: &Lock,
     stores: &mut Stores,
 ) -> Result<(), Stop> {
     for (file, bytes) in crypto::artifact_files(stores.blocks.dir())? {
         let hash = channel::sha256(&bytes);
-        let is_imported_config = previous_lock
+        let is_imported_config = discarded_lock
             .imported_channels
             .values()
             .any(|channel| channel.newest == hash);
@@ -76,21 +76,18 @@ fn discard_old_blocks(
         }
 
         let keeps_shared_blocks = stage > Stage::Keys;
-        let shared_channel = if keeps_shared_blocks {
-            shared_channel_name(&bytes, network, previous_lock)
+        if keeps_shared_blocks
+            && let Some(name) = shared_channel_name(&bytes, network, discarded_lock)
+        {
+            // The entry says whether an imported block still has to be checked.
+            if let Some(entry) = discarded_lock.channels.get(&name) {
+                stores.old_lock.channels.insert(name.clone(), entry.clone());
+                stores.new_lock.channels.insert(name.clone(), entry.clone());
+            }
+            stores.additions.kept_blocks.push(name);
         } else {
-            None
-        };
-        let Some(name) = shared_channel else {
             stores.blocks.remove(&file)?;
-            continue;
-        };
-        // The entry says whether an imported block still has to be checked.
-        if let Some(entry) = previous_lock.channels.get(&name) {
-            stores.old_lock.channels.insert(name.clone(), entry.clone());
-            stores.new_lock.channels.insert(name.clone(), entry.clone());
         }
-        stores.additions.kept_blocks.push(name);
     }
     Ok(())
 }
@@ -100,26 +97,25 @@ fn discard_old_blocks(
 fn keys_belong_to_other_network(
     project: &Project,
     network: &Network,
-    previous_lock: &Lock,
+    discarded_lock: &Lock,
     stores: &Stores,
 ) -> Result<bool, Stop> {
     // The lock file does not record previews, and cryptogen's certificates name no
     // namespace, so both are checked.
     for org in &network.orgs {
-        let org_key = lock::folder_key(&org.dir());
+        let org_dir = lock::folder_key(&org.dir());
         let any_org_name = "";
         let namespace_prefix = Lock::deployed_key(&org.namespace, any_org_name);
-        let is_deployed_elsewhere = previous_lock
-            .deployed
-            .iter()
-            .any(|(key, entry)| entry.org_dir == org_key && !key.starts_with(&namespace_prefix));
+        let is_deployed_elsewhere = discarded_lock.deployed.iter().any(|(deployed_key, entry)| {
+            entry.org_dir == org_dir && !deployed_key.starts_with(&namespace_prefix)
+        });
         if is_deployed_elsewhere || crypto::is_for_other_namespace(org, &stores.keys)? {
             return Ok(true);
         }
     }
 
     let have_orderers_moved =
-        namespace::check_orderers_have_not_moved(project, network, &stores.blocks, previous_lock)
+        namespace::check_orderers_have_not_moved(project, network, &stores.blocks, discarded_lock)
             .is_err();
     if have_orderers_moved {
         return Ok(true);
@@ -129,7 +125,7 @@ fn keys_belong_to_other_network(
     let clashes_with_other_environment = check_isolation(
         project,
         network,
-        previous_lock,
+        discarded_lock,
         LockPolicy::Use,
         ignored_problems,
     )
@@ -138,11 +134,11 @@ fn keys_belong_to_other_network(
 }
 
 /// The channel name in a genesis block, if other companies may have the same block.
-fn shared_channel_name(block: &[u8], network: &Network, previous_lock: &Lock) -> Option<String> {
+fn shared_channel_name(block: &[u8], network: &Network, discarded_lock: &Lock) -> Option<String> {
     let block = channel::read_genesis_block(block).ok()?;
     let is_ours = |id: &str| {
         network.orgs.iter().any(|org| org.msp_id == id)
-            || previous_lock.orgs.values().any(|org| org.msp_id == id)
+            || discarded_lock.orgs.values().any(|org| org.msp_id == id)
     };
     let is_shared = match network.channel(&block.channel) {
         Some(channel) => channel::first_external_participant(channel).is_some(),
@@ -170,13 +166,16 @@ pub(crate) fn replace_shared_block_help(
     );
     let blocks_dir = options.project.artifacts_store();
     let replace_help = |problem: &mut Problem| {
-        let concerns_block = problem
+        let points_into_blocks_dir = problem
             .places
             .iter()
             .any(|place| Path::new(place.source_name()).starts_with(&blocks_dir));
-        if problem.code == Code::MissingSharedBlock
-            || (concerns_block && problem.code != Code::NewTrust)
-        {
+        let is_about_shared_block = match problem.code {
+            Code::MissingSharedBlock => true,
+            Code::NewTrust => false,
+            _ => points_into_blocks_dir,
+        };
+        if is_about_shared_block {
             problem.help = Some(help.clone());
         }
     };

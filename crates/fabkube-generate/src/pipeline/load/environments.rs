@@ -140,7 +140,10 @@ impl Footprint {
         let mut org_dirs: BTreeSet<_> = lock.orgs.keys().map(PathBuf::from).collect();
         let mut namespaces = BTreeSet::new();
         let mut secret_namespaces = BTreeSet::new();
-        for org in network.iter().flat_map(|network| &network.orgs) {
+        let orgs = network
+            .map(|network| network.orgs.as_slice())
+            .unwrap_or_default();
+        for org in orgs {
             org_dirs.insert(org.dir());
             namespaces.insert(org.namespace.clone());
             for user in &org.users {
@@ -229,20 +232,25 @@ impl Footprint {
     /// The problem of an address that both environments have, or that `network` names although it
     /// belongs to `other`; `None` if there is no such address.
     fn address_conflict(&self, network: &Network, other: &Self) -> Option<Problem> {
-        if let Some(address) = self.addresses.intersection(&other.addresses).next() {
-            let shared_item = format!("address `{address}`");
-            let help = "give the new one its own host or port, in its values.yaml";
-            return Some(
-                self.conflict_problem(
-                    other,
-                    Code::OtherEnvironmentAddress,
-                    &shared_item,
-                    "values.yaml",
-                )
-                .help(help),
-            );
-        }
+        self.duplicate_address_conflict(other)
+            .or_else(|| self.foreign_address_conflict(network, other))
+    }
 
+    /// The problem of an address that both environments claim.
+    fn duplicate_address_conflict(&self, other: &Self) -> Option<Problem> {
+        let address = self.addresses.intersection(&other.addresses).next()?;
+        let shared_item = format!("address `{address}`");
+        let problem = self.conflict_problem(
+            other,
+            Code::OtherEnvironmentAddress,
+            &shared_item,
+            "values.yaml",
+        );
+        Some(problem.help("give the new one its own host or port, in its values.yaml"))
+    }
+
+    /// The problem of an address that this network dials, and that belongs to `other`.
+    fn foreign_address_conflict(&self, network: &Network, other: &Self) -> Option<Problem> {
         let mut used_addresses = Vec::new();
         for channel in &network.channels {
             used_addresses.extend(

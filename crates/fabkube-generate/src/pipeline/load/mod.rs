@@ -61,9 +61,10 @@ pub(crate) fn read(
     let inputs = inputs?;
     problems.append(lock_problems);
     let mut lock = match lock {
+        Ok(lock) => lock,
         // The problems of the lock file are reported together with those of the network.
         Err(Stop::Reported) => Lock::default(),
-        result => result?,
+        Err(stop) => return Err(stop),
     };
 
     Dir::from_user_path(&project.crypto_store())?.check_keys_are_not_linked()?;
@@ -90,12 +91,13 @@ pub(crate) fn resolve(
     stage: Stage,
     problems: &mut Problems,
 ) -> Result<Network, Stop> {
-    let has_recorded_choices = !lock.orgs.is_empty();
-    if has_recorded_choices {
+    let lock_records_network = !lock.orgs.is_empty();
+    if lock_records_network {
         return fabkube_model::network::resolve(inputs, lock, stage, problems);
     }
 
-    // Without a lock file, the choices are inferred from the stored blocks and certificates.
+    // Without a lock file, the system channel and the addressing are inferred from the stored
+    // blocks and certificates.
     let block_store = Store::open(&project.artifacts_store())?;
     lock.system_channel = channel::stored_system_channel(&block_store)?.unwrap_or_default();
     let mut first_attempt_problems = Problems::new();
@@ -134,12 +136,13 @@ fn revise_chaincode_servers(
     let store = Store::open(&project.crypto_store())?;
     let package_ids = crypto::stored_tls_chains(network, &store)
         .and_then(|chains| chaincode::compute_package_ids(network, &chains, ignored_problems));
-    match package_ids {
-        Err(Stop::Reported) => Ok(false),
-        Err(_) if stage < Stage::Deployment => Ok(false),
-        Err(stop) => Err(stop),
-        Ok(package_ids) => Ok(package_ids.update_revisions(network, lock)),
-    }
+    let has_new_revisions = match package_ids {
+        Ok(package_ids) => package_ids.update_revisions(network, lock),
+        Err(Stop::Reported) => false,
+        Err(_) if stage < Stage::Deployment => false,
+        Err(stop) => return Err(stop),
+    };
+    Ok(has_new_revisions)
 }
 
 /// Keeps only the channel that the user named. Fails if the network has no such channel.

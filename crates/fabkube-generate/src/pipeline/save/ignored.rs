@@ -24,7 +24,7 @@ pub fn commit_advice(
     saved: &Saved,
     problems: &mut Problems,
 ) -> Result<Option<Advice>, Stop> {
-    let project_dir = Dir::from_user_path(&project.user_path(&project.dir))?;
+    let project_dir = input_files::open_project_dir(project)?;
     let key_store = Store::open_for_private_keys(&project.crypto_store())?;
     let mut key_problems = Problems::new();
     let committable_files = key_store.dir().committable_files_after_init(&project_dir);
@@ -64,7 +64,7 @@ pub fn warn_of_gitignored_files(
 ) -> Result<(), Stop> {
     // This check replaces the results of any earlier one.
     problems.retain(|problem| problem.code != Code::MissingInClone);
-    let project_dir = Dir::from_user_path(&project.user_path(&project.dir))?;
+    let project_dir = input_files::open_project_dir(project)?;
     let mut ignored_paths = ignored_files(&project_dir, project, network, templates)
         .unwrap_or_else(|error| {
             problems.push(error.into());
@@ -75,7 +75,7 @@ pub fn warn_of_gitignored_files(
     }
 
     // Shallow paths come first, so that hundreds of certificates do not hide the lock file.
-    ignored_paths.sort_by_key(|file| file.iter().count());
+    ignored_paths.sort_by_key(|file| file.components().count());
     let message = format!(
         "git ignores {} that a clone needs",
         count(ignored_paths.len(), "file")
@@ -96,7 +96,7 @@ pub fn warn_of_gitignored_files(
 
 /// The files that a clone needs, but that git ignores. Empty if the whole project is outside git.
 fn ignored_files(
-    dir: &Dir,
+    project_dir: &Dir,
     project: &Project,
     network: &Network,
     templates: &Templates,
@@ -111,24 +111,26 @@ fn ignored_files(
     };
 
     let mut ignored_generated_paths =
-        dir.ignored_files_among(&generated_paths(project, network))?;
+        project_dir.ignored_files_among(&generated_paths(project, network))?;
     ignored_generated_paths.retain(|file| is_public(file));
-    // Without any generated file, each clone has a network of its own, as for a sample.
     let is_lock_ignored = ignored_generated_paths
         .iter()
         .any(|file| file.ends_with("fabkube.lock"));
-    if is_lock_ignored
+    // If no generated file is committed, as in a sample, each clone generates its own network.
+    let clones_generate_own_network = is_lock_ignored
         && is_outside_git(&project.crypto_store())
-        && is_outside_git(&project.artifacts_store())
-    {
-        ignored_generated_paths.clear();
+        && is_outside_git(&project.artifacts_store());
+
+    let mut ignored_paths =
+        project_dir.ignored_files_among(&user_files(project, network, templates))?;
+    if !clones_generate_own_network {
+        ignored_paths.extend(ignored_generated_paths);
     }
 
-    let mut ignored_paths = dir.ignored_files_among(&user_files(project, network, templates))?;
-    ignored_paths.append(&mut ignored_generated_paths);
+    // An environment that git ignores entirely is not meant to be cloned.
     let environment_dir = project.environment_path("");
     if !ignored_paths.is_empty() && is_outside_git(&environment_dir) {
-        ignored_paths.clear();
+        return Ok(Vec::new());
     }
     Ok(ignored_paths)
 }

@@ -38,16 +38,21 @@ pub(crate) fn paths(
     files
 }
 
+/// Opens the project's top folder, which all its environments share.
+pub(super) fn open_project_dir(project: &Project) -> Result<Dir, Stop> {
+    Ok(Dir::from_user_path(&project.user_path(&project.dir))?)
+}
+
 /// Warns about each file that the lock file lists, but that is gone.
 pub(crate) fn warn_of_missing(
     project: &Project,
     lock: &Lock,
     problems: &mut Problems,
 ) -> Result<(), Stop> {
-    let dir = Dir::from_user_path(&project.user_path(&project.dir))?;
+    let project_dir = open_project_dir(project)?;
     for name in &lock.files {
-        // A path that leaves the project is refused, and so reveals nothing about other files.
-        let is_missing = matches!(dir.exists(Path::new(name)), Ok(false));
+        // `exists` fails for a path outside the project, so a lock file cannot probe other files.
+        let is_missing = matches!(project_dir.exists(Path::new(name)), Ok(false));
         if is_missing {
             let file = project.shared_path(name);
             let message = format!(
@@ -82,14 +87,14 @@ pub(crate) fn record(
     for file in files_from_options {
         files.remove(file);
     }
-    let project_root = project.shared_path("");
+    let project_prefix = project.shared_path("");
     let relative_paths = files
         .iter()
-        .filter_map(|file| file.strip_prefix(&project_root).ok());
+        .filter_map(|file| file.strip_prefix(&project_prefix).ok());
 
-    let dir = Dir::from_user_path(&project.user_path(&project.dir))?;
+    let project_dir = open_project_dir(project)?;
     let recorded_files = &mut stores.new_lock.files;
     recorded_files.extend(relative_paths.map(fs::to_slash_path));
-    recorded_files.retain(|name| dir.exists(Path::new(name)).unwrap_or(false));
+    recorded_files.retain(|name| project_dir.exists(Path::new(name)).unwrap_or(false));
     Ok(())
 }

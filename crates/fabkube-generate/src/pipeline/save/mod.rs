@@ -38,7 +38,7 @@ pub struct Stores {
     lock_bytes_at_open: Option<Vec<u8>>,
     mode: BuildMode,
     /// The lock that makes other runs wait. Only [`BuildMode::Generate`] takes it before saving.
-    dir_lock: Option<DirLock>,
+    write_guard: Option<DirLock>,
 }
 
 /// The keys, blocks and node ports that a build has generated, to report them to the user.
@@ -81,18 +81,20 @@ impl Stores {
     pub(crate) fn open(options: BuildOptions<'_>, problems: &mut Problems) -> Result<Self, Stop> {
         let BuildOptions { project, mode, .. } = options;
         let blocks = Store::open(&project.artifacts_store())?;
-        let keys = match options.private_keys {
-            PrivateKeys::Unopened => Store::open(&project.crypto_store())?,
-            _ => crypto::open_key_store(&project.crypto_store())?,
+        let reads_private_keys = options.private_keys != PrivateKeys::Unopened;
+        let keys = if reads_private_keys {
+            crypto::open_key_store(&project.crypto_store())?
+        } else {
+            Store::open(&project.crypto_store())?
         };
-        let dir_lock = match mode {
+        let write_guard = match mode {
             BuildMode::Generate(_) => Some(keys.lock_exclusive(options.progress)?),
             BuildMode::Frozen | BuildMode::Plan => None,
         };
 
         // Another run may have written the lock file since the network was resolved.
         let lock_file = project.lock_file();
-        let lock_bytes = fs::named::read(&lock_file)?;
+        let lock_bytes_at_open = fs::named::read(&lock_file)?;
         let mut old_lock = Lock::load(&lock_file, options.lock_policy(), problems)?;
         if let Some(ca_rotations) = options.ca_rotations {
             old_lock.ca_rotations.clone_from(ca_rotations);
@@ -109,16 +111,15 @@ impl Stores {
             additions: Additions::default(),
             key_lifetime: KeyLifetime::default(),
             lock_file,
-            lock_bytes_at_open: lock_bytes,
+            lock_bytes_at_open,
             mode,
-            dir_lock,
+            write_guard,
         })
     }
 
     /// Undoes all changes of the new lock file except new keys, blocks and node ports, because a
     /// preview is not deployed.
     pub fn treat_as_preview(&mut self) {
-        // The lock file goes back to its old state, except for what new keys and blocks depend on.
         let preview_lock = std::mem::replace(&mut self.new_lock, self.old_lock.clone());
         let lock = &mut self.new_lock;
 
@@ -127,12 +128,12 @@ impl Stores {
             // The first keys and blocks work only with the choices that they were generated for.
             lock.addressing = preview_lock.addressing;
             lock.system_channel = preview_lock.system_channel;
-        } else if self.additions.is_empty() {
-            return;
         }
-        lock.orgs = preview_lock.orgs;
-        lock.channels = preview_lock.channels;
-        lock.node_ports = preview_lock.node_ports;
+        if is_first_run || !self.additions.is_empty() {
+            lock.orgs = preview_lock.orgs;
+            lock.channels = preview_lock.channels;
+            lock.node_ports = preview_lock.node_ports;
+        }
     }
 
     /// The first step of [`Stores::save`], for a command that should fail before it asks the user.
@@ -165,18 +166,18 @@ impl Stores {
     /// or one that has not opened the private keys, saves nothing.
     pub fn save(mut self, problems: &mut Problems) -> Result<Saved, Stop> {
         problems.stop_on_errors()?;
-        // Without private keys, new certificates are unsigned.
+        // Without private keys, new certificates are unsigned, and must not be saved.
         let has_private_keys = self.keys.key_dir().is_some();
         if self.mode == BuildMode::Frozen || !has_private_keys {
             return Ok(Saved::default());
         }
 
-        let _dir_lock = match self.dir_lock.take() {
-            Some(dir_lock) => dir_lock,
+        let _write_guard = match self.write_guard.take() {
+            Some(write_guard) => write_guard,
             None => self.keys.lock_exclusive(&NoProgress)?,
         };
-        let has_new_lock = self.new_lock != self.old_lock;
-        if has_new_lock {
+        let has_changed_lock = self.new_lock != self.old_lock;
+        if has_changed_lock {
             self.check_lock_file_can_be_replaced()?;
         }
         self.check_no_concurrent_store_changes()?;
@@ -192,7 +193,7 @@ impl Stores {
         self.keys.commit()?;
         self.blocks.dir().clear_scratch()?;
         self.blocks.commit()?;
-        if has_new_lock {
+        if has_changed_lock {
             self.new_lock.save(&self.lock_file)?;
         }
         if let Some(replaced_network) = &replaced_network {
@@ -214,7 +215,7 @@ impl Stores {
         }
         Ok(Saved {
             additions: self.additions,
-            has_changed_lock: has_new_lock,
+            has_changed_lock,
             replaced_network_dir: replaced_network
                 .map(|replaced_network| replaced_network.dir_name),
         })

@@ -73,14 +73,14 @@ pub(crate) fn config_map_parts(mut text: &str) -> Vec<&str> {
 
 impl ScopeBuilder<'_> {
     /// The scope of an agent, which gets the bundle with this text and checksum.
-    pub fn agent_scope(&self, agent: &Agent, bundle: &str, checksum: &str) -> Scope {
+    pub fn agent_scope(&self, agent: &Agent, bundle_text: &str, bundle_checksum: &str) -> Scope {
         let mut bundle_parts = Vec::new();
-        for (index, text) in config_map_parts(bundle).into_iter().enumerate() {
+        for (index, text) in config_map_parts(bundle_text).into_iter().enumerate() {
             let name = names::bundle_part(&agent.account, index);
             bundle_parts.push(json!({"name": name, "text": text}));
             self.supplied().add_public_entry("files.json", text);
         }
-        self.supplied().redundant_values.add_digest(checksum);
+        self.supplied().redundant_values.add_digest(bundle_checksum);
         for rule in agent.grants.iter().flat_map(|grant| &grant.rules) {
             self.supplied()
                 .redundant_values
@@ -93,7 +93,7 @@ impl ScopeBuilder<'_> {
             .map(|org| self.mounted_admin(*org))
             .collect();
         let bundle_json = json!({
-            "checksum": checksum,
+            "checksum": bundle_checksum,
             "parts": bundle_parts,
             "allowed": self.network.agents.allowed_changes,
         });

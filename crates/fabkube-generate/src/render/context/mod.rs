@@ -45,6 +45,10 @@ pub struct Descriptions {
 /// Builds a scope when it is needed.
 type LazyScope<'a> = Box<dyn FnOnce(&ScopeBuilder<'_>) -> Scope + Send + 'a>;
 
+fn already_built<'a>(scope: Scope) -> LazyScope<'a> {
+    Box::new(|_| scope)
+}
+
 /// The variable `network`, which every scope has. Omits what other scopes contain.
 fn network_variable(network: &Network) -> Variable {
     // Every field is listed, so that a new one needs a decision on whether templates see it.
@@ -170,7 +174,7 @@ impl<'a> ScopeBuilder<'a> {
         }
 
         for scope in network.orgs.iter().filter_map(|org| self.ca_scope(org)) {
-            lazy_scopes.push(Box::new(|_| scope));
+            lazy_scopes.push(already_built(scope));
         }
         for org in &network.orgs {
             if let Some(cli) = &org.cli {
@@ -181,11 +185,11 @@ impl<'a> ScopeBuilder<'a> {
         }
         for org in &network.orgs {
             for scope in self.chaincode_scopes(org, package_ids) {
-                lazy_scopes.push(Box::new(|_| scope));
+                lazy_scopes.push(already_built(scope));
             }
         }
         for scope in network.orgs.iter().filter_map(|org| self.docker_scope(org)) {
-            lazy_scopes.push(Box::new(|_| scope));
+            lazy_scopes.push(already_built(scope));
         }
 
         for node in network.nodes() {
@@ -384,9 +388,10 @@ impl<'a> ScopeBuilder<'a> {
         let node_certs = self.material.public().node(node.id);
         let keys = self.material.node_keys(node.id);
         let mut identity = self.node_identity(node_certs, keys);
+        let node_variable_name = kind.folder();
         let mut variables = vec![
             ("org", self.org_variable(org)),
-            (kind.folder(), variable(node)),
+            (node_variable_name, variable(node)),
         ];
 
         if let Some(StateDatabase::CouchDb(couchdb)) = &node.state_database {

@@ -16,12 +16,12 @@ impl ScopeBuilder<'_> {
     pub(super) fn namespace_scope(&self, namespace: &Namespace, artifacts: &Artifacts) -> Scope {
         let mut variables = vec![("namespace", variable(namespace))];
         if namespace.hosts.is_some() {
-            let mut lines = String::new();
+            let mut host_lines = String::new();
             for (host, node) in self.network.hosts_to_resolve() {
                 // The dot at the end prevents DNS from searching other domains.
-                lines.push_str(&format!("{host} {}.\n", self.network.service_fqdn(node)));
+                host_lines.push_str(&format!("{host} {}.\n", self.network.service_fqdn(node)));
             }
-            variables.push(("hosts", variable(lines)));
+            variables.push(("hosts", variable(host_lines)));
         }
 
         if let Some(genesis) = &namespace.genesis {
@@ -50,7 +50,7 @@ impl ScopeBuilder<'_> {
             tls_roots.insert(root.file.clone(), pem);
         }
 
-        // A project without orderers uses an orderer of the first channel that it follows.
+        // A project without orderers uses an orderer of the first imported channel.
         let has_orderer = cli
             .env
             .iter()
@@ -87,7 +87,9 @@ impl ScopeBuilder<'_> {
             return json!({ "msp": { "items": [] } });
         };
         // Only the paths are used, so the key is not supplied to this scope.
-        let owner = MspOwner::Holder(Some(&keys.identity));
+        let owner = MspOwner::Holder {
+            signing_key: Some(&keys.identity),
+        };
         let items = self.fork().msp_volume(&admin.msp, owner).items;
         json!({ "msp": { "items": items } })
     }
@@ -123,7 +125,7 @@ impl ScopeBuilder<'_> {
             ("tlsca", org_certs.tlsca_chain(), &keys.tlsca),
         ];
         let mut ca_files = BTreeMap::new();
-        let mut checksum_inputs = vec![
+        let mut restart_checksum_inputs = vec![
             fabric_ca.user.clone().into_bytes(),
             password.digest().as_bytes().to_vec(),
         ];
@@ -139,9 +141,10 @@ impl ScopeBuilder<'_> {
                 self.encode_public_file(chain_pem.as_bytes()),
             );
             ca_files.insert(format!("{name}-key.pem"), self.secret_placeholder(key));
-            checksum_inputs.extend([chain_pem.into_bytes(), key.digest().as_bytes().to_vec()]);
+            restart_checksum_inputs
+                .extend([chain_pem.into_bytes(), key.digest().as_bytes().to_vec()]);
         }
-        checksum_inputs.extend([
+        restart_checksum_inputs.extend([
             server_tls.certificate.pem.clone(),
             server_tls.ca.clone(),
             keys.tls.digest().as_bytes().to_vec(),
@@ -166,7 +169,7 @@ impl ScopeBuilder<'_> {
                 variable(self.server_tls_volume(server_tls, &keys.tls)),
             ),
             ("bootstrap", variable(bootstrap)),
-            ("checksum", variable(self.checksum(checksum_inputs))),
+            ("checksum", variable(self.checksum(restart_checksum_inputs))),
         ];
         Some(self.workload_scope(ScopeKind::Ca, fabric_ca, variables))
     }

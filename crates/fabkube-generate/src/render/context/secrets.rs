@@ -41,6 +41,7 @@ pub(super) struct Identity {
     pub tls: SecretVolume,
     /// A checksum that changes with the content of either Secret. It is computed only from public
     /// parts.
+    #[serde(rename = "checksum")]
     pub checksum: String,
 }
 
@@ -68,7 +69,7 @@ pub(super) enum MspOwner<'a> {
     /// An org, whose MSP only verifies: it has no private key and no certificate of its own.
     Org,
     /// A node or a user, with its signing key; `None` if that is in an HSM.
-    Holder(Option<&'a Secret>),
+    Holder { signing_key: Option<&'a Secret> },
 }
 
 impl ScopeBuilder<'_> {
@@ -117,7 +118,7 @@ impl ScopeBuilder<'_> {
         signing_key: Option<&Secret>,
         tls_files: TlsFiles<'_>,
     ) -> Identity {
-        let msp = self.msp_volume(folder, MspOwner::Holder(signing_key));
+        let msp = self.msp_volume(folder, MspOwner::Holder { signing_key });
         let tls = self.tls_volume(&tls_files);
 
         let public_files = folder
@@ -172,7 +173,9 @@ impl ScopeBuilder<'_> {
             let name = "config.yaml".to_owned();
             volume.add(name.clone(), name, self.encode_public_file(config));
         }
-        if let MspOwner::Holder(Some(key)) = owner {
+        if let MspOwner::Holder { signing_key } = owner
+            && let Some(key) = signing_key
+        {
             let path = "keystore/key.pem".to_owned();
             volume.add("key.pem".to_owned(), path, self.secret_placeholder(key));
         }

@@ -39,12 +39,12 @@ impl VolumeRun<'_> {
 
     /// Waits as long as the restored peers advance, and says whether they have caught up. A stall
     /// is only a warning, because the data is restored, and `apply` may have the cure.
-    pub(crate) async fn wait_for_catch_up(&self, salvage: &Salvage<'_>) -> Result<(), Error> {
+    pub(crate) async fn wait_for_catch_up(&self, restored_part: &Salvage<'_>) -> Result<(), Error> {
         // Emptied peers have no channels before `apply`.
-        let mut pending_peers: Vec<_> = salvage
+        let mut pending_peers: Vec<_> = restored_part
             .targets
             .iter()
-            .filter(|target| salvage.index.has_volumes_of(target.stateful_set))
+            .filter(|target| restored_part.index.has_volumes_of(target.stateful_set))
             .filter_map(|target| self.desired_peer(&target.stateful_set.key))
             .collect();
         if pending_peers.is_empty() {
@@ -54,7 +54,7 @@ impl VolumeRun<'_> {
         self.progress.note("waiting for the peers to catch up");
         let started_at = Instant::now();
         let mut backoff = Backoff::new(self.timeout);
-        let mut best_heights = BTreeMap::new();
+        let mut max_heights = BTreeMap::new();
         loop {
             // This comes before the observation, which must not see a peer that is yet to restart.
             let restarted_peers = self
@@ -63,7 +63,7 @@ impl VolumeRun<'_> {
             let observed = self.observe_network().await?;
             pending_peers.retain(|peer| {
                 let is_done = restarted_peers.contains(&peer.key)
-                    && backup::has_caught_up(peer, &salvage.targets, &observed);
+                    && backup::has_caught_up(peer, &restored_part.targets, &observed);
                 !is_done
             });
             if pending_peers.is_empty() {
@@ -75,12 +75,12 @@ impl VolumeRun<'_> {
 
             for &peer in &pending_peers {
                 let height = total_height(peer, &observed);
-                let best_height = best_heights.entry(&peer.key).or_insert(0);
+                let max_height = max_heights.entry(&peer.key).or_insert(0);
                 let no_awaited_orderers = &[];
                 let is_behind = !backup::has_caught_up(peer, no_awaited_orderers, &observed);
                 // A peer that only follows a busy channel must not prolong the wait indefinitely.
-                if height > *best_height && is_behind {
-                    *best_height = height;
+                if height > *max_height && is_behind {
+                    *max_height = height;
                     backoff = Backoff::new(self.timeout);
                 }
             }
@@ -105,7 +105,7 @@ impl VolumeRun<'_> {
     /// The peers that are known to have their usual wait for private data. Readiness would not
     /// show that, because a peer may lack a chaincode until `apply`.
     async fn peers_with_usual_private_data_wait(&self, peers: &[&DesiredNode]) -> Vec<Key> {
-        let mut keys = Vec::new();
+        let mut peer_keys = Vec::new();
         for peer in peers {
             let script = Script {
                 pod: &peer.pod(),
@@ -114,10 +114,10 @@ impl VolumeRun<'_> {
                 arguments: &[Paths::STANDARD.peer_data],
             };
             if self.live.cluster.exec(script).await.is_ok() {
-                keys.push(peer.key.clone());
+                peer_keys.push(peer.key.clone());
             }
         }
-        keys
+        peer_keys
     }
 }
 

@@ -75,6 +75,7 @@ impl ClaimStore {
         &self,
         attempt: impl AsyncFn(&Key) -> Result<T, cluster::Error>,
     ) -> Result<T, Error> {
+        // The time limit begins with the first failure, because an attempt can take long.
         let mut backoff = None;
         loop {
             let helper = self.helper.lock().await.clone();
@@ -119,7 +120,8 @@ impl ClaimStore {
             let mut stream = self.cluster.exec_reader(script).await?;
             let mut bytes = stream.read(max_bytes + END_MARKER.len()).await?;
             stream.finish().await?;
-            if !bytes.ends_with(END_MARKER) {
+            let is_truncated = !bytes.ends_with(END_MARKER);
+            if is_truncated {
                 return Err(cluster::Error::Disconnected(helper.clone()));
             }
             bytes.truncate(bytes.len() - END_MARKER.len());
@@ -218,10 +220,11 @@ async fn start_helper(
     stateful_set: &StatefulSet,
     claim_name: &str,
 ) -> Result<Key, cluster::Error> {
+    let volume_name = "data";
     cluster
         .start_helper_pod(
             stateful_set,
-            "data",
+            volume_name,
             claim_name,
             HELPER_START_TIMEOUT,
             HELPER_IDLE_TIMEOUT,

@@ -37,6 +37,18 @@ impl<'a> Copies<'a> {
             caught_up_at: None,
         })
     }
+
+    /// The copies of these StatefulSets, in the order of their keys. Missing ones begin now.
+    fn get_or_begin_all(&mut self, workloads: &[&'a DesiredWorkload]) -> Vec<&mut NodeCopy<'a>> {
+        for workload in workloads {
+            self.get_or_begin(workload);
+        }
+        let is_selected = |key: &Key| workloads.iter().any(|workload| workload.key == *key);
+        self.0
+            .values_mut()
+            .filter(|copy| is_selected(&copy.workload.key))
+            .collect()
+    }
 }
 
 /// The copy of all volumes of one StatefulSet.
@@ -73,17 +85,9 @@ impl<'a> VolumeRun<'a> {
         copies: &mut Copies<'a>,
         pool: &Pool<'_>,
     ) -> Result<(), Error> {
-        for workload in workloads {
-            copies.get_or_begin(workload);
-        }
         let tasks = copies
-            .0
-            .values_mut()
-            .filter(|copy| {
-                workloads
-                    .iter()
-                    .any(|workload| workload.key == copy.workload.key)
-            })
+            .get_or_begin_all(workloads)
+            .into_iter()
             .map(|copy| self.copy_while_running(copy, pool));
 
         let mut results = stream::iter(tasks).buffer_unordered(CONCURRENT_NODES);

@@ -58,16 +58,16 @@ pub struct SavedBackup {
 impl<'a> VolumeRun<'a> {
     /// Saves a backup of the network under a new name. Stopped nodes are started again, also after
     /// a failure. Nodes that cannot be saved, or do not come back, are listed in the index's flaws.
-    /// Fails if the name is taken, or if `stop` completes first.
+    /// Fails if the name is taken, or if `stop_signal` completes first.
     pub(crate) async fn create(
         &self,
         input: &PlanInput,
         name: &str,
-        stop: impl Future,
+        stop_signal: impl Future,
     ) -> Result<SavedBackup, Error> {
         backup::check_orderers_interchangeable(self.live.scope())?;
         let result = self
-            .run_until(stop, Box::pin(self.save_across_outages(input, name)))
+            .run_until(stop_signal, Box::pin(self.save_across_outages(input, name)))
             .await;
 
         if let Err(error) = &result {
@@ -109,6 +109,7 @@ impl<'a> VolumeRun<'a> {
         draft: &mut Option<Draft<'a>>,
     ) -> Result<SavedBackup, Error> {
         self.undo_earlier_stops().await?;
+        // After an outage, the draft of the earlier attempt is continued.
         let draft = match draft {
             Some(draft) => draft,
             None => draft.insert(self.new_draft(input, name).await?),
@@ -206,13 +207,13 @@ impl<'a> VolumeRun<'a> {
         let mut refreshed_workloads = BTreeSet::<Key>::new();
         self.wait_for_nodes(&mut draft.stops).await?;
         while let Some(workloads) = self.next_workloads_to_stop(&draft.stops).await? {
-            // What a node has written during earlier stops must not lengthen its own. Another node
-            // can fail during that pass, so the stop is decided again afterwards.
+            // An outdated copy is refreshed while its node runs, to keep the stop short. Another
+            // node can fail meanwhile, so the next iteration chooses again.
             let outdated_workload = workloads.iter().copied().find(|workload| {
                 !refreshed_workloads.contains(&workload.key)
                     && !draft.copies.get_or_begin(workload).is_recent()
             });
-            let result = if let Some(workload) = outdated_workload {
+            let copy_result = if let Some(workload) = outdated_workload {
                 refreshed_workloads.insert(workload.key.clone());
                 self.copy_while_running(draft.copies.get_or_begin(workload), &draft.pool)
                     .await
@@ -221,8 +222,8 @@ impl<'a> VolumeRun<'a> {
             };
 
             self.start_stopped_workloads().await?;
-            if matches!(result, Err(Error::Store(_))) {
-                return result;
+            if matches!(copy_result, Err(Error::Store(_))) {
+                return copy_result;
             }
             self.wait_for_nodes(&mut draft.stops).await?;
             // A node that has died during its copy is skipped like one that was dead before.
@@ -230,7 +231,7 @@ impl<'a> VolumeRun<'a> {
                 .iter()
                 .any(|workload| draft.stops.is_dead(workload));
             if !has_died {
-                result?;
+                copy_result?;
             }
         }
         Ok(())
@@ -267,12 +268,14 @@ impl<'a> VolumeRun<'a> {
                 let is_hopeless =
                     stops.has_dead_orderer() && started_at.elapsed() > RETRY_TIME_LIMIT;
                 match stops.choose_orderer(observed, &target_heights) {
-                    Err(reason_to_wait) if !is_hopeless => Err(reason_to_wait),
-                    final_choice => Ok(final_choice),
+                    Ok(orderer) => Ok(Ok(orderer)),
+                    // The outer `Ok` ends the wait.
+                    Err(reason) if is_hopeless => Ok(Err(Error::TimedOut(reason))),
+                    Err(reason_to_wait) => Err(reason_to_wait),
                 }
             })
             .await?;
-        choice.map_err(Error::TimedOut)
+        choice
     }
 
     /// Waits until each node works as it did before, or counts as dead.
@@ -292,7 +295,8 @@ impl<'a> VolumeRun<'a> {
             Err(error) => return Err(error),
         };
 
-        for failure in stops.set_baseline(observed) {
+        let new_failures = stops.set_baseline(observed);
+        for failure in new_failures {
             self.progress
                 .note(&format!("warning: {failure}; no longer waiting for it"));
         }
@@ -325,8 +329,8 @@ impl<'a> VolumeRun<'a> {
             draft.stops.record_saved(workload);
         }
         // The index describes the channels as the last saved ledger has them.
-        let are_brokers = workloads.iter().any(|workload| workload.is_broker());
-        if !are_brokers {
+        let has_saved_ledger = !workloads.iter().any(|workload| workload.is_broker());
+        if has_saved_ledger {
             let observed = draft.stops.baseline();
             draft.index.raft_consenters =
                 backup::raft_consenters_by_channel(&self.live.desired, observed);

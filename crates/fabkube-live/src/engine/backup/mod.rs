@@ -236,16 +236,16 @@ impl<'a> VolumeRun<'a> {
             .note(&format!("waiting for another run of fabkube ({holder})"));
     }
 
-    /// Runs `work`. If `stop` completes first, it releases the Leases and fails with
+    /// Runs `work`. If `stop_signal` completes first, it releases the Leases and fails with
     /// [`Error::Interrupted`].
     async fn run_until<T>(
         &self,
-        stop: impl Future,
+        stop_signal: impl Future,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
         tokio::select! {
             result = work => return result,
-            _ = stop => {}
+            _ = stop_signal => {}
         }
         self.live
             .cluster
@@ -347,6 +347,7 @@ impl<'a> VolumeRun<'a> {
     /// stopped.
     async fn start_stopped_workloads(&self) -> Result<(), Error> {
         let workloads = self.stopped_workloads.borrow().clone();
+        // One failure must not keep the other workloads stopped.
         let mut result = Ok(());
         for workload in workloads {
             let cluster = &self.live.cluster;
@@ -355,10 +356,10 @@ impl<'a> VolumeRun<'a> {
                     .stopped_workloads
                     .borrow_mut()
                     .retain(|stopped_workload| stopped_workload.key != workload.key),
-                Err(error) => result = Err(error),
+                Err(error) => result = Err(error.into()),
             }
         }
-        Ok(result?)
+        result
     }
 
     /// Starts the stopped nodes after a failure, or tells the user how to. It takes the Leases
@@ -451,13 +452,13 @@ impl<'a> VolumeRun<'a> {
         arguments: &[&str],
     ) -> Result<(), Error> {
         let script = helper_script(pod, text, arguments);
-        Ok(self
-            .live
+        self.live
             .cluster
             .exec_reader(script)
             .await?
             .finish()
-            .await?)
+            .await?;
+        Ok(())
     }
 
     /// Makes a peer empty its external CouchDB at its next start. `pod` has its volume `data`.
@@ -487,20 +488,20 @@ impl<'a> VolumeRun<'a> {
         let mut is_wait_reported = false;
         loop {
             let observed = self.observe_network().await?;
-            let reason = match check(&observed) {
+            let reason_to_wait = match check(&observed) {
                 Ok(result) => return Ok((result, observed)),
-                Err(reason) => reason,
+                Err(reason_to_wait) => reason_to_wait,
             };
 
             if !backoff.wait_for_retry().await {
                 return Err(Error::TimedOut(format!(
-                    "{reason}, after {:?}",
+                    "{reason_to_wait}, after {:?}",
                     self.timeout
                 )));
             }
             if backoff.elapsed() > RETRY_TIME_LIMIT && !is_wait_reported {
                 is_wait_reported = true;
-                self.progress.note(&format!("waiting: {reason}"));
+                self.progress.note(&format!("waiting: {reason_to_wait}"));
             }
         }
     }

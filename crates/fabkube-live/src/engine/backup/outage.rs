@@ -50,7 +50,7 @@ impl<'a> VolumeRun<'a> {
             } else if matches!(error, LeaseTakenOver(_)) {
                 // The other run may have restored volumes, or freed parts.
                 if let Some(old_draft) = &draft
-                    && !matches!(self.is_committed(old_draft).await, Ok(true))
+                    && !self.is_committed(old_draft).await.unwrap_or(false)
                 {
                     self.progress
                         .note(&format!("reading all volumes again: {error}"));

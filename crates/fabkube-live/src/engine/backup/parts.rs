@@ -83,8 +83,9 @@ pub(super) async fn pack(
     key: &BackupKey,
 ) -> Result<Vec<u8>, Error> {
     let authentication_tag = key.tag(&authenticated_text(id));
-    let header = GzBuilder::new().comment(authentication_tag);
-    let mut encoder = header.write(part_buffer(), Compression::fast());
+    let mut encoder = GzBuilder::new()
+        .comment(authentication_tag)
+        .write(part_buffer(), Compression::fast());
     let compress = move |content: &[u8]| encoder.write_all(content).and_then(|()| encoder.finish());
     let (result, _content) = run_in_worker(content, compress).await?;
     let mut compressed = result.map_err(internal_error)?;

@@ -65,10 +65,11 @@ impl<'a> Pool<'a> {
     /// those whose size shows them to be damaged.
     pub(super) async fn open(store: &'a BackupStore, origin: Origin) -> Result<Self, Error> {
         let mut files = store.pool_files(origin.pool).await?;
-        let resized_parts = store.resized_parts(origin.pool, &files).await?;
-        files
-            .part_sizes
-            .retain(|id, size| parts::is_possible_file_size(*size) && !resized_parts.contains(id));
+        let wrong_size_parts = store.resized_parts(origin.pool, &files).await?;
+        // Parts that are forgotten here are written again when a backup needs them.
+        files.part_sizes.retain(|id, size| {
+            parts::is_possible_file_size(*size) && !wrong_size_parts.contains(id)
+        });
         Ok(Self {
             store,
             key: store.required_key()?,
@@ -116,8 +117,8 @@ impl<'a> Pool<'a> {
         self.bytes_written.set(self.bytes_written() + size);
         self.files.borrow_mut().part_sizes.insert(id, size);
 
-        let was_flagged = self.files.borrow_mut().flagged_parts.remove(&id);
-        if was_flagged {
+        let was_flagged_as_damaged = self.files.borrow_mut().flagged_parts.remove(&id);
+        if was_flagged_as_damaged {
             // If the flag stays, the next backup only writes the part once more.
             let _ = self
                 .store
@@ -279,7 +280,8 @@ impl BackupStore {
         let key = self.required_key()?;
         let may_use_pool =
             index_file.pool == Some(own_origin.pool) || index_file.names_as_recipient(key);
-        if !may_use_pool || index_file.has_tar_format() {
+        let predates_pools = index_file.has_tar_format();
+        if !may_use_pool || predates_pools {
             return Ok(BTreeSet::new());
         }
         index_file.authenticate(name, Some(key))?;

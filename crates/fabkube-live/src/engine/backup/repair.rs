@@ -93,15 +93,34 @@ fn chains_folder(role: Role) -> &'static str {
     }
 }
 
+/// A block in a node's block files.
+#[derive(PartialEq, Eq)]
+struct StoredBlock {
+    number: u64,
+    header_hash: Vec<u8>,
+}
+
+impl StoredBlock {
+    /// Stands for the last block of files that cannot be parsed.
+    const UNREADABLE: Self = Self {
+        number: 0,
+        header_hash: Vec::new(),
+    };
+
+    fn is_hash_unknown(&self) -> bool {
+        self.header_hash.is_empty()
+    }
+}
+
 impl VolumeRun<'_> {
     /// Stops the nodes of a cure, changes their volumes, and starts them again, also after a
-    /// failure. The user has accepted `accepted_cures` with it. `stop` interrupts it.
+    /// failure. The user has accepted `accepted_cures` with it. `stop_signal` interrupts it.
     pub(crate) async fn apply_cure(
         &self,
         cure: &Cure<'_>,
         accepted_cures: &[Cure<'_>],
         journal: &Journal,
-        stop: impl Future,
+        stop_signal: impl Future,
     ) -> Result<RepairOutcome, Error> {
         let live = self.live;
         let nodes = cure.nodes_to_stop();
@@ -139,7 +158,9 @@ impl VolumeRun<'_> {
             Ok(outcome)
         };
 
-        let result = self.run_until(stop, self.with_leases(Box::pin(work))).await;
+        let result = self
+            .run_until(stop_signal, self.with_leases(Box::pin(work)))
+            .await;
         self.restart_after_failure().await;
         result
     }
@@ -151,30 +172,25 @@ impl VolumeRun<'_> {
         node: &DesiredNode,
         stateful_set: &StatefulSet,
     ) -> Result<RepairOutcome, Error> {
-        self.with_helper_pod(
-            stateful_set,
-            "data",
-            ONLY_POD_ORDINAL,
-            async |helper_pod: &Key| {
-                if node.role == Role::Orderer {
-                    self.discard(stateful_set, helper_pod, &[ORDERER_INDEX])
-                        .await?;
-                    return Ok(RepairOutcome::Repaired);
-                }
+        self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
+            if node.role == Role::Orderer {
+                self.discard(stateful_set, helper_pod, &[ORDERER_INDEX])
+                    .await?;
+                return Ok(RepairOutcome::Repaired);
+            }
 
-                let find_snapshots = in_folder!("find . -name bootstrappingSnapshot.info");
-                let snapshots = self
-                    .exec(helper_pod, find_snapshots, &[chains_folder(node.role)])
-                    .await?;
-                let has_joined_from_snapshot = !snapshots.is_empty();
-                if has_joined_from_snapshot {
-                    return Ok(RepairOutcome::LacksBlocks);
-                }
-                self.discard_state(stateful_set, helper_pod, &PEER_DATABASES)
-                    .await?;
-                Ok(RepairOutcome::Repaired)
-            },
-        )
+            let find_snapshots = in_folder!("find . -name bootstrappingSnapshot.info");
+            let snapshots = self
+                .exec(helper_pod, find_snapshots, &[chains_folder(node.role)])
+                .await?;
+            let has_joined_from_snapshot = !snapshots.is_empty();
+            if has_joined_from_snapshot {
+                return Ok(RepairOutcome::LacksBlocks);
+            }
+            self.discard_state(stateful_set, helper_pod, &PEER_DATABASES)
+                .await?;
+            Ok(RepairOutcome::Repaired)
+        })
         .await
     }
 
@@ -186,34 +202,28 @@ impl VolumeRun<'_> {
         stateful_set: &StatefulSet,
         accepted_cures: &[Cure<'_>],
     ) -> Result<(), Error> {
-        self.with_helper_pod(
-            stateful_set,
-            "data",
-            ONLY_POD_ORDINAL,
-            async |helper_pod: &Key| {
-                let list_channels = in_folder!("ls");
-                let channels = self
-                    .exec(helper_pod, list_channels, &[chains_folder(node.role)])
-                    .await?;
-                for channel in channels.lines() {
-                    if let Some((number, header_hash)) =
-                        self.last_block(helper_pod, node.role, channel).await?
-                        && !self
-                            .block_survives(channel, number, &header_hash, accepted_cures)
-                            .await
-                    {
-                        return Err(last_copy_error(&node.key, channel, number));
-                    }
+        self.with_data_helper_pod(stateful_set, async |helper_pod: &Key| {
+            let list_channels = in_folder!("ls");
+            let channels = self
+                .exec(helper_pod, list_channels, &[chains_folder(node.role)])
+                .await?;
+            for channel in channels.lines() {
+                let Some(block) = self.last_block(helper_pod, node.role, channel).await? else {
+                    continue;
+                };
+                if !self.block_survives(channel, &block, accepted_cures).await {
+                    return Err(last_copy_error(&node.key, channel, block.number));
                 }
-                match node.role {
-                    Role::Peer => {
-                        self.discard_state(stateful_set, helper_pod, &PEER_LEDGERS)
-                            .await
-                    }
-                    Role::Orderer => self.discard(stateful_set, helper_pod, WHOLE_VOLUME).await,
+            }
+
+            match node.role {
+                Role::Peer => {
+                    self.discard_state(stateful_set, helper_pod, &PEER_LEDGERS)
+                        .await
                 }
-            },
-        )
+                Role::Orderer => self.discard(stateful_set, helper_pod, WHOLE_VOLUME).await,
+            }
+        })
         .await
     }
 
@@ -222,8 +232,7 @@ impl VolumeRun<'_> {
     async fn block_survives(
         &self,
         channel: &str,
-        number: u64,
-        header_hash: &[u8],
+        block: &StoredBlock,
         accepted_cures: &[Cure<'_>],
     ) -> bool {
         let desired = &self.live.desired;
@@ -232,13 +241,14 @@ impl VolumeRun<'_> {
                 Cure::DeleteLedgers(emptied_node) => emptied_node.key == node.key,
                 _ => false,
             });
-            if node.role == Role::Orderer
-                && !is_emptied
-                && let Ok(blocks) = self.live.blocks(node, channel)
-                && let Ok(hashes) = blocks.hashes(number).await
+            if node.role != Role::Orderer || is_emptied {
+                continue;
+            }
+            // The first orderer that has a block with this number decides.
+            if let Ok(blocks) = self.live.blocks(node, channel)
+                && let Ok(hashes) = blocks.hashes(block.number).await
             {
-                let is_hash_unknown = header_hash.is_empty();
-                return is_hash_unknown || hashes.header == header_hash;
+                return block.is_hash_unknown() || hashes.header == block.header_hash;
             }
         }
 
@@ -299,22 +309,18 @@ impl VolumeRun<'_> {
                     .await
                     .map(drop)
             };
-            self.with_helper_pod(
-                survivor,
-                "data",
-                ONLY_POD_ORDINAL,
-                async |source_pod: &Key| {
-                    self.with_helper_pod(consenter, "data", ONLY_POD_ORDINAL, async |target_pod| {
-                        copy_ledger(source_pod, target_pod).await
-                    })
-                    .await
-                },
-            )
+            self.with_data_helper_pod(survivor, async |source_pod: &Key| {
+                self.with_data_helper_pod(consenter, async |target_pod| {
+                    copy_ledger(source_pod, target_pod).await
+                })
+                .await
+            })
             .await?;
         }
 
+        // A BFT log belongs to one node, so all nodes start without one.
         if !recovery.is_raft {
-            self.with_helper_pod(survivor, "data", ONLY_POD_ORDINAL, async |pod| {
+            self.with_data_helper_pod(survivor, async |pod| {
                 self.discard(survivor, pod, &raft_log_dirs).await
             })
             .await?;
@@ -336,28 +342,27 @@ impl VolumeRun<'_> {
         let consenter_block = self
             .last_block(consenter_pod, Role::Orderer, channel)
             .await?;
-        let Some((number, hash)) = consenter_block else {
+        let Some(consenter_block) = consenter_block else {
             return Ok(());
         };
 
-        let survivor_has_block = survivor_block.is_some_and(|(survivor_number, survivor_hash)| {
-            number < survivor_number || (number == survivor_number && hash == survivor_hash)
+        let survivor_has_block = survivor_block.is_some_and(|survivor_block| {
+            survivor_block.number > consenter_block.number || survivor_block == consenter_block
         });
         if !survivor_has_block {
-            return Err(last_copy_error(consenter, channel, number));
+            return Err(last_copy_error(consenter, channel, consenter_block.number));
         }
         Ok(())
     }
 
-    /// The number and header hash of the last whole block of a channel, from the volume of a
-    /// stopped node in the helper `pod`. `None` without block data; 0 and an empty hash if no block
-    /// is readable.
+    /// The last whole block of a channel, from the volume of a stopped node in the helper `pod`.
+    /// `None` without block data; [`StoredBlock::UNREADABLE`] if no block is readable.
     async fn last_block(
         &self,
         pod: &Key,
         role: Role,
         channel: &str,
-    ) -> Result<Option<(u64, Vec<u8>)>, Error> {
+    ) -> Result<Option<StoredBlock>, Error> {
         let folder = format!("{}/{channel}", chains_folder(role));
         let arguments = [folder.as_str()];
         let script = helper_script(pod, LAST_BLOCK_FILES_SCRIPT, &arguments);
@@ -373,11 +378,23 @@ impl VolumeRun<'_> {
         if block_file_bytes.is_empty() {
             return Ok(None);
         }
-        let unknown_hash = Vec::new();
-        let unreadable_block = (0, unknown_hash);
-        Ok(Some(
-            last_stored_block(&block_file_bytes).unwrap_or(unreadable_block),
-        ))
+        let block = match last_stored_block(&block_file_bytes) {
+            Some((number, header_hash)) => StoredBlock {
+                number,
+                header_hash,
+            },
+            None => StoredBlock::UNREADABLE,
+        };
+        Ok(Some(block))
+    }
+
+    /// Runs `work` with a helper pod that mounts the volume `data` of a peer or an orderer.
+    fn with_data_helper_pod<T>(
+        &self,
+        stateful_set: &StatefulSet,
+        work: impl AsyncFnOnce(&Key) -> Result<T, Error>,
+    ) -> impl Future<Output = Result<T, Error>> {
+        self.with_helper_pod(stateful_set, "data", ONLY_POD_ORDINAL, work)
     }
 
     /// Empties a peer's CouchDB, and then deletes these paths of its volume in `data_helper`.

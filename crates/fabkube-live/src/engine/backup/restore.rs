@@ -50,19 +50,20 @@ impl<'a> VolumeRun<'a> {
     }
 
     /// Verifies the targets' copies, replaces their volumes with them, and starts their nodes.
-    /// `stop` interrupts it. After a failure, stopped nodes stay stopped until it is run again.
+    /// `stop_signal` interrupts it. After a failure, stopped nodes stay stopped until it is run
+    /// again.
     pub(crate) async fn restore<'t: 'a>(
         &self,
         restoration: &Restoration<'_, 't>,
         journal: &Journal,
-        stop: impl Future,
+        stop_signal: impl Future,
     ) -> Result<Salvage<'t>, Error> {
         self.create_namespaces(&restoration.missing).await?;
         let work = self.with_leases_allowing_missing(
             &restoration.missing.keys,
             Box::pin(self.verify_and_replace(restoration, journal)),
         );
-        let result = self.run_until(stop, work).await;
+        let result = self.run_until(stop_signal, work).await;
 
         let (outcome, reason) = match &result {
             Ok(_) => (RunOutcome::Done, None),
@@ -75,16 +76,16 @@ impl<'a> VolumeRun<'a> {
                 .note("the nodes stay stopped until you run the restore again");
         }
 
-        let salvage = result?;
+        let restored_part = result?;
         if restoration.accepts_old_keys {
             // The peers are still stopped, so there is nothing to wait for.
-            return Ok(salvage);
+            return Ok(restored_part);
         }
 
         // Peers that start empty are not ready before they join their channels.
-        self.observe_until(|observed| check_running(&salvage.targets, observed))
+        self.observe_until(|observed| check_running(&restored_part.targets, observed))
             .await?;
-        Ok(salvage)
+        Ok(restored_part)
     }
 
     /// The part of a restore that needs the Leases.
@@ -101,15 +102,15 @@ impl<'a> VolumeRun<'a> {
             UnusableCopies::Refuse => self.risks_in_cluster(index, targets).await?,
             UnusableCopies::Accept => Vec::new(),
         };
-        let salvage_result = self
+        let verification = self
             .store
             .salvage(index, targets, restoration.unusable_copies, self.progress)
             .await;
-        let salvage = refuse_risks(unaccepted_risks, salvage_result)?;
+        let restorable_part = refuse_risks(unaccepted_risks, verification)?;
 
         let marker = RestoreMarker {
             backup: index.name.clone(),
-            sets: salvage
+            sets: restorable_part
                 .targets
                 .iter()
                 .map(|target| target.stateful_set.key.clone())
@@ -117,15 +118,16 @@ impl<'a> VolumeRun<'a> {
         };
         self.check_covers_unfinished_restore(&marker).await?;
 
-        for target in &salvage.targets {
+        for target in &restorable_part.targets {
             journal.add(
                 &format!("restore `{}`", index.name),
                 &target.stateful_set.key.name,
             );
         }
         journal.begin(self.live).await;
-        self.replace_data(restoration, &salvage, &marker).await?;
-        Ok(salvage)
+        self.replace_data(restoration, &restorable_part, &marker)
+            .await?;
+        Ok(restorable_part)
     }
 
     /// The reasons why a restore in this cluster needs consent, even if the backup is intact.
@@ -225,10 +227,10 @@ impl<'a> VolumeRun<'a> {
     async fn replace_data(
         &self,
         restoration: &Restoration<'_, 'a>,
-        salvage: &Salvage<'a>,
+        restorable_part: &Salvage<'a>,
         marker: &RestoreMarker,
     ) -> Result<(), Error> {
-        let Salvage { index, targets } = salvage;
+        let Salvage { index, targets } = restorable_part;
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let namespaces = self.live.scope().managed_namespaces();
@@ -248,17 +250,7 @@ impl<'a> VolumeRun<'a> {
         let stateful_sets = self.stop_workloads(&workloads).await?;
         for (target, stateful_set) in targets.iter().zip(&stateful_sets) {
             self.replace_volumes(index, target, stateful_set).await?;
-            if let Some(node) = desired.node(&stateful_set.key)
-                && let Some(mark) = desired.volume_mark(node)
-            {
-                cluster
-                    .mark_claim(
-                        &desired.name,
-                        &stateful_set.key.claim_for_template("data"),
-                        &mark,
-                    )
-                    .await?;
-            }
+            self.mark_data_claim(&stateful_set.key).await?;
         }
         for stateful_set in &stateful_sets {
             self.check_still_stopped(stateful_set).await?;
@@ -283,12 +275,28 @@ impl<'a> VolumeRun<'a> {
             .set_or_clear_restore_marker(&desired.name, &namespaces, None)
             .await?;
         if restoration.accepts_old_keys {
-            // Peers stay stopped until the channels have the new keys and revocations again.
+            // Only the workloads in this list are started. Peers stay stopped until the channels
+            // have the new keys and revocations again.
             self.stopped_workloads
                 .borrow_mut()
                 .retain(|workload| workload.component != Role::Peer.as_str());
         }
         self.start_stopped_workloads().await
+    }
+
+    /// Annotates a node's data claim with the network that its ledgers belong to.
+    async fn mark_data_claim(&self, workload: &Key) -> Result<(), Error> {
+        let desired = &self.live.desired;
+        if let Some(node) = desired.node(workload)
+            && let Some(mark) = desired.volume_mark(node)
+        {
+            let claim = workload.claim_for_template("data");
+            self.live
+                .cluster
+                .mark_claim(&desired.name, &claim, &mark)
+                .await?;
+        }
+        Ok(())
     }
 
     /// Gives each volume of a stopped StatefulSet its saved content, or empties it if it has none.
@@ -318,17 +326,18 @@ impl<'a> VolumeRun<'a> {
                     .archives(index, &volume.content)
                     .await
                     .map_err(refusal_to_failure)?;
-                let mut unpacked_archives = 0;
+
+                let mut unpacked_count = 0;
                 let mut retries = Retries::default();
                 loop {
                     let write_volume = async |pod: &Key| {
                         // A repeated attempt continues after the archives that are complete.
-                        if unpacked_archives == 0 {
+                        if unpacked_count == 0 {
                             self.run_script(pod, CLEAR_VOLUME_SCRIPT, &[]).await?;
                         }
-                        for archive in &archives[unpacked_archives..] {
+                        for archive in &archives[unpacked_count..] {
                             self.unpack_archive(pod, index, archive).await?;
-                            unpacked_archives += 1;
+                            unpacked_count += 1;
                         }
                         self.run_script(pod, DISCARD_LOGS_SCRIPT, &target.channels_without_logs)
                             .await?;
@@ -344,7 +353,7 @@ impl<'a> VolumeRun<'a> {
                         break;
                     };
                     retries
-                        .wait_or_give_up(error, unpacked_archives as u64, self.progress)
+                        .wait_or_give_up(error, unpacked_count as u64, self.progress)
                         .await?;
                 }
             }
@@ -418,9 +427,9 @@ impl<'a> VolumeRun<'a> {
         let inventory = self.live.read_inventory().await?;
         let managed_namespaces = self.live.scope().managed_namespaces();
         for (key, mut digests) in index.restored_digests(desired, &inventory.digests) {
-            let is_accessible = managed_namespaces.contains(key.namespace.as_str())
-                || inventory.digests.contains_key(&key);
-            if !is_accessible {
+            let is_managed = managed_namespaces.contains(key.namespace.as_str());
+            let is_in_cluster = inventory.digests.contains_key(&key);
+            if !is_managed && !is_in_cluster {
                 continue;
             }
             // The Job must not accept the files from before a revocation again.

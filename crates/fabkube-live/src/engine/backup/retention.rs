@@ -33,14 +33,15 @@ impl BackupStore {
 
         let mut expiry = Expiry::default();
         let mut pruned = Pruned::default();
+        // After the prefix, names begin with their time, so the newest backup comes first.
         for name in names.into_iter().rev() {
             let is_from_this_cluster = self.author(&name, own_origin).await? == Author::ThisCluster;
             let verdict = match self.find_index(&name).await {
-                Ok(Some(file))
+                Ok(Some(index_file))
                     if is_from_this_cluster
-                        && file.authenticate(&name, self.key.as_ref()).is_ok() =>
+                        && index_file.authenticate(&name, self.key.as_ref()).is_ok() =>
                 {
-                    match &file.summary {
+                    match &index_file.summary {
                         Some(summary) => expiry.judge(summary, keep_count),
                         // Format 3 has no series.
                         None => Verdict::OtherSeries,
@@ -84,6 +85,7 @@ impl<'a> VolumeRun<'a> {
             .workloads
             .iter()
             .all(|workload| leased_namespaces.contains(workload.key.namespace.as_str()));
+        // A backup in an unleased namespace could be adding parts that no index lists yet.
         if !holds_all_leases {
             return;
         }

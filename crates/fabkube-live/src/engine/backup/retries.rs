@@ -28,11 +28,11 @@ pub(super) struct Retries {
 
 impl Retries {
     /// Waits until the next attempt is due. Returns `error` instead if it is permanent, or if
-    /// `progress` has not grown for too long. `progress` can have any unit.
+    /// `work_done` has not grown for too long. `work_done` can have any unit.
     pub(super) async fn wait_or_give_up(
         &mut self,
         error: Error,
-        progress: u64,
+        work_done: u64,
         reporter: ProgressRef<'_>,
     ) -> Result<(), Error> {
         let is_transient = match &error {
@@ -44,8 +44,8 @@ impl Retries {
             return Err(error);
         }
 
-        if let Some((progress_at_stall, _)) = self.current_stall
-            && progress > progress_at_stall
+        if let Some((work_done_at_stall, _)) = self.current_stall
+            && work_done > work_done_at_stall
         {
             self.current_stall = None;
             self.failures = 0;
@@ -53,7 +53,7 @@ impl Retries {
         self.failures += 1;
         let (_, backoff) = self.current_stall.get_or_insert_with(|| {
             reporter.note(&format!("trying again: {error}"));
-            (progress, Backoff::new(MAX_TIME_WITHOUT_PROGRESS))
+            (work_done, Backoff::new(MAX_TIME_WITHOUT_PROGRESS))
         });
         let has_time_left = backoff.wait_for_retry().await;
         if !has_time_left && self.failures >= MAX_FAILURES_WITHOUT_PROGRESS {

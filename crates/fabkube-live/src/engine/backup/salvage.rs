@@ -112,15 +112,15 @@ impl BackupStore {
             refuse_risks(risks, orderer_check)?;
         }
 
-        let mut salvage = Salvage {
+        let mut restorable_part = Salvage {
             index: index.clone(),
             targets: targets.to_vec(),
         };
         for node in &lost_nodes {
             progress.note(&format!("warning: {}", node.describe()));
-            salvage.discard_copy_of(node);
+            restorable_part.discard_copy_of(node);
         }
-        Ok(salvage)
+        Ok(restorable_part)
     }
 
     async fn lost_nodes_problem(
@@ -139,7 +139,10 @@ impl BackupStore {
         let mut help = "to accept that, add `--allow-destructive`".to_owned();
         for node in lost_nodes {
             let key = &node.workload.key;
-            let needed_workloads: Vec<_> = [node.workload].into_iter().chain(orderer).collect();
+            let needed_workloads = match orderer {
+                Some(orderer) => vec![node.workload, orderer],
+                None => vec![node.workload],
+            };
             let older_backup = self
                 .first_intact_backup(verifier, &older_names, &needed_workloads)
                 .await?;
@@ -200,16 +203,18 @@ impl BackupStore {
     }
 }
 
-/// Returns `result` if there are no `risks`, or if consent would not cure its error. Otherwise, one
-/// refusal names all that `--allow-destructive` would accept, so that it accepts nothing unseen.
+/// Returns `other_check` if there are no `risks`, or if consent would not cure its error.
+/// Otherwise, one refusal names all that `--allow-destructive` would accept, so that it accepts
+/// nothing unseen.
 pub(super) fn refuse_risks<T>(
     mut risks: Vec<Problem>,
-    result: Result<T, Error>,
+    other_check: Result<T, Error>,
 ) -> Result<T, Error> {
     if risks.is_empty() {
-        return result;
+        return other_check;
     }
-    match result {
+
+    match other_check {
         Ok(_) => {}
         Err(Error::Refused(problem)) if problem.code == Code::NoConsent => risks.push(*problem),
         Err(error) => return Err(error),

@@ -227,6 +227,7 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
         };
         let mode_hex = str::from_utf8(mode).ok()?;
         let mode = u32::from_str_radix(mode_hex, 16).ok()?;
+        // The parts of files and the targets of links are filled in later.
         let (kind, size) = match mode & S_IFMT {
             S_IFDIR => (EntryKind::Folder, 0),
             S_IFREG => (EntryKind::File(Vec::new()), parse_number(size)?),
@@ -245,6 +246,7 @@ fn parse_files(text: &[u8]) -> Option<Vec<ListedEntry>> {
             return None;
         }
 
+        // A file that has just changed could change again without getting another ctime.
         let is_settled = parse_number::<i64>(ctime)? < settled_before;
         let change_stamp =
             is_settled.then(|| String::from_utf8_lossy(inode_and_exact_ctime).into_owned());

@@ -81,6 +81,7 @@ impl StoreCredentials {
         };
         let is_set_in_environment = env::var_os(env_variable).is_some();
         if is_set_in_environment {
+            // The store's client reads the environment itself.
             return Ok(None);
         }
 
@@ -182,6 +183,7 @@ impl BackupStore {
 
     async fn open_claim(cluster: Cluster, desired: &Desired, claim: &Key) -> Result<Self, Error> {
         let Key { namespace, name } = claim;
+        // The helper pod that mounts the claim takes its image and settings from a node.
         let node = desired
             .nodes
             .iter()
@@ -285,6 +287,7 @@ impl BackupStore {
                 .put_opts(path, payload.clone(), PutMode::Create.into())
                 .await
             {
+                // Fall back to an unconditional write.
                 Err(error) if is_not_implemented(&error) => {}
                 result => return result.map(drop).map_err(store_error),
             }
@@ -315,7 +318,7 @@ impl BackupStore {
 
         let mut bytes = part_buffer();
         match payload {
-            // As a stream, each 8 KB would go through a pool of threads, each with its own heap.
+            // Read directly: streaming a file uses a thread pool, whose heaps waste memory.
             GetResultPayload::File(mut file, _) => {
                 file.read_to_end(&mut bytes).map_err(store_error)?;
             }
@@ -365,8 +368,11 @@ impl BackupStore {
             StoreBackend::Claim(claim) => return claim.delete(paths).await,
         };
 
-        let paths: Vec<_> = paths.iter().map(|path| Ok(Path::parse(path)?)).collect();
-        let mut results = store.delete_stream(stream::iter(paths).boxed());
+        let parsed_paths: Vec<_> = paths
+            .iter()
+            .map(|path| Path::parse(path).map_err(object_store::Error::from))
+            .collect();
+        let mut results = store.delete_stream(stream::iter(parsed_paths).boxed());
         while let Some(result) = results.next().await {
             match result {
                 Ok(_) | Err(object_store::Error::NotFound { .. }) => {}
@@ -397,11 +403,11 @@ impl BackupStore {
         }
 
         // object_store neither lists nor deletes these files.
-        if let Some(dir) = &self.dir {
+        if let Some(local_dir) = &self.dir {
             let folder = std::path::Path::new(folder);
-            for name in dir.list(folder).map_err(store_error)? {
+            for name in local_dir.list(folder).map_err(store_error)? {
                 if is_temporary(&name) {
-                    dir.remove(&folder.join(name)).map_err(store_error)?;
+                    local_dir.remove(&folder.join(name)).map_err(store_error)?;
                 }
             }
         }

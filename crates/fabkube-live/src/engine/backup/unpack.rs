@@ -39,7 +39,8 @@ impl BackupStore {
     ) -> Result<Vec<Archive>, Error> {
         let mut archives = Vec::new();
         let mut archive_size = 0;
-        for entry in self.read_file_list(index, &content.list).await? {
+        let file_list_parts = &content.list;
+        for entry in self.read_file_list(index, file_list_parts).await? {
             let has_room = archive_size + entry.size <= MAX_ARCHIVE_BYTES;
             match archives.last_mut() {
                 Some(Archive { entries }) if has_room => {
@@ -79,11 +80,12 @@ impl Archive {
                 .parts()
                 .iter()
                 .map(|id| store.read_intact_part(index, *id).boxed_local());
-            once(ready_piece(tar_headers(entry)))
-                .chain(contents)
-                .chain([ready_piece(padding(entry.size))])
+            let headers = ready_piece(tar_headers(entry));
+            let trailing_zeros = ready_piece(padding(entry.size));
+            once(headers).chain(contents).chain(once(trailing_zeros))
         });
-        stream::iter(pieces.chain([ready_piece(END_OF_ARCHIVE.into())]))
+        let end_marker = ready_piece(END_OF_ARCHIVE.into());
+        stream::iter(pieces.chain(once(end_marker)))
             .buffered(CONCURRENT_PARTS)
             .boxed_local()
     }
@@ -123,6 +125,7 @@ fn tar_headers(entry: &Entry) -> Vec<u8> {
         .concat()
     };
 
+    // Every path gets a long-name record, so the name in the header is only a placeholder.
     let mut blocks = long_name_record(EntryType::GNULongName, &entry.path);
     let (kind, mode, size) = match &entry.kind {
         // A later archive may have to write into the folder.

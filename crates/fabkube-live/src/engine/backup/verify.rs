@@ -114,6 +114,7 @@ impl BackupStore {
         progress.note("the backup is damaged, so all other parts in the store are checked too");
         let mut other_parts = self.stored_parts(index.pool).await?;
         other_parts.retain(|stored_id| !index.parts.contains(stored_id));
+        // The check flags damaged parts in the store, so its result is not needed.
         self.check_parts(index.pool, &other_parts, progress).await?;
 
         let mut problem = damaged_backup_problem(
@@ -162,8 +163,12 @@ impl BackupStore {
                     }
                     WRONG_CHECKSUM.to_owned()
                 }
-                // If the store accepts the flag, it works, and the fault is in this one file.
-                Err(Error::Store(reason)) if self.flag_as_damaged(pool, id).await.is_ok() => {
+                Err(Error::Store(reason)) => {
+                    // If the store accepts the flag, the fault is only in this one file.
+                    let is_store_working = self.flag_as_damaged(pool, id).await.is_ok();
+                    if !is_store_working {
+                        return Err(Error::Store(reason));
+                    }
                     checked_parts.unreadable.insert(id);
                     format!("cannot be read ({reason})")
                 }

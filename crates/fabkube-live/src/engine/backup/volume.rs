@@ -76,24 +76,24 @@ impl VolumeCopy {
             .fold(0, u64::saturating_add);
         progress.begin_another(&description, total_bytes);
 
-        let mut first_entry_index = 0;
+        let mut resume_index = 0;
         loop {
             let (entry_indices, parts): (Vec<_>, Vec<_>) = self
-                .unread_parts(first_entry_index)
+                .unread_parts(resume_index)
                 .take(PARTS_PER_REQUEST)
                 .unzip();
             let Some(&last_entry_index) = entry_indices.last() else {
                 return Ok(total_bytes);
             };
-            let ids = save_parts(shell, &parts, pool, &self.bytes_written).await?;
+            let saved_ids = save_parts(shell, &parts, pool, &self.bytes_written).await?;
             progress.advance(parts.iter().map(|part| part.size() as u64).sum());
-            for (entry_index, id) in entry_indices.into_iter().zip(ids) {
+            for (entry_index, id) in entry_indices.into_iter().zip(saved_ids) {
                 if let EntryKind::File(part_ids) = &mut self.entries[entry_index].entry.kind {
                     part_ids.push(id);
                 }
             }
             // The last entry may have more parts.
-            first_entry_index = last_entry_index;
+            resume_index = last_entry_index;
         }
     }
 
@@ -219,7 +219,7 @@ async fn save_parts(
     shell: &mut Shell<impl Connection>,
     parts: &[FilePart<'_>],
     pool: &Pool<'_>,
-    bytes_written: &Cell<u64>,
+    bytes_of_this_volume: &Cell<u64>,
 ) -> Result<Vec<KeyedHash>, Error> {
     let ids: Vec<_> = parts
         .iter()
@@ -232,7 +232,9 @@ async fn save_parts(
 
     // While this lock is held, all bytes that the pool writes are from this volume.
     let _guard = pool.transfer_lock.lock().await;
-    let bytes_of_other_volumes = pool.bytes_written().saturating_sub(bytes_written.get());
+    let bytes_of_other_volumes = pool
+        .bytes_written()
+        .saturating_sub(bytes_of_this_volume.get());
 
     let mut new_ids = BTreeSet::new();
     let mut new_parts = Vec::new();
@@ -256,7 +258,7 @@ async fn save_parts(
     contents
         .try_for_each_concurrent(CONCURRENT_PARTS, async |content| {
             pool.add(content).await?;
-            bytes_written.set(pool.bytes_written() - bytes_of_other_volumes);
+            bytes_of_this_volume.set(pool.bytes_written() - bytes_of_other_volumes);
             Ok::<_, Error>(())
         })
         .await?;

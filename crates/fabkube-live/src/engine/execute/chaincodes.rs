@@ -82,15 +82,9 @@ impl Executor<'_> {
             LifecycleCall::Init | LifecycleCall::Reinit | LifecycleCall::CommitWithOthers
         );
         if uses_gateway {
-            let caller = Caller {
-                live: self.live.clone(),
-                org: first_endorser.org.clone(),
-                user: admin.clone(),
-                channel: channel.to_owned(),
-            };
-            let ignore_note = |_note: &str| {};
-            let outcome = caller.invoke(&invocation, timeout, ignore_note).await?;
-            return Ok(check_commit_is_valid(first_endorser, outcome.commit?)?);
+            return self
+                .invoke_through_gateway(channel, &invocation, first_endorser, timeout)
+                .await;
         }
 
         let proposal = &invocation
@@ -122,6 +116,26 @@ impl Executor<'_> {
             .await
     }
 
+    /// Sends a transaction as the administrator of `peer`'s org, and lets a gateway choose the
+    /// endorsers.
+    async fn invoke_through_gateway(
+        &self,
+        channel: &str,
+        invocation: &Invocation,
+        peer: &DesiredNode,
+        timeout: Duration,
+    ) -> Result<(), Error> {
+        let caller = Caller {
+            live: self.live.clone(),
+            org: peer.org.clone(),
+            user: self.admin(peer)?.clone(),
+            channel: channel.to_owned(),
+        };
+        let ignore_note = |_note: &str| {};
+        let outcome = caller.invoke(invocation, timeout, ignore_note).await?;
+        Ok(check_commit_is_valid(peer, outcome.commit?)?)
+    }
+
     /// Submits a transaction, and waits until the peer `node` has committed it as valid.
     async fn submit_and_wait_for_commit(
         &self,
@@ -131,14 +145,14 @@ impl Executor<'_> {
     ) -> Result<(), Error> {
         self.submit(transaction).await?;
 
-        let height_before_submit = self
+        let last_observed_height = self
             .observed
             .channels
             .get(channel)
             .map_or(0, |observed_channel| observed_channel.height);
         let peer = self.peer_client(node, CALL_DEADLINE)?;
         let commit = peer
-            .wait_for_commit(transaction, height_before_submit)
+            .wait_for_commit(transaction, last_observed_height)
             .await
             .map_err(at_node(node))?;
         Ok(check_commit_is_valid(node, commit)?)

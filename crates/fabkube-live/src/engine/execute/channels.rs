@@ -61,6 +61,7 @@ impl Executor<'_> {
         orderer: &DesiredNode,
         channel: &str,
     ) -> Result<(), NodeFailure> {
+        // The cached hash would be wrong if the orderer later joins with another genesis block.
         self.live
             .with_session(orderer, |session| session.genesis_hashes.remove(channel));
         let mut client = self.participation_client(orderer)?;

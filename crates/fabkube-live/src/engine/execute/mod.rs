@@ -226,7 +226,7 @@ impl Executor<'_> {
         let cluster = &self.live.cluster;
         let desired = &self.live.desired;
         let scope = self.live.scope();
-        let claims = self
+        let workload_claims = self
             .observed
             .inventory
             .claims
@@ -236,11 +236,12 @@ impl Executor<'_> {
             })
             .cloned()
             .collect();
+
         // A backup's helper pod may still mount the volumes. Agents may not delete it, but it soon
         // ends once its backup is gone.
         if !scope.is_agent() {
             cluster
-                .delete_helper_pods(&desired.name, &claims, STOP_TIMEOUT)
+                .delete_helper_pods(&desired.name, &workload_claims, STOP_TIMEOUT)
                 .await?;
         }
         Ok(cluster.scale(workload, replicas).await?)
@@ -272,6 +273,7 @@ impl Executor<'_> {
         let channel = &transaction.channel;
         let mut nodes = self.serving_nodes(Role::Orderer, channel);
         if nodes.is_empty() {
+            // A peer's gateway can also reach the orderers of other companies.
             nodes = self.serving_nodes(Role::Peer, channel);
         }
 

@@ -57,6 +57,7 @@ impl<'a> Proposals<'a> {
             .executor
             .compute_update(source, channel, *sequence, edit)
             .await?;
+
         let mut ignored_problems = Problems::new();
         let place = Place::cli_option(channel);
         Ok(SignableUpdate::from_bytes(&update_bytes, place, &mut ignored_problems).ok())
@@ -88,12 +89,12 @@ impl<'a> Proposals<'a> {
             .additional_admins
             .iter()
             .map(|admin| (admin.as_ref() as &dyn Signer, &admin.certificate));
-        let admins = deployment
+        let candidate_signers = deployment
             .administrators
             .iter()
             .map(|admin| (admin as &dyn Signer, admin.certificate()))
             .chain(additional_admins);
-        for (admin, certificate) in admins {
+        for (admin, certificate) in candidate_signers {
             let msp_id = &admin.identity().mspid;
             let ProposalState::Open(review) = &state else {
                 break;

@@ -63,14 +63,15 @@ impl Executor<'_> {
     async fn create_snapshot(&self, source: &DesiredNode, channel: &str) -> Result<String, Error> {
         let peer = self.live.peer_as_admin(source).map_err(at_node(source))?;
         ok_if_exists(source, peer.request_snapshot(channel, NEWEST_BLOCK).await)?;
-        // Users can request snapshots of future blocks, so don't wait for those.
         let height = peer.height(channel).await.map_err(at_node(source))?;
         loop {
             let pending_blocks = peer
                 .pending_snapshots(channel)
                 .await
                 .map_err(at_node(source))?;
-            if pending_blocks.iter().all(|block| *block > height) {
+            // Users can request snapshots of future blocks, so don't wait for those.
+            let is_snapshot_done = pending_blocks.iter().all(|block| *block > height);
+            if is_snapshot_done {
                 break;
             }
             tokio::time::sleep(POLL_PERIOD).await;

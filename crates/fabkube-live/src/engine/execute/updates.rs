@@ -100,6 +100,7 @@ impl Executor<'_> {
         };
 
         let broadcast_creation = async {
+            // With a system channel, a channel's artifact is its creation update.
             let update = self.genesis_artifact(channel).unwrap_or_default();
             let signatures = sign_update(update, &signers)?;
             let transaction =
@@ -128,8 +129,9 @@ impl Executor<'_> {
         edit: &Edit,
     ) -> Result<Vec<u8>, Error> {
         let current_config = self.fetch_config(source, channel).await?;
+        let has_config_changed = current_config.sequence != sequence;
         let wanted_config = match self.deployment.payload.configs.get(channel) {
-            Some(wanted_config) if current_config.sequence == sequence => wanted_config,
+            Some(wanted_config) if !has_config_changed => wanted_config,
             _ => {
                 return Err(Error::Outdated(format!(
                     "`{channel}` has changed meanwhile"
@@ -146,6 +148,7 @@ impl Executor<'_> {
         if let Ok(Some(bytes)) = update {
             return Ok(bytes);
         }
+
         let reason = problems
             .iter()
             .next()
@@ -167,6 +170,8 @@ impl Executor<'_> {
     pub(super) async fn publish_signatures(&self, update: &Update<'_>) -> Result<(), Error> {
         let desired = &self.live.desired;
         let scope = self.live.scope();
+
+        // Writing replaces this agent's signatures, so it must include the earlier ones.
         let mut own_signatures: Vec<_> = self
             .published_signatures(update)
             .filter(|signature| scope.limits.signers.contains(&signature.msp_id))
@@ -227,7 +232,7 @@ impl Executor<'_> {
         envelope: &ConfigUpdateEnvelope,
         preferred_msp_ids: &[String],
     ) -> Result<(), Error> {
-        let sent_update = SignableUpdate::from_bytes(
+        let expected_update = SignableUpdate::from_bytes(
             &envelope.config_update,
             Place::cli_option(channel),
             &mut Problems::new(),
@@ -254,8 +259,10 @@ impl Executor<'_> {
         };
 
         let node = send_until_admitted(senders, submit_as).await?;
-        self.wait_for_config(node, channel, |answer| shows_update(answer, &sent_update))
-            .await
+        self.wait_for_config(node, channel, |answer| {
+            shows_update(answer, &expected_update)
+        })
+        .await
     }
 
     /// Asks a node for a channel's configuration until `has_update` accepts the answer, or fails
@@ -292,28 +299,33 @@ impl Executor<'_> {
 
     /// The administrators of these MSPs: `Admin`, and a further one each time an ID is repeated.
     fn signers(&self, msp_ids: &[String]) -> Vec<&dyn Signer> {
-        // An MSP ID appears once for each of its administrators who must sign.
-        let additional_admins = msp_ids.iter().enumerate().filter_map(|(position, msp_id)| {
-            let earlier_mentions = msp_ids[..position]
-                .iter()
-                .filter(|id| *id == msp_id)
-                .count();
-            // The first mention stands for the org's main administrator, who is added below.
-            let admin_index = earlier_mentions.checked_sub(1)?;
-            self.deployment
-                .additional_admins
-                .iter()
-                .filter(|admin| admin.identity().mspid == *msp_id)
-                .nth(admin_index)
-        });
-
-        self.deployment
+        let mut signers: Vec<_> = self
+            .deployment
             .administrators
             .iter()
             .filter(|admin| msp_ids.iter().any(|id| id == admin.msp_id()))
             .map(|admin| admin as &dyn Signer)
-            .chain(additional_admins.map(|admin| admin.as_ref() as &dyn Signer))
-            .collect()
+            .collect();
+
+        for (position, msp_id) in msp_ids.iter().enumerate() {
+            let repetition = msp_ids[..position]
+                .iter()
+                .filter(|id| *id == msp_id)
+                .count();
+            if repetition == 0 {
+                continue;
+            }
+            let additional_admin = self
+                .deployment
+                .additional_admins
+                .iter()
+                .filter(|admin| admin.identity().mspid == *msp_id)
+                .nth(repetition - 1);
+            if let Some(admin) = additional_admin {
+                signers.push(admin.as_ref() as &dyn Signer);
+            }
+        }
+        signers
     }
 }
 

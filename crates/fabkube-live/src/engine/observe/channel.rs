@@ -48,35 +48,30 @@ pub(super) async fn observe(
     joined_nodes.sort_by_key(|probe| Reverse((probe.height(channel), probe.node.role)));
 
     let config_answer = fetch_config(&joined_nodes, channel).await;
-    let comparison = match (&config_answer, wanted_config) {
-        (Some(Ok(config)), Some(wanted_config)) => {
+    let mut comparison = None;
+    let mut rights_of_others = Vec::new();
+    if let Some(Ok(config)) = &config_answer {
+        comparison = wanted_config.map(|wanted_config| {
             let current = RunningConfig::new(channel, config.clone());
-            Some(
-                current
-                    .compare(wanted_config)
-                    .map(|comparison| ComparedConfig {
-                        sequence: config.sequence,
-                        current,
-                        comparison,
-                    }),
-            )
+            current
+                .compare(wanted_config)
+                .map(|comparison| ComparedConfig {
+                    sequence: config.sequence,
+                    current,
+                    comparison,
+                })
+        });
+        if let Some(probe) = joined_nodes.first() {
+            rights_of_others = foreign_rights(probe.live, desired, wanted_config, config);
         }
-        _ => None,
-    };
-
-    let foreign_rights = match (&config_answer, joined_nodes.first()) {
-        (Some(Ok(config)), Some(probe)) => {
-            foreign_rights(probe.live, desired, wanted_config, config)
-        }
-        _ => Vec::new(),
-    };
+    }
 
     let chaincodes = observe_chaincodes(&joined_nodes, desired, height).await;
     ObservedChannel {
         height,
         config: config_answer.map(|answer| answer.map(|config| Membership::from_config(&config))),
         comparison,
-        foreign_rights,
+        foreign_rights: rights_of_others,
         chaincodes,
         // These only lead to a note, so a failed query is not reported.
         unlisted_chaincodes: unlisted_chaincodes(&joined_nodes, desired)
@@ -91,6 +86,7 @@ async fn unlisted_chaincodes(
     desired: &desired::DesiredChannel,
 ) -> Fact<BTreeMap<String, Approvals>> {
     let mut unlisted = BTreeMap::new();
+    // Plans do not need these chaincodes, so they ask no peer.
     let highest_peer = members_highest_first
         .iter()
         .filter(|probe| !probe.live.is_for_plans())
@@ -177,16 +173,15 @@ fn foreign_rights(
     }
 
     let running_config = RunningConfig::new(&desired.name, config.clone());
-    match live.project.own_orgs.get(&desired.name) {
-        Some(own_orgs) => running_config.foreign_rights(own_orgs),
-        // An agent has no project, so it takes its orgs from the wanted configuration.
-        None => {
-            let own_orgs = wanted_config
-                .map(WantedConfig::own_orgs)
-                .unwrap_or_default();
-            running_config.foreign_rights(&own_orgs)
-        }
+    if let Some(own_orgs) = live.project.own_orgs.get(&desired.name) {
+        return running_config.foreign_rights(own_orgs);
     }
+
+    // An agent has no project, so it takes its orgs from the wanted configuration.
+    let own_orgs = wanted_config
+        .map(WantedConfig::own_orgs)
+        .unwrap_or_default();
+    running_config.foreign_rights(&own_orgs)
 }
 
 /// The channel's configuration, from the first of the `members` that may read it. `None` if no
@@ -280,21 +275,15 @@ async fn observe_chaincode(
     // A new definition replaces the current approvals too, so a plan must know whose they are.
     let is_for_plan = queried.plan_facts.is_some();
     let needs_current_approvals = has_desired_content || (is_for_plan && committed.is_some());
-    let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
-        let mut approvals = OrgApprovals::default();
-        if needs_current_approvals {
-            match fetch_approved_definition(peers, channel, &desired.name, committed_sequence).await
-            {
-                Err(Error::NoPrivateData(_)) => approvals.is_lost = true,
-                answer => approvals.current = answer?,
-            }
-        }
-        Ok((org.to_string(), approvals))
-    });
-    observed.approvals_by_org = run_concurrently(requests)
-        .await
-        .into_iter()
-        .collect::<Fact<_>>()?;
+    observed.approvals_by_org = if needs_current_approvals {
+        fetch_current_approvals(queried, &desired.name, committed_sequence).await?
+    } else {
+        queried
+            .peers_by_org
+            .keys()
+            .map(|&org| (org.to_owned(), OrgApprovals::default()))
+            .collect()
+    };
 
     let has_lost_approval = observed
         .approvals_by_org
@@ -319,7 +308,24 @@ async fn observe_chaincode(
     Ok(observed)
 }
 
-/// Adds the approvals of the definition in the files, which would get the sequence `next`.
+/// What each org has approved for the committed sequence of a chaincode, by MSP ID.
+async fn fetch_current_approvals(
+    queried: &QueriedPeers<'_>,
+    chaincode: &str,
+    sequence: i64,
+) -> Fact<BTreeMap<String, OrgApprovals>> {
+    let requests = queried.peers_by_org.iter().map(|(org, peers)| async move {
+        let mut approvals = OrgApprovals::default();
+        match fetch_approved_definition(peers, queried.channel, chaincode, sequence).await {
+            Err(Error::NoPrivateData(_)) => approvals.is_lost = true,
+            answer => approvals.current = answer?,
+        }
+        Ok((org.to_string(), approvals))
+    });
+    run_concurrently(requests).await.into_iter().collect()
+}
+
+/// Adds the approvals of the definition in the files, which would get `next_sequence`.
 async fn add_pending_approvals(
     queried: &QueriedPeers<'_>,
     desired: &desired::DesiredChaincode,

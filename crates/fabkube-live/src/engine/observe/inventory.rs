@@ -27,7 +27,7 @@ impl Live {
     pub(in crate::engine) async fn observe_for_plan_with_objects(
         &self,
         deployment: &Deployment,
-        earlier_objects: Option<ObjectStates>,
+        cached_objects: Option<ObjectStates>,
     ) -> Result<Observed, cluster::Error> {
         let scope = self.scope();
         let read_inventory = async {
@@ -35,8 +35,8 @@ impl Live {
             if !scope.applies_manifests() {
                 inventory.bundle_checksums = self.read_bundle_checksums().await?;
             }
-            inventory.objects = match earlier_objects {
-                Some(earlier_objects) => earlier_objects,
+            inventory.objects = match cached_objects {
+                Some(cached_objects) => cached_objects,
                 None if !scope.applies_manifests() => BTreeMap::new(),
                 None => self.compare_objects(deployment, &inventory).await?,
             };
@@ -46,6 +46,8 @@ impl Live {
             tokio::try_join!(self.observe(&deployment.payload.configs), read_inventory)?;
 
         check_managed_namespaces_visible(scope, &observed)?;
+
+        // A signature only counts if it is valid for the channel's current configuration.
         inventory.signatures.retain(|signature| {
             let compared = observed
                 .channels
@@ -124,7 +126,7 @@ impl Live {
         Ok(observed)
     }
 
-    /// Reads the volume claims and fabkube's notes in the cluster, such as records and signatures.
+    /// Reads the volume claims and fabkube's bookkeeping, such as records and signatures.
     /// Leaves [`Inventory::objects`] and [`Inventory::bundle_checksums`] empty.
     pub(crate) async fn read_inventory(&self) -> Result<Inventory, cluster::Error> {
         let desired = &self.desired;
@@ -156,23 +158,25 @@ impl Live {
         let mut inventory = Inventory::default();
         let mut records = Vec::new();
         for (namespace, answer) in run_concurrently(requests).await {
-            let (claims, notes) = answer?;
-            let notes = notes.without_abandoned_networks(desired, &claims);
+            let (claims, bookkeeping) = answer?;
+            let bookkeeping = bookkeeping.without_abandoned_networks(desired, &claims);
             inventory.claims.extend(claims);
-            if notes.networks.contains(&desired.name) {
+            if bookkeeping.networks.contains(&desired.name) {
                 inventory.namespaces_with_notes.insert(namespace.to_owned());
             }
 
-            let record_prefix = format!("{}-record-", desired.name);
+            let digests_name_prefix = format!("{}-record-", desired.name);
             inventory.digests.extend(
-                notes
+                bookkeeping
                     .digests
                     .into_iter()
-                    .filter(|(key, _)| key.name.starts_with(&record_prefix)),
+                    .filter(|(key, _)| key.name.starts_with(&digests_name_prefix)),
             );
-            inventory.stopped_by_backup.extend(notes.stopped_by_backup);
+            inventory
+                .stopped_by_backup
+                .extend(bookkeeping.stopped_by_backup);
 
-            for (network, record) in notes.records {
+            for (network, record) in bookkeeping.records {
                 if network == desired.name {
                     records.push((namespace, record));
                 } else {
@@ -181,7 +185,7 @@ impl Live {
             }
 
             // An agent speaks only for the orgs of its namespace.
-            let signatures = notes
+            let signatures = bookkeeping
                 .signatures
                 .into_iter()
                 .filter(|(network, _)| *network == desired.name)
@@ -200,11 +204,12 @@ impl Live {
     async fn read_bundle_checksums(&self) -> Result<BTreeMap<Key, String>, cluster::Error> {
         let scope = self.scope();
         let operator_name = names::operator(&self.desired.name);
-        let operator_bundles =
-            readable_namespaces(scope).map(|namespace| Key::new(namespace, &operator_name));
-        let bundle_keys: BTreeSet<_> = operator_bundles
-            .chain(scope.agent_bundle().cloned())
+        let mut bundle_keys: BTreeSet<_> = readable_namespaces(scope)
+            .map(|namespace| Key::new(namespace, &operator_name))
             .collect();
+        if let Some(own_bundle) = scope.agent_bundle() {
+            bundle_keys.insert(own_bundle.clone());
+        }
 
         let requests = bundle_keys.into_iter().map(|key| async move {
             let must_be_readable =
@@ -257,7 +262,11 @@ fn newest_records(
         let is_preferred = prefers_own_namespace && *namespace == own_namespace;
         // Provisional records come last: another agent may update a new channel before this one has
         // seen it work.
-        Reverse((!record.is_provisional, is_preferred, record.revision))
+        (
+            record.is_provisional,
+            Reverse(is_preferred),
+            Reverse(record.revision),
+        )
     });
 
     let mut newest_by_channel = BTreeMap::new();
@@ -297,8 +306,8 @@ fn check_managed_namespaces_visible(
     }
 }
 
-/// The namespaces whose notes this run reads: all except partners' namespaces without an org. An
-/// agent has no rights in a namespace that has only Kafka.
+/// The namespaces whose bookkeeping this run reads: all except partners' namespaces without an org.
+/// An agent has no rights in a namespace that has only Kafka.
 fn readable_namespaces(scope: RunScope<'_>) -> impl Iterator<Item = &str> {
     scope
         .desired

@@ -4,6 +4,7 @@ mod channel;
 mod hashes;
 pub(super) mod inventory;
 mod node;
+mod operations;
 mod packages;
 mod status;
 
@@ -47,7 +48,7 @@ pub(super) async fn ask_nodes(
 ) {
     let desired = &live.desired;
     let scope = live.scope();
-    let own_probes = desired.nodes.iter().filter_map(|node| {
+    let own_requests = desired.nodes.iter().filter_map(|node| {
         let pod = observed.pod(node)?;
         pod.is_running.then(|| NodeProbe::new(live, node, pod))
     });
@@ -55,7 +56,7 @@ pub(super) async fn ask_nodes(
         .managed_nodes()
         .flat_map(|node| &node.channels)
         .collect::<BTreeSet<_>>();
-    let partner_probes = desired
+    let partner_requests = desired
         .nodes
         .iter()
         .filter(|node| {
@@ -63,8 +64,8 @@ pub(super) async fn ask_nodes(
         })
         .map(|node| NodeProbe::for_partner(live, node, managed_channels));
     let (mut probes, partner_probes) = tokio::join!(
-        run_concurrently(own_probes),
-        run_concurrently(partner_probes)
+        run_concurrently(own_requests),
+        run_concurrently(partner_requests)
     );
 
     let mut heights = channel_heights(probes.iter().chain(&partner_probes));

@@ -1,5 +1,6 @@
 //! The questions to one node.
 
+use super::operations::query_operations;
 use super::packages::{installed_packages, query_runnable};
 use crate::cluster::run_concurrently;
 use crate::engine::{Live, Session};
@@ -56,7 +57,7 @@ impl<'a> NodeProbe<'a> {
         pod: &ObservedPod,
     ) -> Self {
         let pod_uid_and_restarts = (pod.uid.clone(), pod.restarts);
-        let mut version = live.with_session(node, |session| {
+        live.with_session(node, |session| {
             let has_restarted = session.pod_uid_and_restarts != pod_uid_and_restarts;
             if has_restarted {
                 *session = Session {
@@ -64,45 +65,25 @@ impl<'a> NodeProbe<'a> {
                     ..Session::default()
                 };
             }
-            session.version.clone()
         });
 
-        let admin = live.admin(&node.org);
         let mut client = Client::new(live, node);
-        let mut metrics = None;
-        let mut failed_checks = Vec::new();
-
-        // These answers are optional: users can disable metrics, or reserve them for Prometheus.
-        let query_operations = async {
-            let endpoint = live.endpoint(node, Listener::Operations, admin.clone().ok())?;
-            let mut operations = OperationsClient::new(endpoint);
-            if version.is_none() {
-                version = Some(operations.version().await?);
-                live.with_session(node, |session| session.version.clone_from(&version));
-            }
-            match node.role {
-                Role::Orderer => metrics = Some(operations.metrics().await?),
-                Role::Peer if pod.state == PodState::Ready => {}
-                Role::Peer => failed_checks = operations.failed_checks().await?,
-            }
-            Fact::Ok(())
-        };
         let query_ledgers = async {
             match &mut client {
                 Ok(client) => client.query_ledgers(&node.channels).await,
                 Err(error) => Err(error.clone()),
             }
         };
-        let (ledgers, _operations_result, has_outdated_key) = tokio::join!(
+        let (ledgers, operations, has_outdated_key) = tokio::join!(
             query_ledgers,
-            query_operations,
+            query_operations(live, node, pod),
             presents_outdated_key(live, node, pod)
         );
 
         let observed = ObservedNode {
-            version,
-            credentials_error: admin.err(),
-            details: failed_checks,
+            version: operations.version,
+            credentials_error: live.admin(&node.org).err(),
+            details: operations.failed_checks,
             has_outdated_key,
             ..ObservedNode::new(ledgers)
         };
@@ -114,7 +95,7 @@ impl<'a> NodeProbe<'a> {
         };
         probe.bypass_admin_port_if_unusable(pod).await;
         if let (Ok(ledgers), Ok(client)) = (&mut probe.observed.ledgers, &probe.client) {
-            add_consensus_state(ledgers, client, metrics.as_ref()).await;
+            add_consensus_state(ledgers, client, operations.metrics.as_ref()).await;
         }
         probe
     }
@@ -145,16 +126,18 @@ impl<'a> NodeProbe<'a> {
         }
 
         // Until it restarts, its admin port knows only the administrator's old certificate.
-        if let Err(error) = &self.observed.ledgers
+        if let Err(admin_error) = &self.observed.ledgers
             && pod.state == PodState::Ready
-            && !matches!(error, Error::Timeout(_))
+            && !matches!(admin_error, Error::Timeout(_))
             && let Ok(mut ledgers) = deliver_client.query_ledgers(channels).await
         {
             // A missing channel may still exist, because a follower delivers no blocks.
             for channel in channels {
-                ledgers.entry(channel.clone()).or_insert(Err(error.clone()));
+                ledgers
+                    .entry(channel.clone())
+                    .or_insert(Err(admin_error.clone()));
             }
-            self.observed.admin_error = Some(error.clone());
+            self.observed.admin_error = Some(admin_error.clone());
             self.observed.ledgers = Ok(ledgers);
             self.client = Ok(deliver_client);
         }
@@ -174,6 +157,7 @@ impl<'a> NodeProbe<'a> {
             .iter()
             .filter(|name| managed_channels.contains(name))
         {
+            // Each channel may need another administrator. The probe keeps the last client.
             client = live
                 .orderer_client_as_admin(node, channel)
                 .map(|orderer| Client::Orderer {
@@ -254,13 +238,7 @@ impl<'a> NodeProbe<'a> {
                     return;
                 }
             };
-            for (channel, new_ledger) in new_ledgers {
-                match (ledgers.get_mut(&channel), new_ledger) {
-                    (Some(Ok(ledger)), Ok(new_ledger)) => ledger.height = new_ledger.height,
-                    (Some(ledger), Err(error)) => *ledger = Err(error),
-                    _ => {}
-                }
-            }
+            update_heights(ledgers, new_ledgers);
             is_past_deadline = Instant::now() > deadline;
         }
     }
@@ -285,11 +263,11 @@ impl<'a> NodeProbe<'a> {
         let (Ok(Client::Peer(_)), Ok(ledgers)) = (&self.client, &self.observed.ledgers) else {
             return;
         };
-        if node
+        let has_all_ledgers = node
             .channels
             .iter()
-            .all(|channel| ledgers.contains_key(channel))
-        {
+            .all(|channel| ledgers.contains_key(channel));
+        if has_all_ledgers {
             return;
         }
 
@@ -318,7 +296,9 @@ impl<'a> NodeProbe<'a> {
             .ledgers()
             .any(|(_, ledger)| ledger.has_leader == Some(false));
         let has_channels = self.ledgers().next().is_some();
-        if (is_unready && has_channels) || lacks_leader || self.lags_behind(channel_heights) {
+        let may_be_disconnected =
+            (is_unready && has_channels) || lacks_leader || self.lags_behind(channel_heights);
+        if may_be_disconnected {
             let pod = self.node.pod();
             let container = self.node.role.as_str();
             let lines = self.live.cluster.recent_log_lines(&pod, container).await;
@@ -481,6 +461,7 @@ impl Client {
             } => {
                 for channel in participation.channels().await? {
                     let info = participation.channel(&channel).await?;
+                    // Solo and Kafka orderers report `Other`.
                     let is_ordering = matches!(
                         info.consensus_relation,
                         Relation::Consenter | Relation::Other
@@ -562,6 +543,17 @@ async fn presents_outdated_key(
     is_outdated
 }
 
+/// Copies the heights and the errors of `new_ledgers` into the ledgers that are already known.
+fn update_heights(ledgers: &mut Ledgers, new_ledgers: Ledgers) {
+    for (channel, new_ledger) in new_ledgers {
+        match (ledgers.get_mut(&channel), new_ledger) {
+            (Some(Ok(ledger)), Ok(new_ledger)) => ledger.height = new_ledger.height,
+            (Some(ledger), Err(error)) => *ledger = Err(error),
+            _ => {}
+        }
+    }
+}
+
 fn ledger_with_height(height: u64) -> ObservedLedger {
     ObservedLedger {
         height,
@@ -591,6 +583,7 @@ async fn add_consensus_state(
         ledger.has_leader = match (active_consenters, client) {
             (Some(_), _) => Some(true),
             (None, Client::Orderer { orderer, .. }) => {
+                // An orderer without a leader refuses to deliver blocks.
                 orderer.blocks(channel).is_served().await.ok()
             }
             (None, _) => None,

@@ -18,13 +18,14 @@ impl Live {
     pub async fn observe_for_status(&self) -> Result<Observed, cluster::Error> {
         let no_wanted_configs = BTreeMap::new();
         let mut observed = self.observe(&no_wanted_configs).await?;
-        let first_errors = errors_of_silent_nodes(&mut observed);
-        if !first_errors.is_empty() || has_unanswered_channel(&observed) {
+        let first_attempt_errors = errors_of_silent_nodes(&mut observed);
+        if !first_attempt_errors.is_empty() || has_unanswered_channel(&observed) {
             // Ask again over new connections, in case the old ones were at fault.
             self.sessions.borrow_mut().clear();
             observed = self.observe(&no_wanted_configs).await?;
         }
-        self.blame_broken_routes(&first_errors, &mut observed).await;
+        self.blame_broken_routes(&first_attempt_errors, &mut observed)
+            .await;
 
         self.add_activity(&mut observed).await?;
         self.add_missing_mounts(&mut observed).await?;
@@ -39,23 +40,23 @@ impl Live {
     /// the route works and the node has also failed in the first observation.
     async fn blame_broken_routes(
         &self,
-        first_errors: &BTreeMap<Key, Error>,
+        first_attempt_errors: &BTreeMap<Key, Error>,
         observed: &mut Observed,
     ) {
-        let second_errors = errors_of_silent_nodes(observed);
+        let second_attempt_errors = errors_of_silent_nodes(observed);
         let silent_nodes = self
             .desired
             .nodes
             .iter()
-            .filter(|node| second_errors.contains_key(&node.key));
+            .filter(|node| second_attempt_errors.contains_key(&node.key));
         let route_checks = silent_nodes.map(async |node| {
-            let has_failed_twice = first_errors
+            let was_silent_despite_route = first_attempt_errors
                 .get(&node.key)
                 .is_some_and(|error| !matches!(error, Error::NoRoute(_)));
             let route_error = match self.check_route(node).await {
                 Err(error) => Some(error),
                 // The route works, so the node itself is at fault.
-                Ok(()) if has_failed_twice => None,
+                Ok(()) if was_silent_despite_route => None,
                 Ok(()) => Some(Error::NoRoute("the connection is unreliable".to_owned())),
             };
             (&node.key, route_error)
@@ -112,6 +113,7 @@ impl Live {
     /// Adds the certificates in the network's Secrets to the observation, if a record lists any
     /// revocation.
     async fn add_certificates(&self, observed: &mut Observed) -> Result<(), cluster::Error> {
+        // The certificates are only needed to find revoked ones that are still in use.
         let has_revocations = observed
             .inventory
             .records
@@ -167,10 +169,11 @@ impl Live {
         });
 
         for (namespace, answers) in run_concurrently(requests).await {
-            let (lease_holder, history, pods, notes, job, claims) = answers;
+            let (lease_holder, history, pods, bookkeeping, job, claims) = answers;
             let activity = &mut observed.activity;
+            let read_error = bookkeeping.as_ref().err().or(claims.as_ref().err());
             // A forbidden namespace is reported separately.
-            if let (Err(error), _) | (_, Err(error)) = (&notes, &claims)
+            if let Some(error) = read_error
                 && !observed.forbidden_namespaces.contains_key(&namespace)
             {
                 let reason_and_help = (error.to_string(), error.help());
@@ -196,13 +199,15 @@ impl Live {
             activity.pods.extend(default_if_unreadable(pods)?);
 
             let claims = default_if_unreadable(claims)?;
-            let notes =
-                default_if_unreadable(notes)?.without_abandoned_networks(&self.desired, &claims);
+            let bookkeeping = default_if_unreadable(bookkeeping)?
+                .without_abandoned_networks(&self.desired, &claims);
             let inventory = &mut observed.inventory;
             inventory.claims.extend(claims);
-            inventory.stopped_by_backup.extend(notes.stopped_by_backup);
-            inventory.digests.extend(notes.digests);
-            for (record_network, record) in notes.records {
+            inventory
+                .stopped_by_backup
+                .extend(bookkeeping.stopped_by_backup);
+            inventory.digests.extend(bookkeeping.digests);
+            for (record_network, record) in bookkeeping.records {
                 if record_network == *network {
                     inventory.records.insert(record.channel.clone(), record);
                 }

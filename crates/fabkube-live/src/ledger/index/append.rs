@@ -38,10 +38,12 @@ impl LedgerIndex {
 
         for block in blocks {
             let continues_chain = if indexed_blocks.contains(&block.number()) {
+                // Another command may have indexed this block in the meantime.
                 self.has_block(block)?
             } else if let Some(hash) = &last_hash {
                 block.previous_hash() == hash
             } else {
+                // The index is empty.
                 block.number() == first_block
             };
             if !continues_chain || !block.is_intact() {
@@ -94,13 +96,14 @@ impl<'a> Inserts<'a> {
 
     fn add_transaction(&mut self, transaction: &BlockTransaction) -> Result<(), Error> {
         let summary = Summary::new(transaction);
+        let ValidationCode(code_number) = transaction.code;
         self.insert_transaction.execute(params![
             encode_height(summary.height),
             summary.id,
             transaction.time,
             summary.sender.msp_id,
             summary.sender.name,
-            transaction.code.0,
+            code_number,
             summary.is_config,
             summary.chaincode,
             summary.function,
@@ -114,7 +117,7 @@ impl<'a> Inserts<'a> {
     fn add_write(&mut self, write: &Write, height: Height) -> Result<(), Error> {
         let previous_value;
         let value = match &write.update {
-            ValueUpdate::Put(value) => Some(&**value),
+            ValueUpdate::Put(value) => Some(&value[..]),
             ValueUpdate::Delete => None,
             ValueUpdate::Keep => {
                 previous_value = self.index.value_before(&write.key, height)?;
@@ -136,13 +139,15 @@ impl<'a> Inserts<'a> {
             write.policy.as_ref()
         };
         let keeps_value = write.update == ValueUpdate::Keep;
+        let position = encode_height(height);
+
         self.insert_write.execute(params![
             write.key.chaincode,
             write.key.collection,
             index_key,
-            encode_height(height),
+            position,
             keeps_value,
-            row_checksum(full_key, encode_height(height), value),
+            row_checksum(full_key, position, value),
             key_if_abbreviated,
             policy,
             value,

@@ -161,12 +161,7 @@ impl LedgerIndex {
         limit: usize,
     ) -> Result<Vec<StateEntry>, Error> {
         let chaincode = &selection.chaincode;
-        // The public state is stored under the empty collection name.
-        let mut collections = vec![selection.collection.clone().unwrap_or_default()];
-        let selects_all_keys = selection.collection.is_none() && selection.text.is_empty();
-        if selects_all_keys {
-            collections.extend(self.collections(chaincode)?);
-        }
+        let mut collections = self.selected_collections(selection)?;
         let cursor = after.map(LedgerKey::to_state_key).unwrap_or_default();
         collections.retain(|collection| *collection >= cursor.collection);
         let definition = self.definition(chaincode, self.next_height())?;
@@ -200,12 +195,15 @@ impl LedgerIndex {
                 {
                     let StoredWrite { key, height, value } = StoredWrite::read(row)?;
                     let age_in_blocks = self.height - height.block;
-                    if has_expired(&definition, collection, age_in_blocks)
-                        || key == INIT_MARKER_KEY.as_bytes()
-                    {
+                    let is_init_marker = key == INIT_MARKER_KEY.as_bytes();
+                    if has_expired(&definition, collection, age_in_blocks) || is_init_marker {
                         continue;
                     }
-                    let Some(value) = value else { continue };
+                    let Some(value) = value else {
+                        // The key was deleted.
+                        continue;
+                    };
+
                     let key = StateKey {
                         chaincode: chaincode.clone(),
                         collection: collection.clone(),
@@ -222,6 +220,21 @@ impl LedgerIndex {
         Ok(entries)
     }
 
+    /// The collections that the selection covers. The empty name stands for the public state.
+    fn selected_collections(&self, selection: &KeySelection) -> Result<Vec<String>, Error> {
+        if let Some(collection) = &selection.collection {
+            return Ok(vec![collection.clone()]);
+        }
+
+        let public_state = String::new();
+        let mut collections = vec![public_state];
+        let selects_all_keys = selection.text.is_empty();
+        if selects_all_keys {
+            collections.extend(self.collections(&selection.chaincode)?);
+        }
+        Ok(collections)
+    }
+
     /// Finds the stored key that a user's text stands for: a plain, composite or private key.
     /// `None` if no valid transaction has written such a key.
     pub fn find_key(&self, selection: &KeySelection) -> Result<Option<LedgerKey>, Error> {
@@ -233,6 +246,7 @@ impl LedgerIndex {
 
         let query = "SELECT ifnull(long_key, key) FROM writes WHERE chaincode = ?
                      AND collection = ? AND key BETWEEN ? AND ? AND position < ? LIMIT 1";
+        // The public state is stored under the empty collection name.
         let collection = selection.collection.clone().unwrap_or_default();
         for candidate in candidates {
             let start = abbreviate_key(&candidate);
@@ -268,7 +282,7 @@ impl LedgerIndex {
         before: Option<Height>,
         limit: u32,
     ) -> Result<Vec<KeyChange>, Error> {
-        let key = key.to_state_key();
+        let state_key = key.to_state_key();
         let end_position = self.end_position_before(before);
         // `is_kept` marks the writes that change only the key's policy.
         let mut statement = self.database.prepare(&format!(
@@ -277,9 +291,9 @@ impl LedgerIndex {
              ORDER BY position DESC LIMIT ?"
         ))?;
         let parameters = params![
-            key.chaincode,
-            key.collection,
-            abbreviate_key(&key.key),
+            state_key.chaincode,
+            state_key.collection,
+            abbreviate_key(&state_key.key),
             end_position,
             limit
         ];
@@ -287,7 +301,7 @@ impl LedgerIndex {
             let StoredWrite { height, value, .. } = StoredWrite::read(row)?;
             Ok(KeyChange {
                 transaction: self.summary(height)?,
-                value: value.map(|value| Value::for_key(&key, &value)),
+                value: value.map(|value| Value::for_key(&state_key, &value)),
             })
         })?;
         changes.collect()
@@ -358,11 +372,16 @@ impl LedgerIndex {
              ORDER BY position DESC LIMIT 1"
         );
         let parameters = key_params(key, before);
-        let last_change = self.database.query_row(&query, parameters, |row| {
-            let height = decode_height(row.get(0)?);
-            let policy: Option<Vec<u8>> = row.get(1)?;
-            Ok(policy.map(|policy| KeyPolicy { height, policy }))
-        });
-        Ok(last_change.optional()?.flatten())
+        let last_change: Option<(i64, Option<Vec<u8>>)> = self
+            .database
+            .query_row(&query, parameters, |row| Ok((row.get(0)?, row.get(1)?)))
+            .optional()?;
+        let Some((position, Some(policy))) = last_change else {
+            return Ok(None);
+        };
+        Ok(Some(KeyPolicy {
+            height: decode_height(position),
+            policy,
+        }))
     }
 }

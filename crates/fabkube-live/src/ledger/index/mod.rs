@@ -202,6 +202,15 @@ impl LedgerIndex {
         )))
     }
 
+    /// Whether the index has this block and all before it, and could read all their writes.
+    pub(super) fn has_complete_history_to(&self, block: &Block) -> Result<bool, Error> {
+        if !self.has_block(block)? || self.oldest_block()? > 0 {
+            return Ok(false);
+        }
+        let has_unreadable_transactions = self.unreadable_transactions_warning()?.is_some();
+        Ok(!has_unreadable_transactions)
+    }
+
     /// At most `limit` blocks before block `before`, the newest first.
     pub fn newest_blocks(&self, before: u64, limit: u64) -> Result<Vec<BlockCount>, Error> {
         let end = before.min(self.height);
@@ -214,8 +223,10 @@ impl LedgerIndex {
              FROM counts WHERE block >= ? AND block < ? GROUP BY block ORDER BY block DESC",
         )?;
         let rows = statement.query_map([to_sql_integer(start), to_sql_integer(end)], |row| {
+            // SQLite has only signed integers.
+            let block_number: i64 = row.get("block")?;
             Ok(BlockCount {
-                number: row.get::<_, i64>("block")?.unsigned_abs(),
+                number: block_number.unsigned_abs(),
                 time: format_rfc3339(row.get("last_time")?),
                 count: Count {
                     valid: row.get::<_, u32>("valid_count")?.into(),

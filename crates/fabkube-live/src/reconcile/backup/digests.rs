@@ -21,35 +21,43 @@ impl BackupIndex {
         }
     }
 
-    /// The digests that replace the `stored` ones in a restore, by ConfigMap.
+    /// The digests that replace `cluster_digests` in a restore, by ConfigMap.
     pub fn restored_digests(
         &self,
         desired: &Desired,
-        stored: &BTreeMap<Key, Digests>,
+        cluster_digests: &BTreeMap<Key, Digests>,
     ) -> BTreeMap<Key, Digests> {
         // Digests that the backup lacks are newer than the channels, and only stop the Job.
-        let mut restored: BTreeMap<_, _> = stored
+        let mut restored: BTreeMap<_, _> = cluster_digests
             .keys()
             .map(|key| (key.clone(), Digests::default().with_unfinished_mark()))
             .collect();
 
         for channel in &desired.channels {
-            let name = names::digests_config_map(&desired.name, &channel.name);
+            let config_map_name = names::digests_config_map(&desired.name, &channel.name);
             for node in desired.nodes_of(channel) {
                 let namespace = &node.key.namespace;
-                // The network may be restored into other namespaces, so the same one is only
-                // preferred.
-                if let Some(saved) = self
-                    .digests
-                    .iter()
-                    .filter(|saved| saved.channel == channel.name)
-                    .max_by_key(|saved| saved.namespace == *namespace)
-                {
-                    restored.insert(Key::new(namespace, &name), Digests::parse(&saved.text));
+                if let Some(backed_up) = self.channel_digests(&channel.name, namespace) {
+                    restored.insert(Key::new(namespace, &config_map_name), backed_up);
                 }
             }
         }
         restored
+    }
+
+    /// The channel's digests in this backup. Those of another namespace will do, because the
+    /// network may be restored into other namespaces.
+    fn channel_digests(&self, channel: &str, preferred_namespace: &str) -> Option<Digests> {
+        let candidates: Vec<_> = self
+            .digests
+            .iter()
+            .filter(|saved| saved.channel == channel)
+            .collect();
+        let saved = candidates
+            .iter()
+            .rfind(|saved| saved.namespace == preferred_namespace)
+            .or(candidates.last())?;
+        Some(Digests::parse(&saved.text))
     }
 }
 

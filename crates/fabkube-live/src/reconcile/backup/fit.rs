@@ -31,24 +31,10 @@ impl BackupIndex {
     ) -> Result<RestoreAdjustments<'a>, Problem> {
         let desired = &input.desired;
         self.check_network(input)?;
-        let restores_orderers = super::has_saved_orderers(input.scope(), self);
-
-        if let Some(saved_version) = FabricVersion::parse_reported(&self.fabric_version) {
-            let desired_version = desired.version;
-            let is_downgrade = (saved_version.major, saved_version.minor)
-                > (desired_version.major, desired_version.minor);
-            let is_major_upgrade = saved_version.major < desired_version.major;
-            // Only peers of Fabric 2 can skip the stages of an upgrade.
-            let can_skip_stages = !restores_orderers && saved_version.major >= 2;
-            if is_downgrade || (is_major_upgrade && !can_skip_stages) {
-                return Err(self.files_mismatch_problem(&format!(
-                    "is of Fabric {saved_version}, but your files have {desired_version}"
-                )));
-            }
-        }
+        self.check_fabric_version(input)?;
 
         let mut adjustments = RestoreAdjustments::default();
-        if !restores_orderers {
+        if !super::has_saved_orderers(input.scope(), self) {
             return Ok(adjustments);
         }
         for channel in &desired.channels {
@@ -62,6 +48,27 @@ impl BackupIndex {
             .all(|org| self.has_revocations_of(org, &input.facts));
         adjustments.accepts_old_keys = !adjustments.retired_keys.is_empty() || !has_all_revocations;
         Ok(adjustments)
+    }
+
+    fn check_fabric_version(&self, input: &PlanInput) -> Result<(), Problem> {
+        let Some(saved_version) = FabricVersion::parse_reported(&self.fabric_version) else {
+            return Ok(());
+        };
+        let desired_version = input.desired.version;
+        let is_downgrade = (saved_version.major, saved_version.minor)
+            > (desired_version.major, desired_version.minor);
+        let is_major_upgrade = saved_version.major < desired_version.major;
+
+        // Only peers of Fabric 2 can skip the stages of an upgrade.
+        let restores_orderers = super::has_saved_orderers(input.scope(), self);
+        let needs_staged_upgrade =
+            is_major_upgrade && (restores_orderers || saved_version.major < 2);
+        if is_downgrade || needs_staged_upgrade {
+            return Err(self.files_mismatch_problem(&format!(
+                "is of Fabric {saved_version}, but your files have {desired_version}"
+            )));
+        }
+        Ok(())
     }
 
     fn has_revocations_of(&self, org: &DesiredOrg, facts: &PlanFacts) -> bool {
@@ -87,16 +94,17 @@ impl BackupIndex {
     }
 
     fn check_consensus(&self, channel: &DesiredChannel) -> Result<(), Problem> {
-        let Some(membership) = self.membership(&channel.name) else {
+        let Some(saved_membership) = self.membership(&channel.name) else {
             return Ok(());
         };
-        // A channel without consenters in the files can inherit them.
-        let had_consenters = membership.quorum().is_some();
+
+        // Only a gain counts, because a channel without consenters in the files can inherit them.
+        let had_consenters = saved_membership.quorum().is_some();
         let has_gained_consenters = !had_consenters && !channel.consenters.is_empty();
-        if membership.is_bft() != channel.is_bft || has_gained_consenters {
+        if saved_membership.is_bft() != channel.is_bft || has_gained_consenters {
             return Err(self.files_mismatch_problem(&format!(
                 "has `{}` with the consensus type `{}`, unlike your files",
-                channel.name, membership.consensus
+                channel.name, saved_membership.consensus
             )));
         }
         Ok(())
@@ -112,6 +120,7 @@ impl BackupIndex {
             return Some((key_digests.collect(), membership.quorum()?));
         }
 
+        // If the backup lacks the channel's membership, its record names the orderers.
         let record = self
             .records
             .iter()
@@ -143,25 +152,28 @@ impl BackupIndex {
         let is_saved_consenter = |key: &str| saved_key_digests.contains(&digest(key.as_bytes()));
         let mut usable_consenters = 0;
         for orderer in desired.orderers_of(channel) {
-            if orderer
+            let has_same_key = orderer
                 .tls_key_fingerprint
                 .as_deref()
-                .is_some_and(is_saved_consenter)
-            {
+                .is_some_and(is_saved_consenter);
+            if has_same_key {
                 usable_consenters += 1;
                 continue;
             }
-            let keys_in_backup = retired_keys.iter().find(|keys| {
+            let matching_retired_keys = retired_keys.iter().find(|keys| {
                 keys.holder == orderer.common_name && is_saved_consenter(keys.tls_key())
             });
-            if let Some(keys) = keys_in_backup {
+            if let Some(keys) = matching_retired_keys {
                 usable_consenters += 1;
                 adjustments.retired_keys.push((orderer, keys));
             }
         }
 
-        // `restore_targets` refuses the orderers of other companies.
-        if usable_consenters >= quorum || channel.has_other_consenters {
+        if usable_consenters >= quorum {
+            return Ok(());
+        }
+        if channel.has_other_consenters {
+            // `restore_targets` refuses such a channel with its own message.
             return Ok(());
         }
         let message = format!(

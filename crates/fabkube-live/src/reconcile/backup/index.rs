@@ -224,6 +224,7 @@ impl IndexFile {
                  {LAST_TAR_READER} && cargo build --release --locked`"
             )));
         }
+
         let Some(key) = key.filter(|key| self.names_as_recipient(key)) else {
             let problem =
                 BackupIndex::unusable_problem(name, "is not encrypted for the key of this project");
@@ -232,6 +233,7 @@ impl IndexFile {
                  its `backup.key` and `backup.pub`",
             ));
         };
+
         if !key.verify_tag(&self.authenticated_bytes(), &self.hmac) {
             return Err(BackupIndex::unusable_problem(
                 name,
@@ -254,6 +256,8 @@ impl IndexFile {
             .decrypt(key)
             .and_then(|json| serde_json::from_slice(&json).ok())
             .ok_or_else(|| BackupIndex::unusable_problem(name, "has a damaged index"))?;
+
+        // These fields are stored outside the encrypted part.
         let summary = self.summary.clone().unwrap_or_default();
         Ok(BackupIndex {
             name: name.to_owned(),
@@ -357,7 +361,10 @@ impl BackupIndex {
 
     /// Encrypts and authenticates the index, and returns the JSON of its [`IndexFile`].
     pub fn to_bytes(&self, key: &BackupKey) -> io::Result<Vec<u8>> {
-        let encrypted = key.encrypt(&serde_json::to_vec(self)?, Vec::new())?;
+        let json = serde_json::to_vec(self)?;
+        let output_buffer = Vec::new();
+        let encrypted = key.encrypt(&json, output_buffer)?;
+
         let mut file = IndexFile {
             format: CURRENT_FORMAT,
             recipient: key.recipient(),
@@ -389,6 +396,11 @@ impl BackupIndex {
     /// Fails if the backup is from another network, has other genesis blocks, or is from before a
     /// CA was replaced. The project's nodes could not use its ledgers.
     pub fn check_network(&self, input: &PlanInput) -> Result<(), Problem> {
+        self.check_cas(input)?;
+        self.check_genesis_blocks(input)
+    }
+
+    fn check_cas(&self, input: &PlanInput) -> Result<(), Problem> {
         let saved_orgs: Vec<_> = input
             .desired
             .orgs
@@ -396,8 +408,10 @@ impl BackupIndex {
             .filter_map(|org| Some((org, self.authorities.get(&org.name)?)))
             .collect();
         let has_unrelated_org = saved_orgs.iter().any(|(org, saved_cas)| {
-            let mut project_cas = org.ca_fingerprints.iter().chain(org.retired_cas.keys());
-            !project_cas.any(|ca| saved_cas.contains(ca))
+            let shares_a_ca = saved_cas
+                .iter()
+                .any(|ca| org.ca_fingerprints.contains(ca) || org.retired_cas.contains_key(ca));
+            !shares_a_ca
         });
         if saved_orgs.is_empty() || has_unrelated_org {
             return Err(Self::unusable_problem(
@@ -407,8 +421,8 @@ impl BackupIndex {
         }
 
         let org_with_replaced_ca = saved_orgs.iter().find(|(org, saved_cas)| {
-            !saved_cas.is_subset(&org.ca_fingerprints)
-                || saved_cas.iter().any(|ca| org.has_stopped_using_ca(ca))
+            let has_removed_ca = !saved_cas.is_subset(&org.ca_fingerprints);
+            has_removed_ca || saved_cas.iter().any(|ca| org.has_stopped_using_ca(ca))
         });
         if let Some((org, _)) = org_with_replaced_ca {
             let reason = format!("is from before a CA of `{}` was replaced", org.name);
@@ -417,7 +431,10 @@ impl BackupIndex {
                  then, and trusts the old CA again (`fabkube explain backup`)",
             ));
         }
+        Ok(())
+    }
 
+    fn check_genesis_blocks(&self, input: &PlanInput) -> Result<(), Problem> {
         let project_hashes = genesis_hashes(input);
         for (channel, saved_hash) in &self.genesis_hashes {
             if project_hashes

@@ -25,7 +25,9 @@ pub(crate) use stops::{NextStop, Stops};
 
 use super::Observed;
 use crate::reconcile::{PlanInput, RunScope};
-use fabkube_generate::desired::{CouchDbLocation, Desired, DesiredNode, DesiredWorkload};
+use fabkube_generate::desired::{
+    CouchDbLocation, Desired, DesiredChannel, DesiredNode, DesiredWorkload,
+};
 use fabkube_model::diag::{Code, Problem};
 use fabkube_model::network::names;
 use fabkube_model::words::list_at_most;
@@ -45,6 +47,7 @@ pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), 
     }
 
     let is_limited_to_orgs = scope.limits.orgs.is_some();
+    let has_common_consenter = || consenters_of_all_channels(scope).next().is_some();
     let message = if is_limited_to_orgs {
         "orderers can only be saved and restored with the whole network".to_owned()
     } else if let Some(differing_orderer) = orderers
@@ -55,7 +58,7 @@ pub(crate) fn check_orderers_interchangeable(scope: RunScope<'_>) -> Result<(), 
             "all orderers would get the same data, but `{}` and `{}` have different channels",
             orderers[0].key, differing_orderer.key
         )
-    } else if consenters_of_all_channels(scope).next().is_none() {
+    } else if !has_common_consenter() {
         "no orderer is a consenter of every channel".to_owned()
     } else {
         return Ok(());
@@ -96,14 +99,19 @@ pub(crate) fn raft_consenters_by_channel(
     let mut consenters_by_channel = BTreeMap::new();
     for channel in &desired.channels {
         let membership = observed.membership(&channel.name);
+        let is_raft_consenter = |node: &DesiredNode| {
+            if let Some(membership) = membership
+                && let Some(key) = &node.tls_key_fingerprint
+            {
+                membership.is_raft() && membership.consenter_keys.contains(key)
+            } else {
+                // The running channel cannot be compared, so go by the files.
+                !channel.is_bft && desired.is_consenter(node, channel)
+            }
+        };
         let consenters = desired
             .orderers()
-            .filter(|node| match (membership, &node.tls_key_fingerprint) {
-                (Some(membership), Some(key)) => {
-                    membership.is_raft() && membership.consenter_keys.contains(key)
-                }
-                _ => !channel.is_bft && desired.is_consenter(node, channel),
-            })
+            .filter(|node| is_raft_consenter(node))
             .map(|node| node.key.name.clone())
             .collect();
         consenters_by_channel.insert(channel.name.clone(), consenters);
@@ -164,6 +172,8 @@ pub(crate) fn nodes_added_since(
         .iter()
         .flat_map(|record| &record.nodes)
         .collect();
+
+    // The files date from the backup, so a node that was added later looks like a removed one.
     observed
         .removed_nodes(desired)
         .filter(|key| !saved_nodes.contains(&key.name))
@@ -194,19 +204,20 @@ pub fn restore_targets<'a>(
         check_orderers_not_skipped(scope, index)?;
     }
 
-    let added_nodes = if rolls_back_orderers {
-        added_nodes
-    } else {
-        &[]
-    };
-    let needs_restore = |workload: &DesiredWorkload| {
-        // After a rollback, a node without saved volumes must not keep its newer blocks.
-        index.has_volumes_of(workload) || (rolls_back_orderers && workload.component != names::CA)
-    };
-    let targets: Vec<_> = scope
+    let mut stateful_sets: Vec<_> = scope
         .stateful_sets()
-        .filter(|workload| needs_restore(workload))
-        .chain(added_nodes)
+        .filter(|workload| {
+            // After a rollback, a node without saved volumes must not keep its newer blocks.
+            let must_be_reset = rolls_back_orderers && workload.component != names::CA;
+            index.has_volumes_of(workload) || must_be_reset
+        })
+        .collect();
+    if rolls_back_orderers {
+        stateful_sets.extend(added_nodes);
+    }
+
+    let targets: Vec<_> = stateful_sets
+        .into_iter()
         .map(|stateful_set| RestoreTarget {
             stateful_set,
             channels_without_logs: channels_without_raft_log(index, stateful_set).collect(),
@@ -223,11 +234,11 @@ pub fn restore_targets<'a>(
 
 /// Fails if the whole network is restored from a marked backup. It is for backups without orderers.
 fn check_orderers_not_skipped(scope: RunScope<'_>, index: &BackupIndex) -> Result<(), Problem> {
-    // The flaw need not name an orderer of the files: it can name Kafka, or a node removed since.
-    let may_have_skipped_orderers =
-        !index.flaws.is_empty() && scope.stateful_sets().any(DesiredWorkload::is_orderer);
+    // Any skipped node counts, because it can be Kafka, or an orderer that was removed since.
+    let may_have_skipped_nodes = !index.flaws.is_empty();
+    let has_orderers = scope.stateful_sets().any(DesiredWorkload::is_orderer);
     let is_whole_network = scope.limits.orgs.is_none();
-    if may_have_skipped_orderers && is_whole_network {
+    if may_have_skipped_nodes && has_orderers && is_whole_network {
         // In a new cluster, the peers would get blocks that the empty orderers lack.
         let help = advice!(
             "if your orderers still have their ledgers, restore only peers, with `--org ORG`; \
@@ -316,22 +327,24 @@ pub(crate) fn check_orderers_have_blocks(
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
     let saved_heights = index.channel_heights();
+    let orderers_lack_blocks = |channel: &DesiredChannel| {
+        let Some(&saved_height) = saved_heights.get(&channel.name) else {
+            return false;
+        };
+        let orderers: Vec<_> = desired.orderers_of(channel).collect();
+        !orderers.is_empty()
+            && orderers.iter().all(|orderer| {
+                is_known_to_lack_blocks(observed, orderer, &channel.name, saved_height)
+            })
+    };
+
     let lost_channel = targets
         .iter()
         .filter_map(|target| desired.node(&target.stateful_set.key))
         .flat_map(|peer| &peer.channels)
         .filter_map(|name| desired.channel(name))
         .filter(|channel| !channel.has_other_consenters)
-        .find(|channel| {
-            let Some(&saved_height) = saved_heights.get(&channel.name) else {
-                return false;
-            };
-            let orderers: Vec<_> = desired.orderers_of(channel).collect();
-            !orderers.is_empty()
-                && orderers.iter().all(|orderer| {
-                    is_known_to_lack_blocks(observed, orderer, &channel.name, saved_height)
-                })
-        });
+        .find(|channel| orderers_lack_blocks(channel));
     let Some(channel) = lost_channel else {
         return Ok(());
     };
@@ -353,6 +366,7 @@ fn is_known_to_lack_blocks(
     needed_height: u64,
 ) -> bool {
     let Some(ledgers) = observed.ledgers(orderer) else {
+        // An orderer that does not exist has no blocks. One that does not answer may have them.
         let may_be_deployed = observed.workloads.contains_key(&orderer.key)
             || observed
                 .forbidden_namespaces
@@ -361,7 +375,8 @@ fn is_known_to_lack_blocks(
     };
     match ledgers.get(channel) {
         Some(Ok(ledger)) => ledger.height < needed_height,
-        Some(Err(_)) => false,
+        Some(Err(_unreadable)) => false,
+        // The orderer has not joined the channel.
         None => true,
     }
 }
@@ -374,20 +389,20 @@ pub(crate) fn check_external_couchdbs(
     index: &BackupIndex,
     targets: &[RestoreTarget<'_>],
 ) -> Result<(), Problem> {
-    let peers: Vec<_> = targets
+    let affected_peers: Vec<_> = targets
         .iter()
         .filter_map(|target| desired.node(&target.stateful_set.key))
         .filter(|node| node.couchdb == Some(CouchDbLocation::External))
         .collect();
     let was_saved_here = !index.claim_uids.is_disjoint(deployed_claim_uids);
-    if peers.is_empty() || was_saved_here {
+    if affected_peers.is_empty() || was_saved_here {
         return Ok(());
     }
 
     let message = format!(
         "the restore would overwrite the external CouchDB of {}, which the saved network may \
          still use in another cluster or namespace",
-        list_at_most(5, peers.iter().map(|peer| &peer.key.name))
+        list_at_most(5, affected_peers.iter().map(|peer| &peer.key.name))
     );
     let help = "for a drill, give each peer another `couchdb.external.address`, and deploy that if \
                 the peers already exist; once no other network uses the databases, add \
@@ -425,6 +440,7 @@ pub(crate) fn has_caught_up(
         .iter()
         .filter(|name| ledgers.contains_key(*name))
         .all(|name| {
+            // Restored orderers determine the channel's height, so one of them must have answered.
             let is_height_known = !restores_orderers(targets) || has_orderer_answered(name);
             let has_all_blocks = observed
                 .ledger(peer, name)

@@ -74,6 +74,9 @@ impl Expiry {
         if !is_in_newest_series {
             return Verdict::OtherSeries;
         }
+
+        // The newest backup is judged first. Flawed backups must not expire whole ones, or the
+        // reverse.
         let is_newest_marked = *self.is_newest_marked.get_or_insert(backup.is_marked);
         if backup.is_marked != is_newest_marked {
             return Verdict::Kept;

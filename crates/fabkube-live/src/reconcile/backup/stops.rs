@@ -136,19 +136,21 @@ impl<'a> Stops<'a> {
         let (brokers, peers_and_cas): (Vec<_>, Vec<_>) = self
             .unsaved_workloads()
             .partition(|workload| workload.is_broker());
-        if let Some(workload) = peers_and_cas
+        let working_peer_or_ca = peers_and_cas
             .into_iter()
-            .find(|workload| !self.is_dead(workload))
-        {
-            Some(NextStop::Workloads(vec![workload]))
-        } else if brokers.iter().any(|workload| self.is_dead(workload)) {
-            // The orderer, Kafka and ZooKeeper can only be restored together.
-            None
-        } else if self.unsaved_orderer().is_some() {
-            Some(NextStop::Orderer)
-        } else {
-            (!brokers.is_empty()).then_some(NextStop::Workloads(brokers))
+            .find(|workload| !self.is_dead(workload));
+        if let Some(workload) = working_peer_or_ca {
+            return Some(NextStop::Workloads(vec![workload]));
         }
+
+        // The orderer, Kafka and ZooKeeper can only be restored together.
+        if brokers.iter().any(|broker| self.is_dead(broker)) {
+            return None;
+        }
+        if self.unsaved_orderer().is_some() {
+            return Some(NextStop::Orderer);
+        }
+        (!brokers.is_empty()).then_some(NextStop::Workloads(brokers))
     }
 
     /// Why the next stop has to wait, if it has already `waited` this long: a node that can still
@@ -170,7 +172,9 @@ impl<'a> Stops<'a> {
             }
             has_lost_a_node = true;
         }
-        // Without the lost node, the others may never find enough endorsers.
+
+        // Do not wait for chaincodes then: without the lost node, they may never have enough
+        // endorsers.
         if has_lost_a_node {
             return None;
         }
@@ -221,16 +225,22 @@ impl<'a> Stops<'a> {
         }
 
         let node = self.scope.desired.node(&workload.key)?;
-        let lost_channel = node.channels.iter().find(|channel| {
-            let Some(old) = self.baseline.ledger(node, channel) else {
-                return false;
-            };
-            observed.ledger(node, channel).is_none_or(|new| {
-                let has_lost_leader =
-                    new.has_leader == Some(false) && old.has_leader != Some(false);
-                new.height < old.height || has_lost_leader
-            })
-        })?;
+        let has_regressed = |channel: &str| match (
+            self.baseline.ledger(node, channel),
+            observed.ledger(node, channel),
+        ) {
+            (None, _) => false,
+            (Some(_), None) => true,
+            (Some(old), Some(new)) => {
+                let was_leaderless = old.has_leader == Some(false);
+                let is_leaderless = new.has_leader == Some(false);
+                new.height < old.height || (is_leaderless && !was_leaderless)
+            }
+        };
+        let lost_channel = node
+            .channels
+            .iter()
+            .find(|channel| has_regressed(channel))?;
         Some(format!("{}: does not serve `{lost_channel}`", node.key))
     }
 
@@ -245,7 +255,8 @@ impl<'a> Stops<'a> {
             .any(|(old_ledger, new_ledger)| {
                 old_ledger.chaincodes.iter().any(|(name, old_state)| {
                     let was_runnable = *old_state == Ok(Runnable::Yes);
-                    was_runnable && new_ledger.chaincodes.get(name) != Some(old_state)
+                    let is_runnable = new_ledger.chaincodes.get(name) == Some(&Ok(Runnable::Yes));
+                    was_runnable && !is_runnable
                 })
             })
     }
@@ -261,7 +272,7 @@ impl<'a> Stops<'a> {
         target_heights: &Heights,
     ) -> Result<&'a DesiredWorkload, String> {
         let scope = self.scope;
-        let has_all_blocks = |node: &DesiredNode| {
+        let is_active_with_all_blocks = |node: &DesiredNode| {
             node.channels.iter().all(|channel| {
                 let target_height = target_heights.get(channel).copied().unwrap_or(0);
                 observed
@@ -270,7 +281,7 @@ impl<'a> Stops<'a> {
             })
         };
         let orderer = consenters_of_all_channels(scope)
-            .filter(|node| has_all_blocks(node))
+            .filter(|node| is_active_with_all_blocks(node))
             .filter_map(|node| {
                 scope
                     .stateful_sets()
@@ -310,6 +321,7 @@ impl<'a> Stops<'a> {
                 .iter()
                 .filter(|peer| peer.key != this_peer.key && peer.channels.contains(channel))
                 .collect();
+            // If the files give the channel only this peer, its outage is expected.
             !substitutes.is_empty() && substitutes.iter().all(|peer| self.dead.contains(&peer.key))
         })
     }
@@ -325,11 +337,11 @@ impl<'a> Stops<'a> {
             .map(|workload| &workload.key)
             .chain(self.unsaved_orderer().map(|orderer| &orderer.key))
             .map(|key| flaw(key, FlawKind::Skipped));
-        self.saved
+        let not_restarted = self
+            .saved
             .intersection(&self.dead)
-            .map(|key| flaw(key, FlawKind::NotBack))
-            .chain(skipped)
-            .collect()
+            .map(|key| flaw(key, FlawKind::NotBack));
+        not_restarted.chain(skipped).collect()
     }
 }
 
@@ -360,10 +372,7 @@ fn can_spare_a_consenter(
 ) -> bool {
     let membership = observed.membership(&channel.name);
     let quorum = Quorum::new(scope, observed, channel, membership);
-    let height = observed
-        .channels
-        .get(&channel.name)
-        .map_or(0, |channel| channel.height);
+    let height = observed.channel_height(&channel.name);
     // A working BFT consenter can lack one block.
     let min_height = if channel.is_bft {
         height.saturating_sub(1)
@@ -396,6 +405,7 @@ fn can_spare_a_consenter(
     } else {
         votes > quorum.needed_votes
     };
+    // If all consenters work, waiting cannot make the stop any safer.
     let are_all_working = votes >= quorum.size;
     are_all_working || has_spare_vote
 }

@@ -73,12 +73,15 @@ pub(crate) fn next_cures<'a>(
     let desired = scope.desired;
     let mut cures: Vec<Cure<'a>> = Vec::new();
     for node in scope.managed_nodes() {
-        let max_depth = damages
+        let deepest_damage = damages
             .iter()
             .filter(|damage| damage.is_at_node(&node.key))
             .filter_map(|damage| damage.fault()?.depth())
             .max();
-        let Some(depth) = max_depth else { continue };
+        let Some(depth) = deepest_damage else {
+            continue;
+        };
+
         let last_cure = applied_cures.iter().rfind(|cure| match cure {
             Cure::RebuildDatabases(cured_node) | Cure::DeleteLedgers(cured_node) => {
                 cured_node.key == node.key
@@ -111,14 +114,21 @@ fn next_quorum_recoveries<'a>(
             }
             _ => None,
         });
-        let name = &channel.name;
-        let was_recovered = applied_cures
-            .iter()
-            .any(|cure| matches!(cure, Cure::QuorumRecovery(recovery) if recovery.channel == name));
-        let survivor = desired
+        let Some(survivor_key) = survivor_key else {
+            continue;
+        };
+        let was_recovered = applied_cures.iter().any(|cure| match cure {
+            Cure::QuorumRecovery(recovery) => recovery.channel == channel.name,
+            Cure::RebuildDatabases(_) | Cure::DeleteLedgers(_) => false,
+        });
+        if was_recovered {
+            continue;
+        }
+
+        if let Some(survivor) = desired
             .nodes_of(channel)
-            .find(|node| Some(&node.key) == survivor_key);
-        if !was_recovered && let Some(survivor) = survivor {
+            .find(|node| node.key == *survivor_key)
+        {
             let recovery = plan_quorum_recovery(scope, observed, channel, survivor)?;
             cures.push(Cure::QuorumRecovery(recovery));
         }
@@ -167,7 +177,11 @@ fn check_blocks_exist_elsewhere(
 
     for channel in &desired.channels {
         let name = &channel.name;
-        if !node.channels.contains(name) || channel.has_other_consenters {
+        if !node.channels.contains(name) {
+            continue;
+        }
+        if channel.has_other_consenters {
+            // The orderers of other companies are assumed to have the blocks.
             continue;
         }
 
@@ -176,10 +190,7 @@ fn check_blocks_exist_elsewhere(
             .filter(|orderer| orderer.key != node.key)
             .filter_map(|orderer| Some(observed.ledger(orderer, name)?.height))
             .max();
-        let channel_height = observed
-            .channels
-            .get(name)
-            .map_or(0, |observed_channel| observed_channel.height);
+        let channel_height = observed.channel_height(name);
         let has_full_copy = height_elsewhere.is_some_and(|height| height >= channel_height);
         if !has_full_copy {
             let message = format!(
@@ -200,19 +211,18 @@ fn plan_quorum_recovery<'a>(
     channel: &'a DesiredChannel,
     survivor: &'a DesiredNode,
 ) -> Result<QuorumRecovery<'a>, Problem> {
-    let name = &channel.name;
+    let channel_name = &channel.name;
     let silent_nodes: Vec<_> = scope
         .desired
         .nodes_of(channel)
-        .filter(|node| observed.ledger(node, name).is_none())
-        .filter(|node| !is_known_to_lack_ledger(scope, observed, node, name))
+        .filter(|node| observed.ledger(node, channel_name).is_none())
+        .filter(|node| !is_known_to_lack_ledger(scope, observed, node, channel_name))
         .map(|node| &node.key.name)
         .collect();
     if !silent_nodes.is_empty() {
-        let max_listed = 5;
         let message = format!(
-            "{} did not answer, and may have blocks of `{name}` that {} lacks",
-            list_at_most(max_listed, silent_nodes.iter()),
+            "{} did not answer, and may have blocks of `{channel_name}` that {} lacks",
+            list_at_most(5, silent_nodes.iter()),
             survivor.key
         );
         let help = advice!(
@@ -222,19 +232,34 @@ fn plan_quorum_recovery<'a>(
         return Err(Problem::new(Code::Damage, message).help(help));
     }
 
-    let membership = observed.membership(name);
+    let membership = observed.membership(channel_name);
     let mut recipients = Quorum::new(scope, observed, channel, membership).own_consenters;
     if !recipients.iter().all(|node| scope.manages(&node.org)) {
-        let message = format!("the repair of `{name}` changes the orderers of other organizations");
+        let message =
+            format!("the repair of `{channel_name}` changes the orderers of other organizations");
         return Err(Problem::new(Code::Damage, message).help("leave out `--org`"));
     }
     recipients.retain(|node| node.key != survivor.key);
     Ok(QuorumRecovery {
-        channel: name,
+        channel: channel_name,
         survivor,
         recipients,
         is_raft: membership.is_some_and(Membership::is_raft),
     })
+}
+
+impl QuorumRecovery<'_> {
+    fn to_step(&self) -> Step {
+        let title = format!("copy `{}` from {}", self.channel, self.survivor.key);
+        let recipient_names = self.recipients.iter().map(|node| &node.key.name);
+        let no_limit = self.recipients.len();
+        let subject = list_at_most(no_limit, recipient_names);
+        let reason = "it has every block that your peers have; these orderers all stop meanwhile";
+        Step {
+            interrupts: true,
+            ..Step::new(Action::OutsideLoop, Effect::Change, title, &subject).with_reason(reason)
+        }
+    }
 }
 
 impl<'a> Cure<'a> {
@@ -262,40 +287,25 @@ impl<'a> Cure<'a> {
                 )
             }
             Self::DeleteLedgers(_) => {
-                let step = Step::new(Action::OutsideLoop, Effect::Remove, "empty", &node.key).with_reason(
-                    "it fetches all blocks again; fabkube first checks that an orderer has them",
-                );
-                match node.role {
-                    Role::Peer => step
-                        .with_hazard(Harm::LosesPrivateData.into_hazard(&[&node.key.qualified()])),
-                    Role::Orderer => step,
+                let reason =
+                    "it fetches all blocks again; fabkube first checks that an orderer has them";
+                let mut step = Step::new(Action::OutsideLoop, Effect::Remove, "empty", &node.key)
+                    .with_reason(reason);
+                if node.role == Role::Peer {
+                    step.hazards
+                        .push(Harm::LosesPrivateData.into_hazard(&[&node.key.qualified()]));
                 }
+                let is_in_shared_channel = desired.channels.iter().any(|channel| {
+                    channel.has_other_consenters && node.channels.contains(&channel.name)
+                });
+                if is_in_shared_channel {
+                    let caveat = "it has to assume that for the orderers of other companies";
+                    step.details.push(caveat.to_owned());
+                }
+                step
             }
-            Self::QuorumRecovery(recovery) => {
-                let title = format!("copy `{}` from {}", recovery.channel, recovery.survivor.key);
-                let recipient_names: Vec<_> = recovery
-                    .recipients
-                    .iter()
-                    .map(|node| node.key.name.as_str())
-                    .collect();
-                let no_limit = recipient_names.len();
-                let subject = list_at_most(no_limit, recipient_names.iter());
-                let mut step = Step::new(Action::OutsideLoop, Effect::Change, title, &subject);
-                step.interrupts = true;
-                step.with_reason(
-                    "it has every block that your peers have; these orderers all stop meanwhile",
-                )
-            }
+            Self::QuorumRecovery(recovery) => recovery.to_step(),
         };
-
-        let is_in_shared_channel = desired
-            .channels
-            .iter()
-            .any(|channel| channel.has_other_consenters && node.channels.contains(&channel.name));
-        if matches!(self, Self::DeleteLedgers(_)) && is_in_shared_channel {
-            step.details
-                .push("it has to assume that for the orderers of other companies".to_owned());
-        }
 
         if matches!(node.couchdb, Some(CouchDbLocation::External)) {
             if desired.version.features().rebuild_empties_couchdb {

@@ -63,30 +63,33 @@ fn compare_ledgers<'a>(
         first_differing_commit_hash: None,
     };
 
+    // Clients have been told what the peers have, so peers count more than orderers.
+    let rank_group = |_hash: &[u8], group: &[&DesiredNode]| {
+        (
+            has_role(group, Role::Peer),
+            has_role(group, Role::Orderer),
+            group.len(),
+        )
+    };
     for &block in &block_numbers {
-        let channel = channel.name.clone();
-        // Clients have been told what the peers have, so peers count more than orderers.
-        let rank_group = |_hash: &[u8], group: &[&DesiredNode]| {
-            (
-                has_role(group, Role::Peer),
-                has_role(group, Role::Orderer),
-                group.len(),
-            )
-        };
         let (correct_nodes, forked_nodes) =
             search.best_group_and_rest(block, |hashes| &hashes.header, rank_group);
         let have_all_orderers_forked =
             has_role(&forked_nodes, Role::Orderer) && !has_role(&correct_nodes, Role::Orderer);
         if have_all_orderers_forked {
             search.damage.push(Damage::LostBlocks {
-                channel,
+                channel: channel.name.clone(),
                 first: block,
                 last: *block_numbers.last().unwrap_or(&block),
                 are_replaced: true,
             });
             return search;
         }
-        search.blame(&forked_nodes, &NodeFault::ForkedBlocks { channel, block });
+        let fault = NodeFault::ForkedBlocks {
+            channel: channel.name.clone(),
+            block,
+        };
+        search.blame(&forked_nodes, &fault);
     }
 
     // Only peers validate transactions, and have a state.
@@ -144,13 +147,13 @@ impl<'a> ForkSearch<'a> {
             return;
         }
 
-        // The hashes of the previous block were fetched too if the first difference is at this one.
-        let previous_block = block.wrapping_sub(1);
-        let is_first_difference = self
-            .trusted_ledgers
-            .iter()
-            .filter(|(_, ledger)| ledger.block_hashes.contains_key(&block))
-            .all(|(_, ledger)| ledger.block_hashes.contains_key(&previous_block));
+        // The previous block's hashes were only fetched if the difference begins at this block.
+        let is_first_difference = block > 0
+            && self
+                .trusted_ledgers
+                .iter()
+                .filter(|(_, ledger)| ledger.block_hashes.contains_key(&block))
+                .all(|(_, ledger)| ledger.block_hashes.contains_key(&(block - 1)));
         if is_first_difference {
             self.first_differing_commit_hash = Some(block);
         } else {
@@ -179,16 +182,16 @@ impl<'a> ForkSearch<'a> {
         select_field: impl Fn(&BlockHashes) -> &Vec<u8>,
         rank: impl Fn(&[u8], &[&DesiredNode]) -> R,
     ) -> (Vec<&'a DesiredNode>, Vec<&'a DesiredNode>) {
-        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        let mut nodes_by_field = BTreeMap::<_, Vec<_>>::new();
         for (node, ledger) in &self.trusted_ledgers {
             if let Some(field) = ledger.block_hashes.get(&block).map(&select_field)
                 && !field.is_empty()
             {
-                groups.entry(field).or_default().push(*node);
+                nodes_by_field.entry(field).or_default().push(*node);
             }
         }
 
-        let mut worst_to_best: Vec<_> = groups.into_iter().collect();
+        let mut worst_to_best: Vec<_> = nodes_by_field.into_iter().collect();
         worst_to_best.sort_by_key(|(field, group)| rank(field, group));
         let best_group = worst_to_best
             .pop()

@@ -44,7 +44,7 @@ pub enum Damage {
     LostQuorum {
         channel: String,
         /// The consenters that have no ledger of the channel.
-        empty: Vec<Key>,
+        empty_consenters: Vec<Key>,
         /// The orderer whose ledger can be copied to the others. `None` if there is no such
         /// orderer.
         survivor: Option<Key>,
@@ -114,29 +114,34 @@ fn diagnose_node(desired: &Desired, observed: &Observed, node: &DesiredNode) -> 
     }
 
     let observed_node = observed.nodes.get(&node.key)?;
-    if let Some((channel, line)) = observed_node.unloaded_channels.first_key_value() {
+    if let Some((channel, log_line)) = observed_node.unloaded_channels.first_key_value() {
         let channel = channel.clone();
         return Some(node_damage(
             NodeFault::Unloaded { channel },
-            std::slice::from_ref(line),
+            std::slice::from_ref(log_line),
         ));
     }
 
     let ledgers = observed_node.ledgers.as_ref().ok()?;
-    let ledger_errors = ledgers.values().filter_map(|ledger| ledger.as_ref().err());
-    let chaincode_errors = ledgers
-        .values()
-        .flatten()
-        .flat_map(|ledger| ledger.chaincodes.values())
-        .filter_map(|runnable| runnable.as_ref().err());
-    let database_error = ledger_errors
-        .chain(chaincode_errors)
-        .find(|error| error.damage_symptom().is_some());
-    if let Some(error) = database_error {
+    if let Some(error) = find_database_error(ledgers) {
         return Some(node_damage(NodeFault::Database, &[error.to_string()]));
     }
 
     diagnose_stale_state(desired, observed, node, ledgers)
+}
+
+fn find_database_error(
+    ledgers: &BTreeMap<String, Fact<ObservedLedger>>,
+) -> Option<&fabric_client::Error> {
+    let ledger_errors = ledgers.values().filter_map(|ledger| ledger.as_ref().err());
+    let chaincode_errors = ledgers
+        .values()
+        .filter_map(|ledger| ledger.as_ref().ok())
+        .flat_map(|ledger| ledger.chaincodes.values())
+        .filter_map(|answer| answer.as_ref().err());
+    ledger_errors
+        .chain(chaincode_errors)
+        .find(|error| error.damage_symptom().is_some())
 }
 
 /// The damage of a peer that has lost one of its `ledgers`, while its CouchDB may have the state.
@@ -162,9 +167,10 @@ fn diagnose_stale_state(
     // A peer usually empties its CouchDB when it starts without any ledger, or leaves a channel.
     let has_other_ledgers = !ledgers.is_empty();
     let channel_exists = observed.channels.contains_key(&lost_channel);
-    let has_stale_state =
-        desired.state_outlives_volume(node) || (has_other_ledgers && channel_exists);
-    if !has_stale_state || observed.emptied_databases.contains(&node.key) {
+    let has_missed_cleanup = has_other_ledgers && channel_exists;
+    let has_stale_state = desired.state_outlives_volume(node) || has_missed_cleanup;
+    let is_already_repaired = observed.emptied_databases.contains(&node.key);
+    if !has_stale_state || is_already_repaired {
         return None;
     }
     Some(Damage::Node {
@@ -183,14 +189,17 @@ fn is_known_to_lack_ledger(
     orderer: &DesiredNode,
     channel: &str,
 ) -> bool {
-    let ledgers = observed
+    // The orderer of a partner may only have failed to answer.
+    if scope.is_partner_namespace(&orderer.key.namespace) {
+        return false;
+    }
+
+    observed
         .nodes
         .get(&orderer.key)
         .filter(|node| node.credentials_error.is_none())
-        .and_then(|node| node.ledgers.as_ref().ok());
-    // The orderer of a partner may only have failed to answer.
-    !scope.is_partner_namespace(&orderer.key.namespace)
-        && ledgers.is_some_and(|ledgers| !ledgers.contains_key(channel))
+        .and_then(|node| node.ledgers.as_ref().ok())
+        .is_some_and(|ledgers| !ledgers.contains_key(channel))
 }
 
 fn diagnose_ordering(
@@ -200,10 +209,9 @@ fn diagnose_ordering(
 ) -> Option<Damage> {
     let name = &channel.name;
     // A channel with only its genesis block has nothing to lose.
-    let observed_channel = observed
-        .channels
-        .get(name)
-        .filter(|observed_channel| observed_channel.height > 1)?;
+    if observed.channel_height(name) <= 1 {
+        return None;
+    }
     let membership = observed.membership(name)?;
     // Orderers read the blocks that they lack from Kafka again.
     if membership.is_kafka() {
@@ -211,18 +219,31 @@ fn diagnose_ordering(
     }
 
     let quorum = Quorum::new(scope, observed, channel, Some(membership));
+    if quorum.own_consenters.is_empty() {
+        return None;
+    }
+    diagnose_lost_blocks(scope, observed, channel, &quorum)
+        .or_else(|| diagnose_lost_quorum(scope, observed, name, &quorum))
+}
+
+fn diagnose_lost_blocks(
+    scope: RunScope<'_>,
+    observed: &Observed,
+    channel: &DesiredChannel,
+    quorum: &Quorum<'_>,
+) -> Option<Damage> {
+    let name = &channel.name;
     let height_of = |node: &DesiredNode| observed.ledger(node, name).map(|ledger| ledger.height);
     let has_no_ledger = |node: &DesiredNode| is_known_to_lack_ledger(scope, observed, node, name);
-    let highest_orderer = quorum
-        .own_consenters
-        .iter()
-        .max_by_key(|node| height_of(node))?;
     let owns_all_consenters = quorum.own_consenters.len() == quorum.size;
     let are_all_heights_known = owns_all_consenters
         && quorum
             .own_consenters
             .iter()
             .all(|node| height_of(node).is_some() || has_no_ledger(node));
+    if !are_all_heights_known {
+        return None;
+    }
 
     // A block reaches a peer only after a consenter has stored it.
     let max_peer_height = scope
@@ -232,21 +253,32 @@ fn diagnose_ordering(
         .filter_map(height_of)
         .max()
         .unwrap_or(0)
-        .min(observed_channel.height);
-    let max_orderer_height = height_of(highest_orderer).unwrap_or(0);
-    if are_all_heights_known && max_orderer_height < max_peer_height {
-        return Some(Damage::LostBlocks {
-            channel: name.clone(),
-            first: max_orderer_height,
-            last: max_peer_height - 1,
-            are_replaced: false,
-        });
-    }
+        .min(observed.channel_height(name));
+    let max_orderer_height = quorum
+        .own_consenters
+        .iter()
+        .copied()
+        .filter_map(height_of)
+        .max()
+        .unwrap_or(0);
+    (max_orderer_height < max_peer_height).then(|| Damage::LostBlocks {
+        channel: name.clone(),
+        first: max_orderer_height,
+        last: max_peer_height - 1,
+        are_replaced: false,
+    })
+}
 
+fn diagnose_lost_quorum(
+    scope: RunScope<'_>,
+    observed: &Observed,
+    channel: &str,
+    quorum: &Quorum<'_>,
+) -> Option<Damage> {
     let empty_consenters: Vec<_> = quorum
         .own_consenters
         .iter()
-        .filter(|node| has_no_ledger(node))
+        .filter(|node| is_known_to_lack_ledger(scope, observed, node, channel))
         .map(|node| node.key.clone())
         .collect();
     // Of two consenters, each has all blocks, so the other one simply joins again.
@@ -257,11 +289,22 @@ fn diagnose_ordering(
         return None;
     }
 
-    let can_copy_ledger =
-        owns_all_consenters && !scope.desired.has_system_channel() && max_orderer_height > 0;
+    let height_of = |node: &DesiredNode| {
+        observed
+            .ledger(node, channel)
+            .map_or(0, |ledger| ledger.height)
+    };
+    let highest_orderer = quorum
+        .own_consenters
+        .iter()
+        .max_by_key(|node| height_of(node))?;
+    let owns_all_consenters = quorum.own_consenters.len() == quorum.size;
+    let can_copy_ledger = owns_all_consenters
+        && !scope.desired.has_system_channel()
+        && height_of(highest_orderer) > 0;
     Some(Damage::LostQuorum {
-        channel: name.clone(),
-        empty: empty_consenters,
+        channel: channel.to_owned(),
+        empty_consenters,
         survivor: can_copy_ledger.then(|| highest_orderer.key.clone()),
     })
 }
@@ -302,8 +345,12 @@ impl Damage {
 
     /// Whether the node `key` is the damaged one, or is an empty consenter of a lost quorum.
     pub fn concerns(&self, key: &Key) -> bool {
-        self.is_at_node(key)
-            || matches!(self, Self::LostQuorum { empty, .. } if empty.contains(key))
+        match self {
+            Self::LostQuorum {
+                empty_consenters, ..
+            } => empty_consenters.contains(key),
+            _ => self.is_at_node(key),
+        }
     }
 
     /// Whether the damage keeps the orderers from ordering the channel `name` correctly.
@@ -353,9 +400,10 @@ impl Damage {
                      transactions will crash all peers"
                 )
             }
-            Self::LostQuorum { empty, .. } => {
-                let max_listed = 5;
-                let orderers = list_at_most(max_listed, empty.iter().map(|node| &node.name));
+            Self::LostQuorum {
+                empty_consenters, ..
+            } => {
+                let orderers = list_at_most(5, empty_consenters.iter().map(|node| &node.name));
                 format!("has lost its quorum with the ledgers of {orderers}")
             }
         }

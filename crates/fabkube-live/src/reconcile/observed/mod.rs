@@ -66,7 +66,7 @@ pub struct Inventory {
     pub digests: BTreeMap<Key, desired::Digests>,
     /// The records of networks with other names in the same namespaces.
     pub foreign_records: Vec<Record>,
-    /// The namespaces in which the network has records or other notes.
+    /// The namespaces in which the network has records or other bookkeeping.
     pub namespaces_with_notes: BTreeSet<String>,
     /// The signatures of config updates that agents have published. Anyone can publish one, so see
     /// `PublishedSignature::is_genuine`.
@@ -180,6 +180,11 @@ pub struct Claim {
 }
 
 impl Observed {
+    /// The height of a channel; 0 if no node has shown it.
+    pub(crate) fn channel_height(&self, name: &str) -> u64 {
+        self.channels.get(name).map_or(0, |channel| channel.height)
+    }
+
     /// The pod of a node. `None` if the node has no pod, or its workload was not seen.
     pub fn pod(&self, node: &desired::DesiredNode) -> Option<&ObservedPod> {
         self.workloads.get(&node.key)?.pods.first()

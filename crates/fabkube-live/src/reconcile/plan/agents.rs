@@ -18,19 +18,22 @@ pub(super) fn bundle_mismatch_problem(scope: RunScope<'_>, observed: &Observed) 
     let checksums = &observed.inventory.bundle_checksums;
     let operator_name = names::operator(&scope.desired.name);
     let operator_namespaces = scope.desired.operator_namespaces();
-    let operator_bundles = operator_namespaces
+    let mut required_bundles = Vec::new();
+    if let Some(agent_bundle) = scope.agent_bundle() {
+        required_bundles.push(agent_bundle.clone());
+        for namespace in &operator_namespaces {
+            required_bundles.push(Key::new(namespace, &operator_name));
+        }
+    }
+
+    let missing_bundle = required_bundles
         .iter()
-        .map(|namespace| Key::new(namespace, &operator_name));
-    let missing_bundle = scope.agent_bundle().and_then(|agent_bundle| {
-        std::iter::once(agent_bundle.clone())
-            .chain(operator_bundles)
-            .find(|bundle| !checksums.contains_key(bundle))
-    });
+        .find(|bundle| !checksums.contains_key(*bundle));
     let differing_bundle = checksums
         .iter()
         .find(|(_, checksum)| **checksum != scope.limits.bundle_checksum)
         .map(|(key, _)| key);
-    let wrong_bundle = differing_bundle.or(missing_bundle.as_ref())?;
+    let wrong_bundle = differing_bundle.or(missing_bundle)?;
 
     let message = format!(
         "`{}` was rendered from other files",
@@ -58,19 +61,7 @@ impl Planner<'_> {
         }
         let mut plan = self.restrict_until_manifests_are_applied(plan);
 
-        // The suggested `allow` list replaces the current one, so it must cover the whole plan.
-        let allowable_hazard_ids: BTreeSet<_> = plan
-            .steps
-            .iter()
-            .filter(|step| step.effect != Effect::Remove)
-            .flat_map(|step| &step.hazards)
-            .map(|hazard| hazard.id.as_str())
-            .collect();
-        let allow_list = allowable_hazard_ids
-            .into_iter()
-            .collect::<Vec<_>>()
-            .join(", ");
-
+        let allow_list = suggested_allow_list(&plan);
         let objections: Vec<_> = plan
             .steps
             .iter()
@@ -85,11 +76,11 @@ impl Planner<'_> {
         for (step, objection) in plan.steps.iter_mut().zip(objections) {
             // Repairs continue. All other steps need the record, which would note a blocked change.
             let may_continue = step.action.is_repair() || step.action == Action::Wait;
-            if objection.is_some() || (lacks_consent && !may_continue) {
-                step.wait = Some(Wait::EarlierSteps);
-            }
             if let Some(problem) = objection {
+                step.wait = Some(Wait::EarlierSteps);
                 plan.obstacles.push(problem);
+            } else if lacks_consent && !may_continue {
+                step.wait = Some(Wait::EarlierSteps);
             }
         }
         plan
@@ -98,7 +89,7 @@ impl Planner<'_> {
     /// Reduces a plan while the manifests of some workloads have not been applied: only other nodes
     /// are repaired, and none restarts. kubectl applies objects one by one, and can fail for some.
     fn restrict_until_manifests_are_applied(&self, mut plan: Plan) -> Plan {
-        let is_unapplied = |key: &Key| {
+        let is_awaited = |key: &Key| {
             if self.observed.workloads.contains_key(key) {
                 self.unapplied_workloads.contains(key)
             } else {
@@ -110,7 +101,7 @@ impl Planner<'_> {
             .scope
             .managed_workloads()
             .map(|workload| &workload.key)
-            .filter(|key| is_unapplied(key))
+            .filter(|key| is_awaited(key))
             .collect();
         let Some(first_awaited) = awaited_workloads.first() else {
             return plan;
@@ -163,7 +154,11 @@ impl Planner<'_> {
                     .help(advice!("run {}", command::apply())),
             );
         }
+        self.missing_consent_problem(step, allow_list)
+    }
 
+    fn missing_consent_problem(&self, step: &Step, allow_list: &str) -> Option<Problem> {
+        // The `allow` list never covers removals.
         let can_be_allowed = step.effect != Effect::Remove;
         let unallowed_harms: Vec<_> = step
             .hazards
@@ -186,6 +181,7 @@ impl Planner<'_> {
                  manifests"
             );
         }
+        let label = step.label();
         let message = format!("{label}: needs consent: {}", unallowed_harms.join("; "));
         Some(Problem::new(Code::NoConsent, message).help(help))
     }
@@ -203,4 +199,17 @@ impl Planner<'_> {
         let help = advice!("to remove these nodes, run {}", command::apply());
         Some(Problem::new(Code::NoConsent, message).help(help))
     }
+}
+
+/// The hazard IDs for `operator.allow`. The list replaces the current one, so it covers the whole
+/// plan.
+fn suggested_allow_list(plan: &Plan) -> String {
+    let hazard_ids: BTreeSet<_> = plan
+        .steps
+        .iter()
+        .filter(|step| step.effect != Effect::Remove)
+        .flat_map(|step| &step.hazards)
+        .map(|hazard| hazard.id.as_str())
+        .collect();
+    hazard_ids.into_iter().collect::<Vec<_>>().join(", ")
 }

@@ -53,14 +53,16 @@ impl<'a> Planner<'a> {
             let own_approvals = approvals_by_org.entry(msp_id.clone()).or_insert_with(|| {
                 let predates_package_tracking = record_predates_package_tracking
                     || digests.is_some_and(|digests| digests.predates_package_tracking(name));
+                // Older versions of fabkube approved packages without listing them.
                 OwnApprovals {
                     has_ever_matched_files: predates_package_tracking,
                     has_unlisted_packages: predates_package_tracking,
                     ..OwnApprovals::default()
                 }
             });
-            own_approvals.has_ever_matched_files |=
-                digests.is_some_and(|digests| digests.has_approval(name, msp_id));
+            if digests.is_some_and(|digests| digests.has_approval(name, msp_id)) {
+                own_approvals.has_ever_matched_files = true;
+            }
             own_approvals.add_package(self.desired_package(view, chaincode, msp_id));
         }
     }
@@ -74,10 +76,10 @@ impl<'a> Planner<'a> {
         let Some(recorded_by_org) = draft.record.approvals.get_mut(&rollout.chaincode.name) else {
             return;
         };
-        for (org, own_approvals) in recorded_by_org {
-            let desired_package = self.desired_package(rollout.view, rollout.chaincode, org);
+        for (msp_id, own_approvals) in recorded_by_org {
+            let desired_package = self.desired_package(rollout.view, rollout.chaincode, msp_id);
             let is_desired = |approval: &Definition| package_id(approval) == desired_package;
-            if let Some(observed_approvals) = rollout.observed.approvals_by_org.get(org)
+            if let Some(observed_approvals) = rollout.observed.approvals_by_org.get(msp_id)
                 && observed_approvals.current.as_ref().is_some_and(is_desired)
                 && observed_approvals.next.as_ref().is_none_or(is_desired)
             {
@@ -98,7 +100,10 @@ impl<'a> Planner<'a> {
         let approvers: BTreeMap<_, _> = self
             .managed_msp_ids(rollout)
             .into_iter()
-            .filter_map(|org| Some((org, self.approver(rollout, org, recorded_by_org.get(org)?))))
+            .filter_map(|msp_id| {
+                let own_approvals = recorded_by_org.get(msp_id)?;
+                Some((msp_id, self.approver(rollout, msp_id, own_approvals)))
+            })
             .collect();
         let has_foreign_approver = approvers
             .values()
@@ -110,23 +115,26 @@ impl<'a> Planner<'a> {
         // The unseen approvals count too, or each org that catches up would need new consent.
         approvers
             .into_iter()
-            .filter(|(_, approver)| *approver != Approver::Fabkube)
-            .map(|(org, _)| (org, self.replacement_hazard(rollout, org)))
+            .filter(|(_, approver)| matches!(approver, Approver::Foreign | Approver::Unseen))
+            .map(|(msp_id, _)| (msp_id, self.replacement_hazard(rollout, msp_id)))
             .collect()
     }
 
-    /// Makes the `steps` that replace `foreign_approvals` need consent, and wait until the nodes in
+    /// Makes the `steps` that replace foreign approvals need consent, and wait until the nodes in
     /// the files can take over.
     pub(super) fn guard_foreign_approvals(
         &self,
         rollout: &Rollout<'_, 'a>,
         mut steps: Vec<Step>,
-        foreign_approvals: BTreeMap<&str, Hazard>,
+        hazards_by_msp_id: BTreeMap<&str, Hazard>,
     ) -> Vec<Step> {
         let must_wait =
-            !foreign_approvals.is_empty() && !self.are_nodes_ready_to_take_over(rollout);
-        for (org, hazard) in foreign_approvals {
-            if let Some(step) = steps.iter_mut().find(|step| replaces_approval(step, org)) {
+            !hazards_by_msp_id.is_empty() && !self.are_nodes_ready_to_take_over(rollout);
+        for (msp_id, hazard) in hazards_by_msp_id {
+            if let Some(step) = steps
+                .iter_mut()
+                .find(|step| replaces_approval(step, msp_id))
+            {
                 step.hazards.push(hazard);
             }
         }
@@ -139,41 +147,44 @@ impl<'a> Planner<'a> {
     fn approver(
         &self,
         rollout: &Rollout<'_, 'a>,
-        org: &str,
-        own_approvals: &OwnApprovals,
+        msp_id: &str,
+        recorded_approvals: &OwnApprovals,
     ) -> Approver {
         let observed = rollout.observed;
-        let Some(approvals) = observed.approvals_by_org.get(org) else {
-            let has_approved = observed.is_committed_with_approval_of(org);
-            return if has_approved && !own_approvals.has_ever_matched_files {
+        let Some(observed_approvals) = observed.approvals_by_org.get(msp_id) else {
+            let has_approved = observed.is_committed_with_approval_of(msp_id);
+            return if has_approved && !recorded_approvals.has_ever_matched_files {
                 Approver::Unseen
             } else {
                 Approver::Fabkube
             };
         };
 
-        let first_peer = rollout.peers_by_org[org][0];
+        let first_peer = rollout.peers_by_org[msp_id][0];
         let digests = self.digests_in_namespace_of(first_peer, rollout.view);
         let is_foreign = |approval: &Definition| {
             let package = package_id(approval);
-            let is_from_job = digests
-                .is_some_and(|digests| digests.has_package(&rollout.chaincode.name, org, package));
-            package != NO_PACKAGE && !own_approvals.has_package(package) && !is_from_job
+            let is_from_job = digests.is_some_and(|digests| {
+                digests.has_package(&rollout.chaincode.name, msp_id, package)
+            });
+            package != NO_PACKAGE && !recorded_approvals.has_package(package) && !is_from_job
         };
 
         // Once fabkube approves for an org, a lost approval is its own, and one for the next
         // sequence can be left from reverted files.
         let has_doubtful_approval =
-            approvals.is_lost || approvals.next.as_ref().is_some_and(is_foreign);
-        let is_current_foreign = approvals.current.as_ref().is_some_and(is_foreign);
-        if is_current_foreign || (has_doubtful_approval && !own_approvals.has_ever_matched_files) {
+            observed_approvals.is_lost || observed_approvals.next.as_ref().is_some_and(is_foreign);
+        let is_current_foreign = observed_approvals.current.as_ref().is_some_and(is_foreign);
+        if is_current_foreign
+            || (has_doubtful_approval && !recorded_approvals.has_ever_matched_files)
+        {
             Approver::Foreign
         } else {
             Approver::Fabkube
         }
     }
 
-    fn replacement_hazard(&self, rollout: &Rollout<'_, 'a>, org: &str) -> Hazard {
+    fn replacement_hazard(&self, rollout: &Rollout<'_, 'a>, msp_id: &str) -> Hazard {
         let Rollout {
             view,
             chaincode,
@@ -183,16 +194,16 @@ impl<'a> Planner<'a> {
         let sequence = observed.committed_sequence();
 
         let harm = Harm::ReplacesApproval {
-            msp_id: org.to_owned(),
+            msp_id: msp_id.to_owned(),
             chaincode: chaincode.name.clone(),
         };
         // The old package is not part of the ID, because it may be seen only after the consent.
         harm.into_hazard(&[
             view.name(),
             &chaincode.name,
-            org,
+            msp_id,
             &sequence.to_string(),
-            self.desired_package(view, chaincode, org),
+            self.desired_package(view, chaincode, msp_id),
         ])
     }
 
@@ -210,7 +221,7 @@ impl<'a> Planner<'a> {
         let awaits_package = self
             .managed_msp_ids(rollout)
             .into_iter()
-            .any(|org| self.awaits_package(rollout, org));
+            .any(|msp_id| self.awaits_package(rollout, msp_id));
         are_peers_synced && are_consenters_ordering && !awaits_package
     }
 

@@ -11,9 +11,9 @@ use crate::reconcile::action::{LifecycleCall, Step, Wait};
 use crate::reconcile::hazard::Hazard;
 use crate::reconcile::observed::{self, Runnable};
 use fabkube_generate::channel::definition_digest;
-use fabkube_generate::desired::{DesiredChaincode, DesiredNode};
+use fabkube_generate::desired::DesiredChaincode;
 use fabkube_model::diag::{Code, Problem};
-use fabkube_model::network::{Lifecycle, Rule};
+use fabkube_model::network::Lifecycle;
 use fabric_proto::rpc::lifecycle::Definition;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,16 +34,13 @@ impl<'a> Planner<'a> {
 
         for chaincode in &view.desired.chaincodes {
             self.record_packages(view, chaincode, draft);
-            if !self.is_selected(chaincode) || !manages_peers {
+            if !manages_peers && self.scope.is_agent() {
                 // An agent without peers cannot see definitions, so its record would get outdated.
-                let cannot_see_definitions = !manages_peers && self.scope.is_agent();
-                if cannot_see_definitions {
-                    draft.record.mark_origin_unknown(record_key(chaincode));
-                } else {
-                    draft
-                        .record
-                        .copy_value_from(view.stored_record, record_key(chaincode));
-                }
+                draft.record.mark_origin_unknown(record_key(chaincode));
+                continue;
+            }
+            if !manages_peers || !self.is_selected(chaincode) {
+                keep_recorded_definition(view, chaincode, draft);
                 continue;
             }
 
@@ -54,9 +51,7 @@ impl<'a> Planner<'a> {
                 Some(Ok(observed)) if are_answers_current => observed,
                 _ if has_no_transactions => &undefined_chaincode,
                 _ => {
-                    draft
-                        .record
-                        .copy_value_from(view.stored_record, record_key(chaincode));
+                    keep_recorded_definition(view, chaincode, draft);
                     // Without an error, or with outdated peers, the peers' own steps explain this.
                     if let Some(Err(error)) = answer
                         && !view.peers.iter().any(|peer| self.is_outdated(peer))
@@ -101,16 +96,16 @@ impl<'a> Planner<'a> {
             return;
         }
 
-        // A first definition that needs several commits to reach its `sequence` gets its `Init`
-        // after the first. Later, it would look like an upgrade.
-        let awaits_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
+        let may_need_init = matches!(rollout.observed.is_initialized, Some(Ok(false) | Err(_)));
         let is_desired_committed = committed.is_some_and(|committed| committed.matches(chaincode));
         let is_in_effect = is_desired_committed && !self.has_lost_approval(rollout);
         let foreign_approvals = self.foreign_approvals(rollout, draft);
         let mut steps = match chaincode.lifecycle {
             Lifecycle::Instantiation if is_desired_committed => Vec::new(),
             Lifecycle::Instantiation => self.instantiation_step(rollout).into_iter().collect(),
-            Lifecycle::Definition if is_in_effect || awaits_init => {
+            // A pending `Init` precedes further commits, which a first definition can need to reach
+            // its `sequence`. After them, it would look like an upgrade.
+            Lifecycle::Definition if is_in_effect || may_need_init => {
                 self.post_commit_steps(rollout, &foreign_approvals)
             }
             Lifecycle::Definition => self.approve_and_commit_steps(rollout, draft),
@@ -134,9 +129,7 @@ impl<'a> Planner<'a> {
             match steps.last_mut() {
                 Some(last_step) => last_step.hazards = hazards,
                 // No step asks for consent, so the record must not announce the change.
-                None => draft
-                    .record
-                    .copy_value_from(view.stored_record, record_key(chaincode)),
+                None => keep_recorded_definition(view, chaincode, draft),
             }
         }
 
@@ -174,25 +167,22 @@ impl<'a> Planner<'a> {
         let next_sequence = observed.committed_sequence().saturating_add(1);
         let changed_field =
             committed.and_then(|committed| committed.first_differing_field(chaincode));
-        let reason = match changed_field {
-            Some(field) => format!("your files change `{field}`"),
-            None if committed.is_none() => String::new(),
-            // The definition is unchanged, so only a lost approval can need a new one.
-            None if !view.is_shared() => {
-                "the peers of an organization have lost its approval".to_owned()
-            }
-            None => {
-                let message = format!(
-                    "your peers have lost their approval of `{}` with their volumes",
-                    chaincode.name
-                );
-                let help = format!(
-                    "write `sequence: {next_sequence}` in network.yaml, as the other companies must"
-                );
-                let problem = Problem::new(Code::WrongSequence, message).at(&chaincode.place);
-                draft.plan.obstacles.push(problem.help(help));
-                return Vec::new();
-            }
+        // An unchanged definition is only committed again if an approval was lost.
+        let replaces_lost_approval = committed.is_some() && changed_field.is_none();
+        if replaces_lost_approval && view.is_shared() {
+            draft
+                .plan
+                .obstacles
+                .push(lost_approval_problem(chaincode, next_sequence));
+            return Vec::new();
+        }
+
+        let reason = if let Some(field) = changed_field {
+            format!("your files change `{field}`")
+        } else if replaces_lost_approval {
+            "the peers of an organization have lost its approval".to_owned()
+        } else {
+            String::new()
         };
 
         let mut steps = Vec::new();
@@ -240,14 +230,14 @@ impl<'a> Planner<'a> {
             return Vec::new();
         };
         let desired_digest = definition_digest(&chaincode.definition);
-        let is_reverted = |pending_definition: &&Definition| {
+        let is_from_earlier_files = |pending_definition: &&Definition| {
             let digest = definition_digest(pending_definition);
             digest != desired_digest && recorded_digests.contains(&digest)
         };
 
         let mut steps = Vec::new();
         for (org, approvals) in &observed.approvals_by_org {
-            if let Some(pending_definition) = approvals.next.as_ref().filter(is_reverted)
+            if let Some(pending_definition) = approvals.next.as_ref().filter(is_from_earlier_files)
                 && self.acts_for(rollout, org)
             {
                 let desired_approval =
@@ -294,15 +284,16 @@ impl<'a> Planner<'a> {
             }
         }
 
+        let is_approving = !steps.is_empty();
         match &observed.is_initialized {
             // Peers cannot tell until their org has approved a package that they have.
-            Some(Err(error)) if steps.is_empty() => {
+            Some(Err(error)) if !is_approving => {
                 let reason = format!("cannot find out whether it is initialized: {error}");
                 steps.push(Step::waiting(&chaincode.name, reason));
             }
             Some(Ok(false)) => {
                 let mut step = self.init_step(rollout);
-                if !steps.is_empty() {
+                if is_approving {
                     step.wait = Some(Wait::EarlierSteps);
                 }
                 steps.push(step);
@@ -338,12 +329,13 @@ impl<'a> Planner<'a> {
     fn approval_step(&self, rollout: &Rollout<'_, 'a>, org: &str, definition: Definition) -> Step {
         let endorsers = self.ready_endorsers(rollout, org);
         let mut step = rollout.lifecycle_step(LifecycleCall::Approve, definition, &endorsers);
-        let lacks_endorsers = !endorsers.is_empty()
+        // Without any endorser, `lifecycle_step` has already deferred the step.
+        let has_too_few_endorsers = !endorsers.is_empty()
             && rollout
                 .view
                 .comparison
                 .is_some_and(|comparison| !comparison.can_approve(org, endorsers.len()));
-        if lacks_endorsers {
+        if has_too_few_endorsers {
             let reason = format!("{org}: too few peers are ready for its policy `Endorsement`");
             step.wait = Some(Wait::Network(reason));
         }
@@ -353,104 +345,6 @@ impl<'a> Planner<'a> {
         let are_approvals_unknown = !rollout.observed.approvals_by_org.contains_key(org);
         step.deferred_if(are_approvals_unknown)
             .deferred_if(self.awaits_package(rollout, org))
-    }
-
-    fn commit_step(&self, rollout: &Rollout<'_, 'a>, sequence: i64) -> Step {
-        let Rollout {
-            view,
-            chaincode,
-            observed,
-            peers_by_org,
-            ..
-        } = *rollout;
-        let policy = view.comparison.map(|comparison| &comparison.commit_policy);
-
-        // Use as few peers per org as the policy allows.
-        let max_peers_per_org = peers_by_org.values().map(Vec::len).max().unwrap_or(0);
-        let sufficient_endorsers = (1..=max_peers_per_org)
-            .map(|limit_per_org| self.commit_endorsers(rollout, limit_per_org))
-            .find_map(|peers| choose_endorsers(policy, peers));
-
-        let one_peer_per_org = self.commit_endorsers(rollout, 1);
-        let ready_orgs: BTreeSet<_> = one_peer_per_org
-            .iter()
-            .map(|peer| peer.msp_id.as_str())
-            .collect();
-        let all_peers_of_ready_orgs = ready_orgs
-            .iter()
-            .flat_map(|org| &peers_by_org[org])
-            .copied()
-            .collect();
-        let awaits_unready_peers = sufficient_endorsers.is_none()
-            && choose_endorsers(policy, all_peers_of_ready_orgs).is_some();
-        let call = if sufficient_endorsers.is_some() || awaits_unready_peers {
-            LifecycleCall::Commit
-        } else {
-            LifecycleCall::CommitWithOthers
-        };
-
-        let definition = Definition {
-            sequence,
-            ..chaincode.definition.clone()
-        };
-        let mut endorsers = sufficient_endorsers.unwrap_or(one_peer_per_org);
-        // Managed peers come first.
-        endorsers.sort_by_key(|peer| !self.scope.manages(&peer.org));
-        let mut step = rollout.lifecycle_step(call, definition, &endorsers);
-        // Transactions that were endorsed with the old definition are invalid after the commit.
-        step.interrupts = observed.committed.is_some();
-
-        // A partner approves when its peers and its server are ready for the commit.
-        let mut missing_approvals: BTreeSet<_> = self
-            .scope
-            .partners()
-            .map(|partner| partner.msp_id.as_str())
-            .filter(|org| peers_by_org.contains_key(org))
-            .collect();
-        let has_enough_approvals = policy.is_none_or(|rule| {
-            rule.is_satisfiable_by(|principal| {
-                principal.role.is_satisfied_by_peers()
-                    && self.counts_as_approved(rollout, &principal.msp_id)
-            })
-        });
-        if !has_enough_approvals && let Some(rule) = policy {
-            missing_approvals.extend(rule.msp_ids());
-        }
-        missing_approvals.retain(|org| !self.counts_as_approved(rollout, org));
-        let awaits_approvals = !missing_approvals.is_empty() || !has_enough_approvals;
-        if awaits_approvals && !rollout.awaits_config_update {
-            step.awaited_orgs = missing_approvals.into_iter().map(str::to_owned).collect();
-            return step.with_wait(Some(Wait::OtherOrgs));
-        }
-
-        let awaits_managed_org = self
-            .managed_msp_ids(rollout)
-            .into_iter()
-            .any(|org| !ready_orgs.contains(org) || self.awaits_package(rollout, org));
-        step.deferred_if(awaits_unready_peers || awaits_managed_org)
-    }
-
-    /// Whether an org has approved the next definition, or this run approves it for the org.
-    fn counts_as_approved(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
-        self.acts_for(rollout, org) || rollout.observed.is_next_approved_by(org)
-    }
-
-    /// The ready peers of the orgs that count as approved.
-    fn commit_endorsers(
-        &self,
-        rollout: &Rollout<'_, 'a>,
-        limit_per_org: usize,
-    ) -> Vec<&'a DesiredNode> {
-        rollout
-            .peers_by_org
-            .keys()
-            .filter(|org| self.counts_as_approved(rollout, org))
-            .flat_map(|org| {
-                self.ready_endorsers(rollout, org)
-                    .into_iter()
-                    .take(limit_per_org)
-            })
-            .collect()
     }
 
     fn instantiation_step(&self, rollout: &Rollout<'_, 'a>) -> Option<Step> {
@@ -465,15 +359,17 @@ impl<'a> Planner<'a> {
             .filter(|org| self.acts_for(rollout, org))
             .collect();
         let instantiating_org = managed_orgs.first()?;
-        let mut peers = self.ready_endorsers(rollout, instantiating_org);
-        peers.truncate(1);
+        let endorser = self
+            .ready_endorsers(rollout, instantiating_org)
+            .first()
+            .copied();
 
         let call = if observed.committed.is_some() {
             LifecycleCall::Upgrade
         } else {
             LifecycleCall::Instantiate
         };
-        let step = rollout.lifecycle_step(call, chaincode.definition.clone(), &peers);
+        let step = rollout.lifecycle_step(call, chaincode.definition.clone(), endorser.as_slice());
         let awaits_package = managed_orgs
             .iter()
             .any(|org| self.awaits_package(rollout, org));
@@ -491,7 +387,9 @@ impl<'a> Planner<'a> {
         let other_orgs: Vec<_> = self.unmanaged_msp_ids(view).into_iter().collect();
 
         for peer in self.managed_among(&view.peers) {
-            if !chaincode_orgs.contains(&peer.msp_id) || self.synced_ledger(peer, view).is_none() {
+            let should_run_chaincode =
+                chaincode_orgs.contains(&peer.msp_id) && self.synced_ledger(peer, view).is_some();
+            if !should_run_chaincode {
                 continue;
             }
             let step = match self.runnable(rollout, peer) {
@@ -516,11 +414,13 @@ impl<'a> Planner<'a> {
 fn keep_uncommitted_digests<'a>(rollout: &Rollout<'_, 'a>, draft: &mut Draft<'a>) {
     let key = record_key(rollout.chaincode);
     let old_record = rollout.view.stored_record;
-    let (Some(old_digests), Some(new_digests), Some(committed)) = (
-        old_record.and_then(|record| record.values.get(&key)),
-        draft.record.values.get_mut(&key),
-        &rollout.observed.committed,
-    ) else {
+    let Some(old_digests) = old_record.and_then(|record| record.values.get(&key)) else {
+        return;
+    };
+    let Some(new_digests) = draft.record.values.get_mut(&key) else {
+        return;
+    };
+    let Some(committed) = &rollout.observed.committed else {
         return;
     };
 
@@ -546,29 +446,25 @@ fn prepend_rollback_reason(steps: &mut [Step], old_version: &str, new_version: &
     }
 }
 
-/// All `peers` if they satisfy the policy, or else some of them that do. `None` if none do.
-fn choose_endorsers<'a>(
-    policy: Option<&Rule>,
-    peers: Vec<&'a DesiredNode>,
-) -> Option<Vec<&'a DesiredNode>> {
-    let Some(rule) = policy else {
-        return Some(peers);
-    };
-    let msp_ids: Vec<_> = peers.iter().map(|peer| peer.msp_id.as_str()).collect();
-    if rule.is_endorsed_by(&msp_ids) {
-        return Some(peers);
-    }
+/// Leaves the chaincode's entry in the record as it is stored.
+fn keep_recorded_definition<'a>(
+    view: &ChannelView<'a>,
+    chaincode: &DesiredChaincode,
+    draft: &mut Draft<'a>,
+) {
+    draft
+        .record
+        .copy_value_from(view.stored_record, record_key(chaincode));
+}
 
-    let endorser_sets = rule.endorser_sets(&msp_ids);
-    let mut endorsers = Vec::new();
-    // A set repeats an MSP ID for each peer that it needs from that org.
-    for mentions in endorser_sets.first()?.chunk_by(PartialEq::eq) {
-        let needed_peers = mentions.len();
-        let org_peers = peers
-            .iter()
-            .filter(|peer| peer.msp_id == mentions[0])
-            .take(needed_peers);
-        endorsers.extend(org_peers);
-    }
-    Some(endorsers)
+fn lost_approval_problem(chaincode: &DesiredChaincode, next_sequence: i64) -> Problem {
+    let message = format!(
+        "your peers have lost their approval of `{}` with their volumes",
+        chaincode.name
+    );
+    let help =
+        format!("write `sequence: {next_sequence}` in network.yaml, as the other companies must");
+    Problem::new(Code::WrongSequence, message)
+        .at(&chaincode.place)
+        .help(help)
 }

@@ -53,9 +53,12 @@ impl<'a> Planner<'a> {
             }
             self.check_genesis(view, views, draft);
 
+            // A creation waits for updates of the system channel, snapshots are copied one at a
+            // time, and a migration ends only once all channels have the new consensus type.
             let creation_wait = is_system_channel_changing.then_some(Wait::EarlierSteps);
             let snapshot_wait = has_ready_snapshot.then_some(Wait::EarlierSteps);
             let migration_wait = may_have_old_consensus.then_some(&Wait::EarlierSteps);
+
             let lost_orderers = self.record_orderers_and_find_lost(view, draft);
             self.plan_creation(view, creation_wait, draft);
             self.plan_orderer_joins(view, &lost_orderers, draft);
@@ -73,11 +76,10 @@ impl<'a> Planner<'a> {
             let record_write = undo_step
                 .or_else(|| view.backup_key_change_step(&draft.record))
                 .or_else(|| record_step(view, &draft.record));
-            let plan = std::mem::take(&mut draft.plan);
-            let plan = match record_write {
-                Some(step) => with_record_first(plan, step),
-                None => plan,
-            };
+            let mut plan = std::mem::take(&mut draft.plan);
+            if let Some(step) = record_write {
+                plan = with_record_first(plan, step);
+            }
 
             let is_system_channel = view.desired.created_by == CreatedBy::SystemBlock;
             is_system_channel_changing |= is_system_channel && draft.awaits_config_update;
@@ -110,22 +112,6 @@ impl<'a> Planner<'a> {
             .map(|peer| peer.key.name.clone())
             .collect();
 
-        // A namespace stays until its last object is deleted.
-        let leftover_namespaces = self
-            .observed
-            .inventory
-            .objects
-            .iter()
-            .filter(|(_, state)| matches!(state, ObjectState::Extra { .. }))
-            .map(|(object, _)| object.key.namespace.as_str());
-        let namespaces = self
-            .desired
-            .namespaces()
-            .into_iter()
-            .chain(leftover_namespaces)
-            .map(str::to_owned)
-            .chain(self.desired.other_namespaces.iter().cloned())
-            .collect();
         let mut node_names = old_record.nodes;
         node_names.extend(nodes.iter().map(|node| node.key.name.clone()));
         let is_provisional = view.settled_record().is_none()
@@ -139,7 +125,7 @@ impl<'a> Planner<'a> {
                 .iter()
                 .flat_map(|org| org.ca_fingerprints.clone())
                 .collect(),
-            namespaces,
+            namespaces: self.namespaces_to_record(),
             nodes: node_names,
             is_shared: view.is_shared(),
             is_provisional,
@@ -155,6 +141,24 @@ impl<'a> Planner<'a> {
         }
     }
 
+    fn namespaces_to_record(&self) -> BTreeSet<String> {
+        // A namespace stays until its last object is deleted.
+        let leftover_namespaces = self
+            .observed
+            .inventory
+            .objects
+            .iter()
+            .filter(|(_, state)| matches!(state, ObjectState::Extra { .. }))
+            .map(|(object, _)| object.key.namespace.as_str());
+        self.desired
+            .namespaces()
+            .into_iter()
+            .chain(leftover_namespaces)
+            .map(str::to_owned)
+            .chain(self.desired.other_namespaces.iter().cloned())
+            .collect()
+    }
+
     /// The next [`Record::removed_chaincodes`]. A record is written only with consent to the whole
     /// plan, which marks the deletion of a server as destructive once a peer has answered.
     fn removed_chaincodes(&self, view: &ChannelView<'a>) -> BTreeSet<String> {
@@ -164,15 +168,11 @@ impl<'a> Planner<'a> {
             .unwrap_or_default();
         if !self.scope.is_agent() && self.has_synced_peer(view) {
             if let Some(record) = view.stored_record {
-                // A chaincode that kept its foreign approvals was listed, but never deployed.
-                let was_deployed = |name: &&String| {
-                    record.approvals.get(*name).is_none_or(|by_org| {
-                        by_org
-                            .values()
-                            .any(|own_approvals| own_approvals.has_ever_matched_files)
-                    })
-                };
-                once_deployed.extend(record.versions.keys().filter(was_deployed).cloned());
+                let deployed_names = record
+                    .versions
+                    .keys()
+                    .filter(|name| was_deployed(record, name));
+                once_deployed.extend(deployed_names.cloned());
             }
             for digests in &view.digests {
                 once_deployed.extend(digests.deployed_chaincodes().map(str::to_owned));
@@ -233,43 +233,40 @@ impl<'a> Planner<'a> {
             .managed_among(&quorum.own_consenters)
             .chain(self.managed_among(&view.peers))
         {
-            let ledger = self
+            let Some(ledger) = self
                 .observed
                 .ledgers(node)
-                .and_then(|ledgers| ledgers.get(name));
-            let exclusion_reason = match ledger {
-                Some(Err(Error::Denied(_))) if !external_msp_ids.is_empty() => {
-                    Some(format!("is not a member of `{name}` yet"))
+                .and_then(|ledgers| ledgers.get(name))
+            else {
+                continue;
+            };
+            let wait = |reason: String| Step::waiting(&node.key, reason);
+            let wait_for_external_orgs = |reason: String| Step {
+                awaited_orgs: external_msp_ids.iter().cloned().collect(),
+                ..wait(reason)
+            };
+
+            let step = match ledger {
+                Err(Error::Denied(_)) if !external_msp_ids.is_empty() => {
+                    wait_for_external_orgs(format!("is not a member of `{name}` yet"))
                 }
-                Some(Ok(ledger)) if ledger.is_refused_by_orderers => Some(format!(
+                Err(error) => wait(format!("cannot read `{name}`: {error}")),
+                Ok(ledger) if ledger.is_refused_by_orderers => wait_for_external_orgs(format!(
                     "is refused by the orderers of `{name}`, as if removed"
                 )),
-                _ => None,
-            };
-            if let Some(reason) = exclusion_reason {
-                let mut step = Step::waiting(&node.key, reason);
-                step.awaited_orgs = external_msp_ids.iter().cloned().collect();
-                draft.plan.add_for_node(node, step);
-                continue;
-            }
-
-            let reason = match ledger {
-                Some(Err(error)) => format!("cannot read `{name}`: {error}"),
-                Some(Ok(ObservedLedger {
+                Ok(ObservedLedger {
                     deliver_error: Some(error),
                     ..
-                })) => format!("does not deliver the blocks of `{name}`: {error}"),
-                Some(Ok(ledger)) if ledger.is_passive && view.has_consenter(node) => {
-                    format!("does not order `{name}` yet")
+                }) => wait(format!("does not deliver the blocks of `{name}`: {error}")),
+                Ok(ledger) if ledger.is_passive && view.has_consenter(node) => {
+                    wait(format!("does not order `{name}` yet"))
                 }
-                Some(Ok(ledger)) if !ledger.is_passive && view.lags(node, ledger) => {
-                    self.lag_reason(node, view)
+                Ok(ledger) if !ledger.is_passive && view.lags(node, ledger) => {
+                    wait(self.lag_reason(node, view))
                 }
-                _ => continue,
+                Ok(_) => continue,
             };
-            draft
-                .plan
-                .add_for_node(node, Step::waiting(&node.key, reason));
+            draft.plan.add_for_node(node, step);
         }
     }
 
@@ -284,8 +281,8 @@ impl<'a> Planner<'a> {
             .collect();
         let external_members = view
             .member_msp_ids()
+            .unwrap_or_default()
             .into_iter()
-            .flatten()
             .filter(|msp_id| !project_msp_ids.contains(msp_id))
             .map(str::to_owned);
 
@@ -298,17 +295,18 @@ impl<'a> Planner<'a> {
     fn plan_ordering_health_wait(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
         let Some(channel) = view.observed else { return };
         let quorum = &view.quorum;
-        let reason = match &channel.config {
-            Some(Err(error)) => format!("cannot read its configuration: {error}"),
-            _ if self.is_moving_into_cluster(view) => {
-                "no peer has caught up with its orderers".to_owned()
-            }
-            _ if view.comparison.is_none() => "cannot read its configuration".to_owned(),
-            _ if quorum.available_votes < quorum.needed_votes => {
-                "too few orderers take part".to_owned()
-            }
-            _ if !quorum.may_have_leader => "the orderers have no leader".to_owned(),
-            _ => return,
+        let reason = if let Some(Err(error)) = &channel.config {
+            format!("cannot read its configuration: {error}")
+        } else if self.is_moving_into_cluster(view) {
+            "no peer has caught up with its orderers".to_owned()
+        } else if view.comparison.is_none() {
+            "cannot read its configuration".to_owned()
+        } else if quorum.available_votes < quorum.needed_votes {
+            "too few orderers take part".to_owned()
+        } else if !quorum.may_have_leader {
+            "the orderers have no leader".to_owned()
+        } else {
+            return;
         };
 
         let mut step = Step::waiting(&view.name(), reason);
@@ -347,4 +345,17 @@ fn with_record_first(mut plan: Plan, record: Step) -> Plan {
     }
     plan.add(record);
     plan
+}
+
+/// Whether fabkube has deployed a chaincode that the record lists. One that has kept its foreign
+/// approvals is listed, but was never deployed.
+fn was_deployed(record: &Record, chaincode: &str) -> bool {
+    record
+        .approvals
+        .get(chaincode)
+        .is_none_or(|approvals_by_org| {
+            approvals_by_org
+                .values()
+                .any(|approvals| approvals.has_ever_matched_files)
+        })
 }

@@ -40,10 +40,8 @@ impl ChangedSetting<'_> {
         // If the files drop a consenter before the channel has its new key, the record lists that
         // consenter under the new key.
         let is_dropped = self.wanted_digest.is_none();
-        match (old_record, self.running_digest) {
-            (Some(record), Some(running_digest)) => is_dropped && record.has_digest(running_digest),
-            _ => false,
-        }
+        let is_recorded = |digest: &str| old_record.is_some_and(|record| record.has_digest(digest));
+        is_dropped && self.running_digest.is_some_and(is_recorded)
     }
 }
 
@@ -82,22 +80,23 @@ impl<'a> Planner<'a> {
         let is_unplanned_maintenance =
             comparison.state == ConsensusState::Maintenance && draft.record.migration.is_none();
         if is_unplanned_maintenance {
-            let name = view.name();
-            let message = format!("`{name}` is in maintenance mode, and accepts no transactions");
-            let help = advice!(
-                "end it with {} (`fabkube explain channels`)",
-                command::fabkube("channel update --state normal")
-            );
-            let problem = Problem::new(Code::ChannelDrift, message).help(help);
-            draft.plan.obstacles.push(problem);
+            draft
+                .plan
+                .obstacles
+                .push(maintenance_mode_problem(view.name()));
         }
 
         // Updates wait for a new BFT consenter, which would not notice that it lacks one block.
-        let has_joining_consenter =
-            !view.is_migrating()
-                && view.quorum.own_consenters.iter().any(|node| {
-                    !view.has_old_key(node) && self.observed.is_passive(node, view.name())
-                });
+        let is_joining = |node: &DesiredNode| {
+            !view.has_old_key(node) && self.observed.is_passive(node, view.name())
+        };
+        let has_joining_consenter = !view.is_migrating()
+            && view
+                .quorum
+                .own_consenters
+                .iter()
+                .any(|node| is_joining(node));
+
         // Each update needs the configuration that the previous one leads to, so only one can run.
         let mut has_ready_update = false;
         for step in steps {
@@ -122,7 +121,7 @@ impl<'a> Planner<'a> {
             .filter_map(|right| right.fixable_setting.as_ref())
             .map(|(key, _)| key)
             .collect();
-        let is_revoking = differences.iter().any(|difference| {
+        let revokes_certificates = differences.iter().any(|difference| {
             difference.origin == DifferenceOrigin::Files
                 && difference.revoking_msp_id().is_some()
                 && self.can_sign(difference.required_signers)
@@ -132,7 +131,7 @@ impl<'a> Planner<'a> {
             difference.origin == DifferenceOrigin::Channel
                 && granting_settings.contains(&difference.key)
         };
-        if is_revoking {
+        if revokes_certificates {
             // Taking a right back needs consent, which must not delay a revocation.
             differences.retain(|difference| !grants_foreign_right(difference));
             return;
@@ -167,16 +166,12 @@ impl<'a> Planner<'a> {
         let mut steps = Vec::new();
         for (group, differences) in groups {
             match group {
-                UpdateGroup::Revocations
-                | UpdateGroup::OwnSettings
-                | UpdateGroup::SharedSettings => {
-                    if group != UpdateGroup::SharedSettings {
-                        draft.awaits_config_update = true;
-                    }
-                    let must_wait = differences
-                        .iter()
-                        .any(|difference| self.awaits_restarts(view, difference));
-                    steps.push(self.update_step(view, &differences).deferred_if(must_wait));
+                UpdateGroup::Revocations | UpdateGroup::OwnSettings => {
+                    draft.awaits_config_update = true;
+                    steps.push(self.update_step_after_restarts(view, &differences));
+                }
+                UpdateGroup::SharedSettings => {
+                    steps.push(self.update_step_after_restarts(view, &differences));
                 }
                 UpdateGroup::Consensus if view.is_migrating() => {
                     draft.awaits_config_update = true;
@@ -194,6 +189,17 @@ impl<'a> Planner<'a> {
             }
         }
         steps
+    }
+
+    fn update_step_after_restarts(
+        &self,
+        view: &ChannelView<'a>,
+        differences: &[&Difference<'a>],
+    ) -> Step {
+        let must_wait = differences
+            .iter()
+            .any(|difference| self.awaits_restarts(view, difference));
+        self.update_step(view, differences).deferred_if(must_wait)
     }
 
     /// The settings that differ, without those inside a group that is added or removed.
@@ -232,6 +238,7 @@ impl<'a> Planner<'a> {
                 running_digest,
                 wanted_digest,
             ) else {
+                // The setting does not differ.
                 continue;
             };
 
@@ -258,20 +265,22 @@ impl<'a> Planner<'a> {
                 .filter(|parent_key| comparison.wanted.contains_key(parent_key))
                 .and_then(|parent_key| comparison.running.get(&parent_key));
             let Some(parent) = parent else {
+                // A group that is added or removed is one difference, including its contents.
                 continue;
             };
             // The parent's policy decides on additions and removals, except for consenters.
-            let guarding_setting = match key.part {
-                SettingPart::Consenter(_) => running_setting.or(wanted_setting),
-                _ if wanted_setting.is_some() => running_setting,
-                _ => None,
+            let is_consenter = matches!(key.part, SettingPart::Consenter(_));
+            let guarding_setting = match (running_setting, wanted_setting) {
+                (Some(running), Some(_)) => running,
+                (Some(setting), None) | (None, Some(setting)) if is_consenter => setting,
+                _ => parent,
             };
             differences.push(Difference {
                 key,
                 running: running_setting,
                 wanted: wanted_setting,
                 origin,
-                required_signers: &guarding_setting.unwrap_or(parent).required_signers,
+                required_signers: &guarding_setting.required_signers,
             });
         }
         differences
@@ -291,7 +300,7 @@ impl<'a> Planner<'a> {
             wanted_digest,
         } = setting;
         let is_missing_from_channel = running_digest.is_none();
-        // Other companies always add a member without its anchor peers.
+        // Other companies add a member without its anchor peers, even when they add it again.
         if is_missing_from_channel && key.is_value_named("AnchorPeers") && view.is_shared() {
             return DifferenceOrigin::Files;
         }
@@ -305,14 +314,26 @@ impl<'a> Planner<'a> {
         if origin == DifferenceOrigin::Unknown {
             origin = view.unrecorded_origin(key, running_digest, wanted_digest);
         }
+        self.origin_corrected_for_consenters(view, comparison, setting, origin)
+    }
 
+    /// Corrects the origin of a consenter that has a new key, or that a partner adds again.
+    fn origin_corrected_for_consenters(
+        &self,
+        view: &ChannelView<'a>,
+        comparison: &Comparison,
+        setting: ChangedSetting<'a>,
+        origin: DifferenceOrigin,
+    ) -> DifferenceOrigin {
         let old_record = view.settled_record();
         let has_new_tls_key = setting.has_new_tls_key(comparison, old_record);
         let was_key_changed_by_others = has_new_tls_key && origin == DifferenceOrigin::Channel;
         // The Job cannot read a BFT channel, so its digests can have a key that was replaced.
         let restores_old_key = was_key_changed_by_others && old_record.is_none();
+
         // A partner removes its lost consenter, and adds it again.
-        let is_added_again = is_missing_from_channel && self.partner_consenter(view, key).is_some();
+        let is_added_again =
+            setting.running_digest.is_none() && self.partner_consenter(view, setting.key).is_some();
         let is_own_consenter_change =
             (has_new_tls_key || is_added_again) && view.has_record_or_digests();
 
@@ -386,29 +407,17 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
         differences: &[&Difference<'a>],
     ) -> Step {
-        let edit = if let [difference] = differences
-            && let SettingPart::Consenter(tls_key) = &difference.key.part
-            && difference.wanted.is_none()
-        {
-            Edit::RemoveConsenter(tls_key.clone())
-        } else {
-            Edit::Settings(
-                differences
-                    .iter()
-                    .map(|difference| difference.key.clone())
-                    .collect(),
-            )
-        };
         let policies = differences
             .iter()
             .map(|difference| difference.required_signers);
-        let mut step = self.signed_update_step(view, edit, policies);
+        let mut step = self.signed_update_step(view, edit_for(differences), policies);
 
         let orgs = &self.desired.orgs;
         for difference in differences {
             step.details.extend(difference.diff_lines());
             step.hazards.extend(difference.hazards(view.name(), orgs));
         }
+        // The notes about users follow all lines of the diff.
         for difference in differences {
             step.details.extend(difference.locked_out_users_line(orgs));
             let adds_group =
@@ -419,19 +428,8 @@ impl<'a> Planner<'a> {
         }
         step.hazards.extend(breakage_hazards(view, differences));
 
-        let orgs_without_anchors: Vec<_> = differences
-            .iter()
-            .filter(|difference| difference.key.is_value_named("AnchorPeers"))
-            .filter(|difference| difference.wanted.is_some())
-            .filter_map(|difference| difference.key.group.last())
-            .filter(|org| view.desired.orgs_without_anchors.contains(org))
-            .collect();
-        if !orgs_without_anchors.is_empty() {
-            let max_listed = 5;
-            step.reason = format!(
-                "configtx.yaml has no anchor peers for {}, so each gets its first peer",
-                list_at_most(max_listed, orgs_without_anchors.iter())
-            );
+        if let Some(reason) = default_anchors_reason(view, differences) {
+            step.reason = reason;
         }
         step
     }
@@ -440,22 +438,24 @@ impl<'a> Planner<'a> {
 /// The reasons why an update may break its channel. They concern all differences together, but a
 /// consenter or a revocation must not wait for consent to the others.
 fn breakage_hazards(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Vec<Hazard> {
-    // The digests become part of each hazard's ID, so that consent covers only these changes.
-    let joined_digests: String = differences
-        .iter()
-        .filter(|difference| {
-            !difference.key.is_consenter() && difference.revoking_msp_id().is_none()
-        })
-        .filter_map(|difference| difference.wanted.or(difference.running))
-        .map(|setting| setting.digest.as_str())
-        .collect();
-
     let Some(comparison) = view.comparison else {
         return Vec::new();
     };
-    if joined_digests.is_empty() {
+    let risky_differences = differences.iter().filter(|difference| {
+        let is_revocation = difference.revoking_msp_id().is_some();
+        !difference.key.is_consenter() && !is_revocation
+    });
+
+    // The digests become part of each hazard's ID, so that consent covers only these changes.
+    let joined_digests: String = risky_differences
+        .filter_map(|difference| difference.wanted.or(difference.running))
+        .map(|setting| setting.digest.as_str())
+        .collect();
+    let has_risky_changes = !joined_digests.is_empty();
+    if !has_risky_changes {
         return Vec::new();
     }
+
     comparison
         .doubts
         .iter()
@@ -495,4 +495,50 @@ fn drift_problem(view: &ChannelView<'_>, differences: &[&Difference<'_>]) -> Pro
     Problem::new(Code::ChannelDrift, message)
         .at(&view.desired.place)
         .help(help)
+}
+
+fn maintenance_mode_problem(channel: &str) -> Problem {
+    let message = format!("`{channel}` is in maintenance mode, and accepts no transactions");
+    let help = advice!(
+        "end it with {} (`fabkube explain channels`)",
+        command::fabkube("channel update --state normal")
+    );
+    Problem::new(Code::ChannelDrift, message).help(help)
+}
+
+fn edit_for(differences: &[&Difference<'_>]) -> Edit {
+    if let [difference] = differences
+        && let SettingPart::Consenter(tls_key) = &difference.key.part
+        && difference.wanted.is_none()
+    {
+        return Edit::RemoveConsenter(tls_key.clone());
+    }
+    Edit::Settings(
+        differences
+            .iter()
+            .map(|difference| difference.key.clone())
+            .collect(),
+    )
+}
+
+/// The reason for an update that sets anchor peers which configtx.yaml does not name.
+fn default_anchors_reason(
+    view: &ChannelView<'_>,
+    differences: &[&Difference<'_>],
+) -> Option<String> {
+    let orgs_without_anchors: Vec<_> = differences
+        .iter()
+        .filter(|difference| difference.key.is_value_named("AnchorPeers"))
+        .filter(|difference| difference.wanted.is_some())
+        .filter_map(|difference| difference.key.group.last())
+        .filter(|org| view.desired.orgs_without_anchors.contains(org))
+        .collect();
+    if orgs_without_anchors.is_empty() {
+        return None;
+    }
+
+    Some(format!(
+        "configtx.yaml has no anchor peers for {}, so each gets its first peer",
+        list_at_most(5, orgs_without_anchors.iter())
+    ))
 }

@@ -58,26 +58,13 @@ impl<'a> Planner<'a> {
             return Vec::new();
         }
 
-        let quorum = &view.quorum;
-        // The record can miss a consenter. So once the channel is in use, every consenter without a
-        // ledger counts as lost. Replacing one that has never voted does no harm, but it could need
-        // the signatures of other companies, so shared channels go by the record only.
-        let consenters_with_ledger = quorum
-            .own_consenters
-            .iter()
-            .filter(|node| self.has_ledger(node, view))
-            .count();
-        let has_quorum = consenters_with_ledger >= quorum.needed_votes;
-        let manages_all_members = self.unmanaged_msp_ids(view).is_empty();
-        let has_transactions = view.height > 1;
-        let is_in_use = has_transactions || has_quorum;
-        let assume_all_have_voted = manages_all_members && is_in_use;
-
         draft.record.orderers.clear();
         if view.is_new {
             return Vec::new();
         }
 
+        let quorum = &view.quorum;
+        let assume_all_have_voted = self.must_assume_all_have_voted(view);
         let mut lost_orderers = Vec::new();
         for &node in &quorum.own_consenters {
             let has_voted = view.has_recorded_orderer(node);
@@ -103,6 +90,23 @@ impl<'a> Planner<'a> {
         lost_orderers
     }
 
+    /// Whether every consenter without a ledger counts as lost, because the record can miss one.
+    fn must_assume_all_have_voted(&self, view: &ChannelView<'a>) -> bool {
+        let quorum = &view.quorum;
+        let consenters_with_ledger = quorum
+            .own_consenters
+            .iter()
+            .filter(|node| self.has_ledger(node, view))
+            .count();
+        let has_transactions = view.height > 1;
+        let is_in_use = has_transactions || consenters_with_ledger >= quorum.needed_votes;
+
+        // Replacing a consenter that has never voted does no harm, but it could need the signatures
+        // of other companies, so shared channels go by the record only.
+        let manages_all_members = self.unmanaged_msp_ids(view).is_empty();
+        manages_all_members && is_in_use
+    }
+
     /// Notes the height that each follower must reach before it becomes a consenter. It is fixed
     /// when the follower is first seen, because in a busy channel it never has the newest block.
     pub(super) fn record_follower_goal_heights(
@@ -112,6 +116,9 @@ impl<'a> Planner<'a> {
     ) {
         let old_goals = std::mem::take(&mut draft.record.goal_heights);
         for orderer in &view.orderers {
+            if !view.desired.consenters.contains(&orderer.key) {
+                continue;
+            }
             let name = &orderer.key.name;
             let goal = match self.ledger_presence(orderer, view.name()) {
                 LedgerPresence::Present(ledger) if ledger.is_passive => {
@@ -122,9 +129,7 @@ impl<'a> Planner<'a> {
                     None
                 }
             };
-            if let Some(goal) = goal
-                && view.desired.consenters.contains(&orderer.key)
-            {
+            if let Some(goal) = goal {
                 draft.record.goal_heights.insert(name.clone(), *goal);
             }
         }
@@ -162,10 +167,12 @@ impl<'a> Planner<'a> {
             return Some(Wait::Network(reason));
         }
 
-        // Joining is safe if the node has never voted. If the others have a quorum, the node counts
-        // as lost, and its join already waits for its removal.
         let has_voted = draft.record.orderers.contains(&node.key.name);
-        if !has_voted || has_quorum {
+        if !has_voted {
+            return None;
+        }
+        if has_quorum {
+            // The node counts as lost, and its join already waits for its removal.
             return None;
         }
         self.rejoin_wait_without_quorum(view, &empty_consenters, draft)
@@ -191,11 +198,11 @@ impl<'a> Planner<'a> {
         // and peers that do not answer may have more blocks.
         let has_transactions = view.height > 1;
         let may_be_unused = !has_transactions && !view.is_shared();
-        let is_unused = may_be_unused
-            && !view
-                .peers
-                .iter()
-                .any(|peer| self.is_unreachable(peer, view));
+        let has_unreachable_peer = view
+            .peers
+            .iter()
+            .any(|peer| self.is_unreachable(peer, view));
+        let is_unused = may_be_unused && !has_unreachable_peer;
         if survivor_has_all_blocks || is_unused {
             // The old leader would expect the empty consenter to remember its votes.
             let has_old_leader = synced_ledgers
@@ -204,20 +211,20 @@ impl<'a> Planner<'a> {
             let reason = format!("{}: waiting until the leader has stepped down", view.name());
             return has_old_leader.then_some(Wait::Network(reason));
         }
+        if may_be_unused {
+            // An unreachable peer may yet show that the channel is unused, so report no damage.
+            return Some(Wait::EarlierSteps);
+        }
 
-        let max_listed = 5;
         let message = format!(
             "`{}` has lost its quorum with the ledgers of {}",
             view.name(),
-            list_at_most(
-                max_listed,
-                empty_consenters.iter().map(|node| &node.key.name)
-            )
+            list_at_most(5, empty_consenters.iter().map(|node| &node.key.name))
         );
         let problem = Problem::new(Code::Damage, message)
             .help("restore their volumes from a backup (`fabkube explain damage`)");
-        // While an unreachable peer may yet show that the channel is unused, report no damage.
-        if !may_be_unused && !view.is_damaged && !draft.plan.obstacles.contains(&problem) {
+        let is_already_reported = view.is_damaged || draft.plan.obstacles.contains(&problem);
+        if !is_already_reported {
             draft.plan.obstacles.push(problem);
         }
         Some(Wait::EarlierSteps)
@@ -255,14 +262,15 @@ impl<'a> Planner<'a> {
 
             let mut step = self.update_step(view, &[difference]);
             step.details.clear();
-            let verb = if change.operation == Operation::Add {
+            if change.operation == Operation::Add {
+                step.title = format!("add consenter {name}");
                 step.effect = Effect::Add;
                 let adds_second_consenter =
                     quorum.size == 1 && Some(difference.key) == first_added_key;
                 step.interrupts = adds_second_consenter;
                 step = step.with_wait(self.consenter_addition_wait(node, view, draft));
-                "add"
             } else if change.operation == Operation::Remove {
+                step.title = format!("remove consenter {name}");
                 step.effect = Effect::Remove;
                 // The leader may be one that the files no longer have.
                 step.interrupts = change.is_leader || node.is_none();
@@ -280,23 +288,24 @@ impl<'a> Planner<'a> {
                 step = step
                     .deferred_if(must_stay)
                     .with_wait(self.consenter_removal_wait(difference, node, view));
-                "remove"
-            } else if let Some(node) = node.filter(|node| view.has_old_key(node)) {
+            } else if let Some(node) = node
+                && view.has_old_key(node)
+            {
+                step.title = format!("replace the key of consenter {name}");
                 step.interrupts = change.is_leader;
                 // This wait comes before that for signatures, so that others sign only when it is
                 // due.
                 step.wait = self.key_replacement_wait(node, view).or(step.wait);
-                "replace the key of"
             } else {
-                // A consenter is briefly unreachable when its address changes.
+                step.title = format!("change consenter {name}");
                 step.details = difference.diff_lines();
+                // A consenter is briefly unreachable when its address changes, so all must work.
                 step = step.deferred_if(quorum.available_votes < quorum.size);
-                "change"
-            };
-            step.title = format!("{verb} consenter {name}");
+            }
             steps.push((change, step));
         }
 
+        // Consenters that do not work come first, because changing them costs no vote.
         steps.sort_by_key(|(change, _)| *change);
         steps.into_iter().map(|(_, step)| step).collect()
     }
@@ -335,14 +344,15 @@ impl<'a> Planner<'a> {
             return Vote::Missing;
         }
 
-        let record_with_tls_key = view
-            .stored_record
-            .filter(|record| record.key_digests.contains_key(&workload_key.name));
-        let (Some(record), SettingPart::Consenter(tls_key)) = (record_with_tls_key, &entry.part)
-        else {
+        let SettingPart::Consenter(tls_key) = &entry.part else {
             return Vote::Unknown;
         };
-        if record.has_other_key(&workload_key.name, tls_key) {
+        let Some(record) = view.stored_record else {
+            return Vote::Unknown;
+        };
+        if !record.key_digests.contains_key(&workload_key.name) {
+            Vote::Unknown
+        } else if record.has_other_key(&workload_key.name, tls_key) {
             Vote::Missing
         } else {
             Vote::Doubtful
@@ -352,6 +362,9 @@ impl<'a> Planner<'a> {
     /// Whether the leader misses the vote of a consenter that the files lack. The leader only
     /// counts votes, so it must miss as many as there are such consenters without a sign of life.
     fn is_missed_by_leader(&self, difference: &Difference<'a>, view: &ChannelView<'a>) -> bool {
+        let Some(comparison) = view.comparison else {
+            return false;
+        };
         let quorum = &view.quorum;
         let is_own_consenter = |key: &SettingKey| {
             quorum
@@ -359,10 +372,9 @@ impl<'a> Planner<'a> {
                 .iter()
                 .any(|node| is_consenter_entry_for(key, node))
         };
-        let silent_external_consenters: Vec<_> = view
-            .comparison
-            .into_iter()
-            .flat_map(|comparison| &comparison.running)
+        let silent_external_consenters: Vec<_> = comparison
+            .running
+            .iter()
             .filter_map(|(key, setting)| {
                 let vote = self.apparent_vote(key, setting.consenter_address()?, view);
                 let is_silent = matches!(vote, Vote::Missing | Vote::Unknown);
@@ -380,11 +392,11 @@ impl<'a> Planner<'a> {
     /// new quorum without it.
     fn consenter_addition_wait(
         &self,
-        node: Option<&DesiredNode>,
+        own_node: Option<&DesiredNode>,
         view: &ChannelView<'a>,
         draft: &Draft<'a>,
     ) -> Option<Wait> {
-        if let Some(node) = node {
+        if let Some(node) = own_node {
             if self.key_rotation.awaits_turn(node) {
                 return Some(Wait::EarlierSteps);
             }
@@ -414,15 +426,15 @@ impl<'a> Planner<'a> {
     fn consenter_removal_wait(
         &self,
         difference: &Difference<'a>,
-        node: Option<&DesiredNode>,
+        own_node: Option<&DesiredNode>,
         view: &ChannelView<'a>,
     ) -> Option<Wait> {
         let quorum = &view.quorum;
         let reliable_other_votes = quorum
             .consenters_with(Vote::Reliable)
-            .filter(|consenter| node.is_none_or(|node| node.key != consenter.key))
+            .filter(|consenter| own_node.is_none_or(|node| node.key != consenter.key))
             .count();
-        let is_working = match node {
+        let is_working = match own_node {
             Some(node) => self.ordering_ledger(node, view).is_some(),
             // This guess can be out of date. Only Raft refuses a removal that costs the quorum
             // (`UnacceptableQuorumLoss` in Fabric), which makes a wrong guess harmless.
@@ -432,6 +444,7 @@ impl<'a> Planner<'a> {
             }
             None => true,
         };
+
         // The leader's count includes the consenters of others, but can be some seconds old.
         let reported_other_votes = if is_working {
             quorum.available_votes.saturating_sub(1)

@@ -37,7 +37,6 @@ pub(super) fn check_definition(
 ) -> Option<Replacement> {
     let name = &chaincode.name;
     let definition = &chaincode.definition;
-    let channel = view.name();
     let new_digest = definition_digest(definition);
     // The first definition may replace an instantiation of Fabric 1.4, but that cannot be compared.
     let Some(committed) = committed else {
@@ -62,26 +61,13 @@ pub(super) fn check_definition(
     let Some(origin) = origin_if_changed else {
         return Some(Replacement::default());
     };
-    let mut origin = view.origin_corrected_by_digests(
+    let origin = view.origin_corrected_by_digests(
         origin,
         &record_key(chaincode),
         Some(&old_digest),
         Some(&new_digest),
     );
-    let is_unrecorded = origin == DifferenceOrigin::Unknown
-        || (origin == DifferenceOrigin::Both && !view.was_in_earlier_files(chaincode));
-    if is_unrecorded && !view.is_defined_by_others {
-        // No genesis block has a definition, so one without a record is somebody else's.
-        origin = DifferenceOrigin::Channel;
-    }
-
-    let next_sequence = committed.sequence.unwrap_or(0).saturating_add(1);
-    let desired_sequence = definition.sequence.unsigned_abs();
-    let has_v2_lifecycle = committed.sequence.is_some();
-    if has_v2_lifecycle && desired_sequence >= next_sequence {
-        // A user who writes the next sequence knows the committed definition.
-        origin = DifferenceOrigin::Files;
-    }
+    let origin = actual_origin(view, chaincode, committed, origin);
     if origin == DifferenceOrigin::Files {
         draft.record.record_pending_change(
             record_key(chaincode),
@@ -97,16 +83,10 @@ pub(super) fn check_definition(
         draft
             .record
             .forget_digest(&record_key(chaincode), Some(&old_digest));
-        let message = format!(
-            "somebody else has changed `{changed_field}` of `{name}` in `{channel}`, and fabkube \
-             keeps that"
-        );
-        let help = format!(
-            "to replace that definition, write `sequence: {next_sequence}` in network.yaml; {}",
-            committed.how_to_accept(view.name())
-        );
-        let problem = Problem::new(Code::ChannelDrift, message).at(&chaincode.place);
-        draft.plan.obstacles.push(problem.help(help));
+        draft
+            .plan
+            .obstacles
+            .push(drift_problem(view, chaincode, committed, changed_field));
         return None;
     }
 
@@ -115,15 +95,8 @@ pub(super) fn check_definition(
         draft.plan.refuse(problem.at(&chaincode.place));
     }
     let mut harms = check_collections(chaincode, committed, draft);
-    // Old files may be a mistake, so they need consent where they change more than the code.
-    let changes_more_than_code = requires_init(chaincode)
-        || collections_by_name(definition) != collections_by_name(&committed.content);
-    if is_rollback && changes_more_than_code {
-        harms.push(Harm::Downgrade {
-            chaincode: name.clone(),
-            from: committed.version.clone(),
-            to: definition.version.clone(),
-        });
+    if is_rollback && let Some(harm) = downgrade_harm(chaincode, committed) {
+        harms.push(harm);
     }
     if let Some(harm) = overwrite_harm(origin, name) {
         harms.push(harm);
@@ -134,8 +107,8 @@ pub(super) fn check_definition(
     }
 
     // With the sequence, consent for one change is not valid for the same change a year later.
-    let sequence = next_sequence.to_string();
-    let change_identity = [channel, name, &sequence, &old_digest, &new_digest];
+    let sequence = sequence_after(committed).to_string();
+    let change_identity = [view.name(), name, &sequence, &old_digest, &new_digest];
     let hazards = harms
         .into_iter()
         .map(|harm| harm.into_hazard(&change_identity))
@@ -143,6 +116,66 @@ pub(super) fn check_definition(
     Some(Replacement {
         hazards,
         is_rollback,
+    })
+}
+
+fn sequence_after(committed: &Definition) -> u64 {
+    committed.sequence.unwrap_or(0).saturating_add(1)
+}
+
+/// Who has changed a definition, given what the record and the digests say.
+fn actual_origin(
+    view: &ChannelView<'_>,
+    chaincode: &DesiredChaincode,
+    committed: &Definition,
+    recorded_origin: DifferenceOrigin,
+) -> DifferenceOrigin {
+    let desired_sequence = chaincode.definition.sequence.unsigned_abs();
+    let has_v2_lifecycle = committed.sequence.is_some();
+    if has_v2_lifecycle && desired_sequence >= sequence_after(committed) {
+        // A user who writes the next sequence knows the committed definition.
+        return DifferenceOrigin::Files;
+    }
+
+    let is_unrecorded = recorded_origin == DifferenceOrigin::Unknown
+        || (recorded_origin == DifferenceOrigin::Both && !view.was_in_earlier_files(chaincode));
+    if is_unrecorded && !view.is_defined_by_others {
+        // No genesis block has a definition, so one without a record is somebody else's.
+        return DifferenceOrigin::Channel;
+    }
+    recorded_origin
+}
+
+fn drift_problem(
+    view: &ChannelView<'_>,
+    chaincode: &DesiredChaincode,
+    committed: &Definition,
+    changed_field: &str,
+) -> Problem {
+    let name = &chaincode.name;
+    let channel = view.name();
+    let next_sequence = sequence_after(committed);
+    let message = format!(
+        "somebody else has changed `{changed_field}` of `{name}` in `{channel}`, and fabkube \
+         keeps that"
+    );
+    let help = format!(
+        "to replace that definition, write `sequence: {next_sequence}` in network.yaml; {}",
+        committed.how_to_accept(channel)
+    );
+    Problem::new(Code::ChannelDrift, message)
+        .at(&chaincode.place)
+        .help(help)
+}
+
+fn downgrade_harm(chaincode: &DesiredChaincode, committed: &Definition) -> Option<Harm> {
+    // Old files may be a mistake, so they need consent where they change more than the code.
+    let changes_more_than_code = requires_init(chaincode)
+        || collections_by_name(&chaincode.definition) != collections_by_name(&committed.content);
+    changes_more_than_code.then(|| Harm::Downgrade {
+        chaincode: chaincode.name.clone(),
+        from: committed.version.clone(),
+        to: chaincode.definition.version.clone(),
     })
 }
 
@@ -160,7 +193,6 @@ fn rolls_back(
             .digests
             .iter()
             .any(|digests| digests.has_version(&chaincode.name, version));
-    // Versions without an order, such as commit hashes, count as older if they have run before.
     committed.version != *version
         && is_older_version(version, &committed.version).unwrap_or(has_run_before)
 }
@@ -183,6 +215,7 @@ pub(super) fn missing_upgrade_arguments_problem(
         return None;
     }
     let init_runs_on_existing_data = match &observed.committed {
+        // The first definition can replace an instantiation of Fabric 1.4, and inherits its data.
         None => observed.is_instantiated,
         Some(committed) => {
             let awaits_reinit =
@@ -217,6 +250,7 @@ fn sequence_or_version_problem(
 ) -> Option<Problem> {
     let subject = format!("`{}` in `{}`", chaincode.name, view.name());
     let Some(sequence) = committed.sequence else {
+        // Fabric 1.4 has no sequences.
         if committed.version != chaincode.definition.version {
             return None;
         }

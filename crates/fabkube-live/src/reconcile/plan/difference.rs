@@ -47,14 +47,14 @@ impl<'a> Difference<'a> {
     /// A line for each fact that differs.
     pub(super) fn diff_lines(&self) -> Vec<String> {
         let label = self.label();
-        match (&self.key.part, self.running, self.wanted) {
-            (SettingPart::Group | SettingPart::Consenter(_), None, _) => {
-                return vec![format!("+ {label}")];
-            }
-            (SettingPart::Group, ..) | (SettingPart::Consenter(_), _, None) => {
-                return vec![format!("- {label}")];
-            }
-            _ => {}
+        let is_group = self.key.part == SettingPart::Group;
+        let is_consenter = matches!(self.key.part, SettingPart::Consenter(_));
+        if (is_group || is_consenter) && self.running.is_none() {
+            return vec![format!("+ {label}")];
+        }
+        // A group only differs by being added or removed.
+        if is_group || (is_consenter && self.wanted.is_none()) {
+            return vec![format!("- {label}")];
         }
 
         let old_facts = self.running.map(Setting::describe).unwrap_or_default();
@@ -141,18 +141,8 @@ impl<'a> Difference<'a> {
         let key = self.key.to_string();
         let mut setting_hazards = Setting::hazards(self.key, self.running, self.wanted);
         // A root that a trusted CA has certified as its successor gives nobody new rights.
-        if let Some((org, [old_roots, new_roots])) = self.org_and_roots(orgs) {
-            let successors: Vec<_> = old_roots
-                .iter()
-                .filter_map(|root| org.retired_cas.get(root))
-                .flat_map(|retired_ca| &retired_ca.successor)
-                .collect();
-            let adds_only_successors = new_roots
-                .difference(old_roots)
-                .all(|root| successors.contains(&root));
-            if adds_only_successors {
-                setting_hazards.retain(|hazard| !matches!(hazard, SettingHazard::AddsRoot(_)));
-            }
+        if self.adds_only_successor_roots(orgs) {
+            setting_hazards.retain(|hazard| !matches!(hazard, SettingHazard::AddsRoot(_)));
         }
 
         let mut harms: Vec<_> = setting_hazards.into_iter().map(Harm::Setting).collect();
@@ -160,6 +150,7 @@ impl<'a> Difference<'a> {
         if is_admission && self.origin == DifferenceOrigin::Unknown {
             harms.push(Harm::AdmitsUnknown { what: self.label() });
         }
+
         let may_undo_unrecorded_removal =
             self.origin == DifferenceOrigin::Unknown && self.may_undo_removal();
         let may_overwrite = may_undo_unrecorded_removal || !self.only_adds();
@@ -177,6 +168,20 @@ impl<'a> Difference<'a> {
             .into_iter()
             .map(|harm| harm.into_hazard(&change_identity))
             .collect()
+    }
+
+    fn adds_only_successor_roots(&self, orgs: &[DesiredOrg]) -> bool {
+        let Some((org, [old_roots, new_roots])) = self.org_and_roots(orgs) else {
+            return false;
+        };
+        let successors: Vec<_> = old_roots
+            .iter()
+            .filter_map(|root| org.retired_cas.get(root))
+            .flat_map(|retired_ca| &retired_ca.successor)
+            .collect();
+        new_roots
+            .difference(old_roots)
+            .all(|root| successors.contains(&root))
     }
 }
 

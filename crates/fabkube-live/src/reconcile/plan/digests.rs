@@ -12,10 +12,10 @@ impl<'a> Planner<'a> {
     /// Marks other digests than those of the files as unfinished before a channel or a pod changes,
     /// and replaces them when nothing else is left.
     pub(super) fn with_digest_steps(&self, mut plan: Plan) -> Plan {
-        let scope = self.scope;
         let stored_digests = &self.observed.inventory.digests;
         let wanted_digests = self.wanted_digests();
-        if plan.is_empty() {
+        let has_converged = plan.is_empty();
+        if has_converged {
             for (key, digests) in wanted_digests {
                 if stored_digests.get(&key) != Some(&digests)
                     && self.covers_whole_namespace(&key.namespace)
@@ -29,14 +29,24 @@ impl<'a> Planner<'a> {
             return plan;
         }
 
-        // Before the network changes, the outdated digests are marked as unfinished.
-        let managed_namespaces = scope.managed_namespaces();
+        let marking_steps = self.unfinished_mark_steps(&wanted_digests);
+        if !marking_steps.is_empty() {
+            for step in plan.steps.iter_mut().filter(|step| changes_network(step)) {
+                step.wait = Some(Wait::EarlierSteps);
+            }
+        }
+        plan.steps.extend(marking_steps);
+        plan
+    }
+
+    fn unfinished_mark_steps(&self, wanted_digests: &BTreeMap<Key, Digests>) -> Vec<Step> {
+        let managed_namespaces = self.scope.managed_namespaces();
         let mut marking_steps = Vec::new();
-        for (key, digests) in stored_digests {
+        for (key, digests) in &self.observed.inventory.digests {
             let will_be_outdated = match wanted_digests.get(key) {
                 Some(new_digests) => digests != new_digests,
                 // The files no longer have this channel, but an agent never removes one.
-                None => !scope.is_agent(),
+                None => !self.scope.is_agent(),
             };
             let unfinished_digests = digests.with_unfinished_mark();
             let is_already_marked = unfinished_digests == *digests;
@@ -47,14 +57,7 @@ impl<'a> Planner<'a> {
                 marking_steps.push(write_digests_step(key.clone(), unfinished_digests));
             }
         }
-
-        if !marking_steps.is_empty() {
-            for step in plan.steps.iter_mut().filter(|step| changes_network(step)) {
-                step.wait = Some(Wait::EarlierSteps);
-            }
-        }
-        plan.steps.extend(marking_steps);
-        plan
+        marking_steps
     }
 
     /// The digests that the cluster should have, by ConfigMap. Each namespace has those of the
@@ -63,10 +66,10 @@ impl<'a> Planner<'a> {
         let desired = self.desired;
         let mut digests_by_key = BTreeMap::new();
         for channel in &desired.channels {
-            let Some(digests) = self.input.channels.digests.get(&channel.name) else {
+            let Some(file_digests) = self.input.channels.digests.get(&channel.name) else {
                 continue;
             };
-            if digests.is_empty() {
+            if file_digests.is_empty() {
                 continue;
             }
 
@@ -75,7 +78,8 @@ impl<'a> Planner<'a> {
                 digests_by_key
                     .entry(Key::new(&node.key.namespace, &config_map_name))
                     .or_insert_with_key(|key| {
-                        digests.with_versions_from(self.observed.inventory.digests.get(key))
+                        let stored_digests = self.observed.inventory.digests.get(key);
+                        file_digests.with_versions_from(stored_digests)
                     });
             }
         }

@@ -63,15 +63,15 @@ impl<'a> Planner<'a> {
                 continue;
             };
 
-            let is_stale = has_lost_endpoint || recorded_stale_pods.contains(&pod.uid);
+            let is_recorded_as_stale = recorded_stale_pods.contains(&pod.uid);
+            let is_stale = has_lost_endpoint || is_recorded_as_stale;
             if is_stale {
                 draft.record.stale_gateways.insert(pod.uid.clone());
             }
             if (is_stale || will_lose_endpoint) && self.scope.manages(&peer.org) {
                 draft.has_stale_gateways |= is_stale;
                 // The pod must be in the record, and the peer must restart with the new config.
-                let can_restart = recorded_stale_pods.contains(&pod.uid)
-                    && self.synced_ledger(peer, view).is_some();
+                let can_restart = is_recorded_as_stale && self.synced_ledger(peer, view).is_some();
                 draft.stale_gateways.insert(&peer.key, can_restart);
             }
         }

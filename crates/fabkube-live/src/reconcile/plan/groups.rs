@@ -29,6 +29,7 @@ impl<'a> Planner<'a> {
         let mut groups = Groups::new();
         for &difference in differences {
             let group = match order.group_of(difference.key, difference.operation()) {
+                // `UpdateOrder` does not know who must sign, so this group is divided further.
                 UpdateGroup::OwnSettings => self.setting_group(difference, view),
                 group => group,
             };
@@ -42,6 +43,7 @@ impl<'a> Planner<'a> {
             // Changes of ordering orgs come last.
             after_consensus.sort_by_key(|difference| difference.key.is_ordering_org());
         }
+
         if view.is_shared() && !view.is_migrating() && lost_orderers.is_empty() {
             self.merge_shared_updates(&mut groups);
         }
@@ -77,7 +79,9 @@ impl<'a> Planner<'a> {
             .or_default()
             .extract_if(.., |difference| !self.can_sign(difference.required_signers))
             .collect();
-        if groups.contains_key(&UpdateGroup::SharedSettings) || !shared_follow_ups.is_empty() {
+        let has_other_shared_changes =
+            groups.contains_key(&UpdateGroup::SharedSettings) || !shared_follow_ups.is_empty();
+        if has_other_shared_changes {
             groups.remove(&UpdateGroup::Consensus);
             let shared_settings = groups.entry(UpdateGroup::SharedSettings).or_default();
             shared_settings.push(only_consenter_change);

@@ -20,7 +20,11 @@ pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> O
             .or_else(|| other_genesis_problem(input, observed));
     };
 
-    other_genesis_problem(input, observed).or_else(|| match observed.ledger_verdict(input) {
+    // The volume's mark names other genesis blocks, but its ledgers can refute that.
+    if let Some(problem) = other_genesis_problem(input, observed) {
+        return Some(problem);
+    }
+    match observed.ledger_verdict(input) {
         LedgerVerdict::OtherNetwork => {
             Some(Problem::new(Code::OtherNetwork, volume.message()).help(volume.help()))
         }
@@ -28,13 +32,13 @@ pub(crate) fn other_ledgers_problem(input: &PlanInput, observed: &Observed) -> O
             let reason = foreign_object_evidence(desired, observed)?;
             Some(Problem::new(Code::OtherNetwork, reason).help(other_network_help()))
         }
-    })
+    }
 }
 
 /// The problem to report if the cluster has another project's network; otherwise `None`. If nodes
 /// were asked for their genesis blocks, use `other_ledgers_problem`.
 pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<Problem> {
-    let key_evidence = match observed.volume_owner(desired) {
+    let ca_evidence = match observed.volume_owner(desired) {
         VolumeOwner::OtherNetwork(volume) => {
             let problem = Problem::new(Code::OtherNetwork, volume.message());
             return Some(problem.help(volume.help()));
@@ -46,7 +50,7 @@ pub fn other_network_problem(desired: &Desired, observed: &Observed) -> Option<P
         VolumeOwner::ThisNetwork => None,
         VolumeOwner::Unknown => foreign_ca_evidence(desired, observed),
     };
-    let reason = key_evidence.or_else(|| foreign_object_evidence(desired, observed))?;
+    let reason = ca_evidence.or_else(|| foreign_object_evidence(desired, observed))?;
     Some(Problem::new(Code::OtherNetwork, reason).help(other_network_help()))
 }
 
@@ -82,7 +86,11 @@ fn foreign_ca_evidence(desired: &Desired, observed: &Observed) -> Option<String>
             "the TLS certificate of `{node}` is not from a CA in your `crypto-config`"
         ));
     }
+    foreign_volume_evidence(desired, observed)
+}
 
+fn foreign_volume_evidence(desired: &Desired, observed: &Observed) -> Option<String> {
+    let inventory = &observed.inventory;
     let foreign_nodes: BTreeSet<_> = inventory
         .records
         .values()
@@ -183,22 +191,18 @@ impl Planner<'_> {
 
         let credentials_errors: BTreeSet<_> = self
             .managed_nodes()
-            .filter_map(|node| {
-                self.observed
-                    .nodes
-                    .get(&node.key)?
-                    .credentials_error
-                    .as_ref()
-            })
+            .filter_map(|node| self.observed.nodes.get(&node.key))
+            .filter_map(|observed_node| observed_node.credentials_error.as_ref())
             .collect();
-        refusals.extend(credentials_errors.into_iter().map(|error| {
-            Problem::new(Code::MissingPrivateKey, error).help(advice!(
+        for error in credentials_errors {
+            let help = advice!(
                 "run {}, renew the certificate with {}, or select another organization with \
                  `--org`",
                 command::fabkube("crypto unseal"),
                 command::fabkube("crypto renew")
-            ))
-        }));
+            );
+            refusals.push(Problem::new(Code::MissingPrivateKey, error).help(help));
+        }
         refusals
     }
 
@@ -223,16 +227,11 @@ impl Planner<'_> {
             };
             let is_pending_downgrade = running_version.major > desired_version.major
                 && (self.is_outdated(node) || !has_pod);
-            let remedy = match (running_version.major, desired_version.major) {
-                _ if is_pending_downgrade => {
-                    format!("set `fabric.version` to {running_version} or later in values.yaml")
-                }
-                (1, 3..) => "first upgrade to Fabric 2.5".to_owned(),
-                (1, 2) if !self.desired.has_system_channel() => {
-                    "keep the system channel during the upgrade".to_owned()
-                }
-                (2, 3..) => self.unmet_fabric_3_prerequisite(node)?.to_owned(),
-                _ => return None,
+            let remedy = if is_pending_downgrade {
+                format!("set `fabric.version` to {running_version} or later in values.yaml")
+            } else {
+                self.unmet_upgrade_prerequisite(node, running_version)?
+                    .to_owned()
             };
 
             let message = format!(
@@ -245,6 +244,21 @@ impl Planner<'_> {
             );
             Some(Problem::new(Code::UpgradeSkipsStage, message).help(help))
         })
+    }
+
+    fn unmet_upgrade_prerequisite(
+        &self,
+        node: &DesiredNode,
+        running_version: FabricVersion,
+    ) -> Option<&'static str> {
+        match (running_version.major, self.desired.version.major) {
+            (1, 3..) => Some("first upgrade to Fabric 2.5"),
+            (1, 2) if !self.desired.has_system_channel() => {
+                Some("keep the system channel during the upgrade")
+            }
+            (2, 3..) => self.unmet_fabric_3_prerequisite(node),
+            _ => None,
+        }
     }
 
     fn unmet_fabric_3_prerequisite(&self, node: &DesiredNode) -> Option<&'static str> {

@@ -54,22 +54,10 @@ impl<'a> Planner<'a> {
             return;
         }
 
-        let members: BTreeSet<_> = view.peers.iter().map(|peer| peer.msp_id.clone()).collect();
-        // The policy for new channels is not observed, so all administrators sign.
-        let limits = self.scope.limits;
-        let additional_admins = limits
-            .additional_admins
-            .iter()
-            .filter(|msp_id| members.contains(*msp_id));
-        let mut signers: Vec<_> = members
-            .intersection(&limits.signers)
-            .chain(additional_admins)
-            .cloned()
-            .collect();
+        let signers = self.creation_signers(view);
         if signers.is_empty() {
             return;
         }
-        signers.sort();
 
         let action = Action::CreateChannel {
             channel: name.to_owned(),
@@ -84,6 +72,22 @@ impl<'a> Planner<'a> {
         draft
             .plan
             .add(step.with_wait(wait).deferred_if(has_starting_orderer));
+    }
+
+    /// An MSP ID for each administrator of a member that can sign in this run. The policy for new
+    /// channels is not observed, so all of them sign.
+    fn creation_signers(&self, view: &ChannelView<'a>) -> Vec<String> {
+        let members: BTreeSet<_> = view.peers.iter().map(|peer| &peer.msp_id).collect();
+        let limits = self.scope.limits;
+        let mut signers: Vec<_> = limits
+            .signers
+            .iter()
+            .chain(limits.additional_admins.iter())
+            .filter(|msp_id| members.contains(msp_id))
+            .cloned()
+            .collect();
+        signers.sort();
+        signers
     }
 
     /// Refuses a new channel whose genesis block has consenters, CAs or a consensus type that the
@@ -111,26 +115,7 @@ impl<'a> Planner<'a> {
         if !starts_from_genesis || view.is_shared() {
             return;
         }
-        let genesis = self.input.channels.genesis.get(view.name());
-        let Some(comparison) = genesis.and_then(|genesis| genesis.comparison.as_ref()) else {
-            return;
-        };
-
-        let remaining_consenters = comparison
-            .running
-            .keys()
-            .filter(|key| matches!(key.part, SettingPart::Consenter(_)))
-            .filter(|key| comparison.wanted.contains_key(key))
-            .count();
-        let quorum = comparison.membership.quorum();
-        let is_solo_or_kafka = quorum.is_none();
-        let missing_part = if quorum.is_some_and(|quorum| remaining_consenters < quorum) {
-            "the orderers"
-        } else if self.has_retired_ca(comparison) {
-            "a CA"
-        } else if is_solo_or_kafka && comparison.consensus_change().is_some() {
-            "the Solo or Kafka ordering service"
-        } else {
+        let Some(missing_part) = self.genesis_part_missing_from_files(view.name()) else {
             return;
         };
 
@@ -156,6 +141,30 @@ impl<'a> Planner<'a> {
         };
         let problem = Problem::new(Code::UnusableBlock, message).at(&view.desired.place);
         draft.plan.refuse(problem.help(help));
+    }
+
+    /// What the channel's genesis block depends on and the files no longer have, as text for users.
+    fn genesis_part_missing_from_files(&self, channel: &str) -> Option<&'static str> {
+        let genesis = self.input.channels.genesis.get(channel)?;
+        let comparison = genesis.comparison.as_ref()?;
+        let genesis_settings = &comparison.running;
+        let remaining_consenters = genesis_settings
+            .keys()
+            .filter(|key| matches!(key.part, SettingPart::Consenter(_)))
+            .filter(|key| comparison.wanted.contains_key(key))
+            .count();
+
+        let quorum = comparison.membership.quorum();
+        let is_solo_or_kafka = quorum.is_none();
+        if quorum.is_some_and(|quorum| remaining_consenters < quorum) {
+            Some("the orderers")
+        } else if self.has_retired_ca(comparison) {
+            Some("a CA")
+        } else if is_solo_or_kafka && comparison.consensus_change().is_some() {
+            Some("the Solo or Kafka ordering service")
+        } else {
+            None
+        }
     }
 
     /// Whether a configuration has a CA that its org no longer uses, and lacks the new one.
@@ -187,61 +196,70 @@ impl<'a> Planner<'a> {
         draft: &mut Draft<'a>,
     ) {
         let name = view.name();
-        let quorum = &view.quorum;
+        let has_system_channel = self.desired.has_system_channel();
         for node in self.managed_among(&view.orderers) {
-            let is_desired_consenter = view.desired.consenters.contains(&node.key);
-            let is_consenter = quorum.has_consenter(node);
+            let is_consenter = view.quorum.has_consenter(node);
             match self.ledger_presence(node, name) {
-                LedgerPresence::Unknown => continue,
+                LedgerPresence::Unknown => {}
                 LedgerPresence::Present(ledger) => {
-                    // It has missed its removal, and would keep using its old Raft ID.
-                    let has_missed_removal = view.is_raft()
-                        && is_desired_consenter
-                        && !is_consenter
-                        && !ledger.is_passive;
-                    if has_missed_removal && !self.desired.has_system_channel() {
-                        let step =
-                            leave_step(node, name).with_reason("it joins again as a new consenter");
+                    // An orderer that has missed its removal would keep using its old Raft ID.
+                    let has_missed_removal = view.is_raft() && !is_consenter && !ledger.is_passive;
+                    let will_be_added_again = view.desired.consenters.contains(&node.key);
+                    if has_missed_removal && will_be_added_again && !has_system_channel {
+                        let step = leave_step(node, name)
+                            .with_reason("it joins again as a new consenter")
+                            .deferred_if(!view.accepts_transactions());
+                        draft.plan.add_for_node(node, step);
+                    }
+                }
+                // With a system channel, orderers cannot join on request.
+                LedgerPresence::Absent | LedgerPresence::NewNode if has_system_channel => {
+                    if is_consenter && view.observed.is_some() {
+                        let reason = format!("has not received `{name}` from the other orderers");
                         draft
                             .plan
-                            .add_for_node(node, step.deferred_if(!view.accepts_transactions()));
+                            .add_for_node(node, Step::waiting(&node.key, reason));
                     }
-                    continue;
                 }
-                LedgerPresence::Absent | LedgerPresence::NewNode => {}
-            }
-            if self.desired.has_system_channel() {
-                if is_consenter && view.observed.is_some() {
-                    let reason = format!("has not received `{name}` from the other orderers");
-                    draft
-                        .plan
-                        .add_for_node(node, Step::waiting(&node.key, reason));
+                LedgerPresence::Absent | LedgerPresence::NewNode => {
+                    let step = self.orderer_join_step(node, view, lost_orderers, draft);
+                    draft.plan.add_for_node(node, step);
                 }
-                continue;
             }
-
-            let join_source = view.block_source.map_or(JoinSource::Genesis, |source| {
-                JoinSource::ConfigBlock(source.key.clone())
-            });
-            let mut step = self.join_step(node, view, join_source);
-            // Blocks that only an unreachable node has must not be created a second time.
-            let is_channel_state_known = view.is_new || view.comparison.is_some();
-            // A follower delivers no blocks, so nobody could read a channel that only it has.
-            let awaits_first_consenter =
-                view.is_new && self.manages_any(&quorum.own_consenters) && !is_consenter;
-            let awaits_removal = lost_orderers.iter().any(|orderer| orderer.key == node.key);
-            step = step
-                .deferred_if(!is_channel_state_known)
-                .deferred_if(awaits_first_consenter)
-                .deferred_if(awaits_removal);
-            if is_consenter {
-                step = step.with_wait(self.rejoin_wait(node, view, draft));
-            }
-            if !view.is_new && view.has_recorded_orderer(node) {
-                step = step.with_reason("it has lost its ledger");
-            }
-            draft.plan.add_for_node(node, step);
         }
+    }
+
+    fn orderer_join_step(
+        &self,
+        node: &DesiredNode,
+        view: &ChannelView<'a>,
+        lost_orderers: &[&'a DesiredNode],
+        draft: &mut Draft<'a>,
+    ) -> Step {
+        let is_consenter = view.quorum.has_consenter(node);
+        // Blocks that only an unreachable node has must not be created a second time.
+        let is_channel_state_known = view.is_new || view.comparison.is_some();
+        // A follower delivers no blocks, so nobody could read a channel that only it has.
+        let awaits_first_consenter =
+            view.is_new && self.manages_any(&view.quorum.own_consenters) && !is_consenter;
+        let awaits_removal = lost_orderers.iter().any(|orderer| orderer.key == node.key);
+
+        let join_source = match view.block_source {
+            Some(source) => JoinSource::ConfigBlock(source.key.clone()),
+            None => JoinSource::Genesis,
+        };
+        let mut step = self
+            .join_step(node, view, join_source)
+            .deferred_if(!is_channel_state_known)
+            .deferred_if(awaits_first_consenter)
+            .deferred_if(awaits_removal);
+        if is_consenter {
+            step = step.with_wait(self.rejoin_wait(node, view, draft));
+        }
+        if !view.is_new && view.has_recorded_orderer(node) {
+            step = step.with_reason("it has lost its ledger");
+        }
+        step
     }
 
     /// Plans the joins of the peers that lack a channel. `snapshot_wait` is set while a peer joins
@@ -268,14 +286,7 @@ impl<'a> Planner<'a> {
 
         let has_transactions = view.height > 1;
         let members = view.member_msp_ids();
-        // Peers join only after the record lists an orderer, which `view.is_new` relies on.
-        let awaits_first_orderer = view.desired.created_by == CreatedBy::Block
-            && !view.is_shared()
-            && self.manages_any(&view.quorum.own_consenters)
-            && view
-                .stored_record
-                .is_none_or(|record| record.orderers.is_empty())
-            && !has_transactions;
+        let awaits_first_orderer = !has_transactions && self.awaits_first_recorded_orderer(view);
 
         for peer in self.managed_among(&view.peers) {
             if !self.lacks_ledger(peer, name) {
@@ -307,6 +318,7 @@ impl<'a> Planner<'a> {
                     .as_ref()
                     .is_some_and(|members| !members.contains(peer.msp_id.as_str()));
             step = step.deferred_if(awaits_first_orderer || awaits_membership || awaits_source);
+
             // A peer makes or imports one snapshot at a time.
             let starts_snapshot = snapshot_source.is_some() && step.wait.is_none();
             if starts_snapshot {
@@ -314,6 +326,17 @@ impl<'a> Planner<'a> {
             }
             draft.plan.add_for_node(peer, step);
         }
+    }
+
+    /// Whether peers must wait until the record lists an orderer, which `view.is_new` relies on.
+    fn awaits_first_recorded_orderer(&self, view: &ChannelView<'a>) -> bool {
+        let is_created_by_this_run = view.desired.created_by == CreatedBy::Block
+            && !view.is_shared()
+            && self.manages_any(&view.quorum.own_consenters);
+        let has_recorded_orderer = view
+            .stored_record
+            .is_some_and(|record| !record.orderers.is_empty());
+        is_created_by_this_run && !has_recorded_orderer
     }
 
     fn snapshot_join_step(&self, peer: &DesiredNode, view: &ChannelView<'a>, source: &Key) -> Step {
@@ -344,13 +367,14 @@ impl<'a> Planner<'a> {
             from,
         };
         // An older version of Fabric would crash on the channel's new capabilities.
-        let must_restart_first = self.is_outdated(node)
-            && (node.role == Role::Peer
-                || self.observed.version(node) != Some(self.desired.version));
-        let pod_wait = match self.ledger_presence(node, name) {
-            LedgerPresence::Absent => None,
-            _ => Some(Wait::Network(format!("{}: the pod does not run", node.key))),
-        };
+        let may_have_older_version = self.observed.version(node) != Some(self.desired.version);
+        let must_restart_first =
+            self.is_outdated(node) && (node.role == Role::Peer || may_have_older_version);
+
+        // Only a node that runs can report that it lacks the ledger.
+        let has_answered = matches!(self.ledger_presence(node, name), LedgerPresence::Absent);
+        let pod_wait =
+            (!has_answered).then(|| Wait::Network(format!("{}: the pod does not run", node.key)));
         Step::new(action, Effect::Add, format!("join `{name}`"), &node.key)
             .with_wait(pod_wait)
             .deferred_if(must_restart_first)
@@ -362,6 +386,10 @@ impl<'a> Planner<'a> {
         let mut unrecorded_channels = BTreeSet::new();
         let version = self.desired.version;
         for node in self.managed_nodes() {
+            // Fabric lets orderers keep all channels that the system channel has created.
+            if node.role == Role::Orderer && self.desired.has_system_channel() {
+                continue;
+            }
             let Some(ledgers) = self.observed.ledgers(node) else {
                 continue;
             };
@@ -374,12 +402,12 @@ impl<'a> Planner<'a> {
                     self.facts.former_system_channel.as_ref() == Some(channel);
                 let must_stay = is_unrecorded(channel, self.desired, &self.observed.inventory)
                     && !is_former_system_channel;
+                if must_stay {
+                    unrecorded_channels.insert(channel.as_str());
+                    continue;
+                }
+
                 match node.role {
-                    // Fabric lets orderers keep all channels that the system channel has created.
-                    Role::Orderer if self.desired.has_system_channel() => {}
-                    _ if must_stay => {
-                        unrecorded_channels.insert(channel.as_str());
-                    }
                     Role::Peer if version.features().can_unjoin => {
                         departures
                             .channels_to_leave

@@ -60,23 +60,20 @@ impl ChannelView<'_> {
     pub(super) fn backup_key_change_step(&self, next_record: &Record) -> Option<Step> {
         let record = self.stored_record?;
         let old_key = record.backup_key.as_ref()?;
-        let new_key = next_record
-            .backup_key
-            .as_ref()
-            .filter(|new_key| *new_key != old_key)?;
+        let new_key = next_record.backup_key.as_ref()?;
+        if new_key == old_key {
+            return None;
+        }
 
         let action = Action::WriteRecord(Box::new(Record {
             backup_key: Some(new_key.clone()),
             revision: record.revision.saturating_add(1),
             ..record.clone()
         }));
+        let reason = format!("the cluster has {old_key}, and your files have {new_key}");
+        let hazard = Harm::ChangesBackupKey.into_hazard(&[self.name(), old_key, new_key]);
         let step = Step::new(action, Effect::Remove, "replace backup key", &self.name());
-        Some(Step {
-            hazards: vec![Harm::ChangesBackupKey.into_hazard(&[self.name(), old_key, new_key])],
-            ..step.with_reason(format!(
-                "the cluster has {old_key}, and your files have {new_key}"
-            ))
-        })
+        Some(step.with_reason(reason).with_hazard(hazard))
     }
 
     /// The step that asks for consent if `next_record` lacks revocations. Nodes would lose them
@@ -119,25 +116,15 @@ impl ChannelView<'_> {
 impl<'a> Planner<'a> {
     /// Chooses the consenter whose key changes now, and the nodes that must not restart meanwhile.
     pub(super) fn plan_key_rotation(&self, views: &[ChannelView<'a>]) -> KeyRotation<'a> {
-        let (mut held_back_nodes, rotated_orderers): (Vec<_>, Vec<_>) = self
+        let (orderers_with_old_key, rotated_orderers): (Vec<_>, Vec<_>) = self
             .managed_nodes()
             .filter(|node| node.role == Role::Orderer)
             .partition(|node| channels_ordered_by(node, views).any(|view| view.has_old_key(node)));
+        let next_consenter = orderers_with_old_key
+            .iter()
+            .copied()
+            .min_by_key(|node| self.rotation_order(node, views));
 
-        // A rotation that has begun goes on. Otherwise, a consenter with a new Secret comes first,
-        // then one that is down anyway, then one that channels are waiting for, and a leader last.
-        let next_consenter = held_back_nodes.iter().copied().min_by_key(|node| {
-            let waiting_channels = channels_ordered_by(node, views)
-                .filter(|view| !view.has_old_key(node))
-                .count();
-            (
-                !self.has_begun_rotation(node, views),
-                !self.has_new_secret(node),
-                self.is_ready(node),
-                Reverse(waiting_channels),
-                self.leads_any_channel(node),
-            )
-        });
         // The consenter that had the previous turn looks healthy until it restarts.
         let awaits_restart = rotated_orderers.iter().any(|orderer| {
             channels_ordered_by(orderer, views).any(|view| view.has_consenter(orderer))
@@ -155,6 +142,7 @@ impl<'a> Planner<'a> {
             channels_ordered_by(node, views)
                 .all(|view| !view.has_old_key(node) || self.restarts_before_update(view))
         };
+        let mut held_back_nodes = orderers_with_old_key;
         if let Some(node) = rotating_consenter
             && may_restart(node)
         {
@@ -169,6 +157,22 @@ impl<'a> Planner<'a> {
             has_begun,
             held_back_nodes,
         }
+    }
+
+    /// The sort key for the consenters whose keys are replaced. The lowest is next.
+    fn rotation_order(&self, node: &DesiredNode, views: &[ChannelView<'a>]) -> impl Ord + use<> {
+        let channels_with_new_key = channels_ordered_by(node, views)
+            .filter(|view| !view.has_old_key(node))
+            .count();
+        // A rotation that has begun goes on. Otherwise, a consenter with a new Secret comes first,
+        // then one that is down anyway, then one that channels are waiting for, and a leader last.
+        (
+            Reverse(self.has_begun_rotation(node, views)),
+            Reverse(self.has_new_secret(node)),
+            self.is_ready(node),
+            Reverse(channels_with_new_key),
+            self.leads_any_channel(node),
+        )
     }
 
     /// Whether a consenter's pod, or one of its channels, already has its new key.
@@ -254,6 +258,9 @@ impl<'a> Planner<'a> {
         {
             return Some(Wait::EarlierSteps);
         }
+        if self.key_rotation.has_begun {
+            return None;
+        }
 
         let quorum = &view.quorum;
         let other_votes = if self.ordering_ledger(node, view).is_some() {
@@ -262,8 +269,7 @@ impl<'a> Planner<'a> {
             quorum.available_votes
         };
         let are_all_others_up = other_votes + 1 >= quorum.size;
-        let is_safe = self.key_rotation.has_begun
-            || (are_all_others_up && other_votes >= quorum.needed_votes);
+        let is_safe = are_all_others_up && other_votes >= quorum.needed_votes;
         (!is_safe).then(|| view.quorum_wait())
     }
 
@@ -273,8 +279,9 @@ impl<'a> Planner<'a> {
         if self.observed.has_foreign_key(self.desired, node) {
             return true;
         }
-        if !self.observed.has_outdated_key(node) || views.iter().any(|view| view.has_old_key(node))
-        {
+        let runs_with_old_key = self.observed.has_outdated_key(node);
+        let is_old_key_accepted = views.iter().any(|view| view.has_old_key(node));
+        if !runs_with_old_key || is_old_key_accepted {
             return false;
         }
 
@@ -301,26 +308,19 @@ impl<'a> Planner<'a> {
 
     /// Notes the keys in use, and the revocations and former CAs in the files.
     pub(super) fn record_keys(&self, view: &ChannelView<'a>, draft: &mut Draft<'a>) {
+        let key_digests = &mut draft.record.key_digests;
+        let old_digests = key_digests.clone();
         // The key of a consenter that the files no longer have shows whether it still votes.
-        let old_digests = draft.record.key_digests.clone();
-        draft
-            .record
-            .key_digests
-            .retain(|name, _| view.may_have_consenter_named(name));
+        key_digests.retain(|name, _| view.may_have_consenter_named(name));
+
         for &node in view.orderers.iter().chain(&view.peers) {
             let uses_desired_keys = self.scope.manages(&node.org)
                 && (self.is_new(node) || self.has_up_to_date_pod(node));
             let name = &node.key.name;
             if uses_desired_keys {
-                draft
-                    .record
-                    .key_digests
-                    .insert(name.clone(), key_digest(node, self.facts));
+                key_digests.insert(name.clone(), key_digest(node, self.facts));
             } else if let Some(digest) = old_digests.get(name) {
-                draft
-                    .record
-                    .key_digests
-                    .insert(name.clone(), digest.clone());
+                key_digests.insert(name.clone(), digest.clone());
             }
         }
         self.record_revocations_and_retired_cas(&mut draft.record);
@@ -333,6 +333,7 @@ impl<'a> Planner<'a> {
                 .insert(org.msp_id.clone(), self.facts.revocations_of(org).clone());
             for ca in org.retired_cas.keys() {
                 if let Some(retirement) = Retirement::for_ca(ca, org) {
+                    // A retirement only advances, even if the files are older than the record.
                     let recorded_retirement =
                         record.former_cas.entry(ca.clone()).or_insert(retirement);
                     *recorded_retirement = retirement.max(*recorded_retirement);

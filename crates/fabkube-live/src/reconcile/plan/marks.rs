@@ -13,24 +13,31 @@ impl Planner<'_> {
         // A volume restored from a snapshot has ledgers but no mark, and may be another network's.
         // One matching genesis block is proof for all nodes, because their later blocks are
         // compared with each other.
-        let has_seen_genesis_block = self.desired.nodes.iter().any(|node| {
-            self.observed
-                .matching_ledgers(self.input, node)
-                .next()
-                .is_some()
-        });
+        let has_seen_genesis_block = self
+            .desired
+            .nodes
+            .iter()
+            .any(|node| self.has_matching_ledger(node));
 
         let mut nodes_to_mark = BTreeSet::new();
         for node in self.managed_nodes() {
             let claim = node.key.claim_for_template("data");
-            let (Some(observed_claim), Some(desired_mark)) = (
-                self.observed.inventory.claims.get(&claim),
-                self.desired.volume_mark(node),
-            ) else {
+            let Some(observed_claim) = self.observed.inventory.claims.get(&claim) else {
+                continue;
+            };
+            let Some(desired_mark) = self.desired.volume_mark(node) else {
                 continue;
             };
             let old_mark = observed_claim.mark.as_ref();
             let has_matching_mark = old_mark.is_some_and(|mark| mark.matches(&desired_mark));
+            let has_verified_blocks = has_seen_genesis_block && self.has_shown_blocks(node);
+            let belongs_to_network =
+                has_matching_mark || has_verified_blocks || self.observed.has_no_ledgers(node);
+            if !belongs_to_network {
+                continue;
+            }
+
+            // The volume is ours, so a mark that says otherwise has the wrong genesis blocks.
             let wrong_blocks = match old_mark {
                 Some(old_mark) if !has_matching_mark => old_mark.genesis_fingerprints.clone(),
                 _ => BTreeSet::new(),
@@ -39,11 +46,7 @@ impl Planner<'_> {
             new_mark
                 .genesis_fingerprints
                 .retain(|block| !wrong_blocks.contains(block));
-
-            let has_verified_blocks = has_seen_genesis_block && self.has_shown_blocks(node);
-            let belongs_to_network =
-                has_matching_mark || has_verified_blocks || self.observed.has_no_ledgers(node);
-            if belongs_to_network && old_mark != Some(&new_mark) {
+            if old_mark != Some(&new_mark) {
                 nodes_to_mark.insert(&node.key);
                 let action = Action::MarkVolume {
                     claim,
@@ -63,6 +66,13 @@ impl Planner<'_> {
         plan
     }
 
+    fn has_matching_ledger(&self, node: &DesiredNode) -> bool {
+        self.observed
+            .matching_ledgers(self.input, node)
+            .next()
+            .is_some()
+    }
+
     /// Keeps only the steps that start nodes, as long as the marks have other genesis blocks and no
     /// ledger has shown whether they are right. Only a running node can show that.
     pub(super) fn restrict_until_ledgers_are_compared(&self, mut plan: Plan) -> Plan {
@@ -77,14 +87,17 @@ impl Planner<'_> {
                 .map(|channel| channel.name.clone()),
         );
 
-        let needs_start = pending_nodes.iter().any(|node| self.pod(node).is_none());
-        plan.steps.retain(|step| {
-            let helps_start_pods = matches!(
-                step.action.kind(),
-                ActionKind::Object | ActionKind::Volume | ActionKind::Start
-            );
-            needs_start && helps_start_pods
-        });
+        let has_node_without_pod = pending_nodes.iter().any(|node| self.pod(node).is_none());
+        if has_node_without_pod {
+            plan.steps.retain(|step| {
+                matches!(
+                    step.action.kind(),
+                    ActionKind::Object | ActionKind::Volume | ActionKind::Start
+                )
+            });
+        } else {
+            plan.steps.clear();
+        }
         for node in pending_nodes {
             plan.add(Step::waiting(
                 &node.key,

@@ -60,20 +60,19 @@ impl ChannelView<'_> {
 impl<'a> Planner<'a> {
     /// The changes of the consensus type that Fabric does not allow.
     pub(super) fn impossible_migrations(&self, views: &[ChannelView<'a>]) -> Vec<Problem> {
-        let comparisons = views
-            .iter()
-            .filter_map(|view| Some((view, view.comparison?)));
         let mut refusals = Vec::new();
-        for (view, comparison) in comparisons.clone() {
+        for view in views {
+            let Some(comparison) = view.comparison else {
+                continue;
+            };
             let Some((old_type, new_type)) = comparison.consensus_change() else {
                 continue;
             };
-            let unmigrated_channel = comparisons
-                .clone()
-                .find(|(_, other_comparison)| {
-                    other_comparison.wanted_orderer_type() == Some(old_type)
-                })
-                .map(|(other_view, _)| other_view.name());
+            let keeps_old_type = |other: &Comparison| other.wanted_orderer_type() == Some(old_type);
+            let unmigrated_channel = views
+                .iter()
+                .find(|other_view| other_view.comparison.is_some_and(keeps_old_type))
+                .map(ChannelView::name);
             let drops_system_channel = view
                 .orderers
                 .iter()
@@ -119,22 +118,9 @@ impl<'a> Planner<'a> {
             .iter()
             .any(|node| self.is_outdated(node) || !self.is_ready(node));
         let start_maintenance = self.state_change_step_if_needed(view, ConsensusState::Maintenance);
-
-        let mut type_change = self
-            .update_step(view, differences)
+        let type_change = self
+            .consensus_change_step(view, differences)
             .deferred_if(start_maintenance.is_some());
-        type_change.title = "change the consensus type".into();
-        type_change.details.clear();
-        let mut change_identity = vec![view.name()];
-        if let Some((old_type, new_type)) = view.comparison.and_then(Comparison::consensus_change) {
-            type_change.details.push(format!("{old_type} → {new_type}"));
-            change_identity.extend([old_type.name(), new_type.name()]);
-        }
-        type_change.interrupts = true;
-        let hazard = Harm::ChangesConsensus.into_hazard(&change_identity);
-        type_change = type_change
-            .with_reason("all orderers restart, and transactions stop until the end")
-            .with_hazard(hazard);
 
         let mut steps = Vec::new();
         if let Some(step) = start_maintenance {
@@ -144,20 +130,41 @@ impl<'a> Planner<'a> {
         steps
     }
 
+    fn consensus_change_step(
+        &self,
+        view: &ChannelView<'a>,
+        differences: &[&Difference<'a>],
+    ) -> Step {
+        let mut step = self.update_step(view, differences);
+        step.title = "change the consensus type".into();
+        step.details.clear();
+
+        let mut change_identity = vec![view.name()];
+        if let Some((old_type, new_type)) = view.comparison.and_then(Comparison::consensus_change) {
+            step.details.push(format!("{old_type} → {new_type}"));
+            change_identity.extend([old_type.name(), new_type.name()]);
+        }
+        step.interrupts = true;
+        let hazard = Harm::ChangesConsensus.into_hazard(&change_identity);
+        step.with_reason("all orderers restart, and transactions stop until the end")
+            .with_hazard(hazard)
+    }
+
     /// Plans the rest of a migration after the configuration has the new consensus type: the
-    /// restart of the orderers, and the end of maintenance mode. `wait` is set while other channels
+    /// restart of the orderers, and the end of maintenance mode. It waits while other channels
     /// still have their old type.
     pub(super) fn finish_migration(
         &self,
         view: &ChannelView<'a>,
-        wait: Option<&Wait>,
+        other_channels_wait: Option<&Wait>,
         draft: &mut Draft<'a>,
     ) {
         let (Some(comparison), Some(migration)) = (view.comparison, draft.record.migration.clone())
         else {
             return;
         };
-        if comparison.consensus_change().is_some() {
+        let has_old_type = comparison.consensus_change().is_some();
+        if has_old_type {
             return;
         }
 
@@ -175,32 +182,31 @@ impl<'a> Planner<'a> {
         };
         draft.awaits_config_update = true;
 
-        let Migration::Restarting(old_pod_uids) = migration else {
-            let awaits_other_channels = wait.is_some();
-            if !awaits_other_channels && are_orderers_synced {
-                let pod_uids: BTreeSet<_> = orderers
-                    .iter()
-                    .filter_map(|orderer| self.pod(orderer))
-                    .map(|pod| pod.uid.clone())
-                    .collect();
-                draft.record.migration = Some(Migration::Restarting(pod_uids));
+        match migration {
+            Migration::Begun => {
+                if other_channels_wait.is_none() && are_orderers_synced {
+                    let pod_uids: BTreeSet<_> = orderers
+                        .iter()
+                        .filter_map(|orderer| self.pod(orderer))
+                        .map(|pod| pod.uid.clone())
+                        .collect();
+                    draft.record.migration = Some(Migration::Restarting(pod_uids));
+                }
+                draft.plan.add(end_maintenance.deferred());
             }
-            draft.plan.add(end_maintenance.deferred());
-            return;
-        };
-
-        let mut is_restarting = false;
-        for node in orderers {
-            let has_old_pod = self
-                .pod(node)
-                .is_some_and(|pod| old_pod_uids.contains(&pod.uid));
-            if has_old_pod {
-                is_restarting = true;
-                draft.migrating_orderers.push(node);
+            Migration::Restarting(old_pod_uids) => {
+                let orderers_to_restart: Vec<_> = orderers
+                    .into_iter()
+                    .filter(|orderer| {
+                        self.pod(orderer)
+                            .is_some_and(|pod| old_pod_uids.contains(&pod.uid))
+                    })
+                    .collect();
+                let must_wait = !orderers_to_restart.is_empty() || !view.accepts_transactions();
+                draft.migrating_orderers.extend(orderers_to_restart);
+                draft.plan.add(end_maintenance.deferred_if(must_wait));
             }
         }
-        let must_wait = is_restarting || !view.accepts_transactions();
-        draft.plan.add(end_maintenance.deferred_if(must_wait));
     }
 
     /// The update that starts or ends maintenance mode. `None` if the channel already has `state`,
@@ -210,9 +216,10 @@ impl<'a> Planner<'a> {
         view: &ChannelView<'a>,
         state: ConsensusState,
     ) -> Option<Step> {
-        let comparison = view
-            .comparison
-            .filter(|comparison| comparison.state != state)?;
+        let comparison = view.comparison?;
+        if comparison.state == state {
+            return None;
+        }
         let mod_policy = comparison
             .running
             .get(&consensus_type_key())

@@ -15,6 +15,7 @@ mod agents;
 mod approvals;
 mod chaincodes;
 mod channel;
+mod commit;
 mod config;
 mod consenters;
 mod definitions;
@@ -100,6 +101,7 @@ pub fn plan(input: &PlanInput, observed: &Observed) -> Plan {
     plan = planner.with_volume_marks(plan);
     plan = planner.with_digest_steps(plan);
     plan = planner.restrict_until_ledgers_are_compared(plan);
+
     for view in &views {
         let problems = control::foreign_right_problems(&input.desired, observed, view.name());
         plan.foreign_rights.extend(problems);

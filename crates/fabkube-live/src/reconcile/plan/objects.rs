@@ -67,19 +67,12 @@ impl<'a> Planner<'a> {
             plan.refuse(problem);
         }
 
-        let is_rotating_orderer_keys = self.key_rotation.rotating_consenter.is_some()
-            || self
-                .key_rotation
-                .held_back_nodes
-                .iter()
-                .any(|node| node.role == Role::Orderer);
-        let other_tool_help = if is_rotating_orderer_keys {
+        let other_tool_help = if self.is_rotating_orderer_keys() {
             take_over_help
         } else {
             skip_manifests_help
         };
-
-        let mut unblocked_steps = Vec::new();
+        let mut applicable_steps = Vec::new();
         for object in self.scope.objects() {
             let state = self
                 .observed
@@ -100,16 +93,16 @@ impl<'a> Planner<'a> {
                         ..step.deferred()
                     });
                 }
-                Some(step) => unblocked_steps.push((object, step)),
+                Some(step) => applicable_steps.push((object, step)),
                 None => {}
             }
         }
 
-        let first_stage = unblocked_steps
+        let first_stage = applicable_steps
             .iter()
             .map(|(object, _)| ApplyStage::for_object(object))
             .min();
-        for (object, step) in unblocked_steps {
+        for (object, step) in applicable_steps {
             let is_first_stage = first_stage == Some(ApplyStage::for_object(object));
             plan.add(Step {
                 unblocked_workload: object.is_workload().then(|| object.key.clone()),
@@ -120,6 +113,15 @@ impl<'a> Planner<'a> {
             plan,
             are_changing: first_stage.is_some(),
         }
+    }
+
+    fn is_rotating_orderer_keys(&self) -> bool {
+        let rotation = &self.key_rotation;
+        rotation.rotating_consenter.is_some()
+            || rotation
+                .held_back_nodes
+                .iter()
+                .any(|node| node.role == Role::Orderer)
     }
 
     /// The refusal if the files change the volumes of a StatefulSet that another tool has to apply.
@@ -167,9 +169,10 @@ impl<'a> Planner<'a> {
         for (ObjectKey { kind, key }, state) in &inventory.objects {
             let has_couchdb = match state {
                 ObjectState::Changed(ObjectChange {
-                    changed_claim_templates: Some(names),
+                    changed_claim_templates: Some(deployed_templates),
                     ..
-                }) => names.iter().any(|name| name == "couchdb"),
+                }) => deployed_templates.iter().any(|name| name == "couchdb"),
+                // Claims outlive their StatefulSet.
                 ObjectState::Missing if kind == "StatefulSet" => has_claim(key, "couchdb"),
                 _ => continue,
             };
@@ -201,8 +204,8 @@ impl<'a> Planner<'a> {
             if !managed_workloads.contains(workload) {
                 continue;
             }
-            let key = workload.claim_for_template(volume.name);
-            let Some(claim) = self.observed.inventory.claims.get(&key) else {
+            let claim_key = workload.claim_for_template(volume.name);
+            let Some(claim) = self.observed.inventory.claims.get(&claim_key) else {
                 continue;
             };
 
@@ -214,23 +217,24 @@ impl<'a> Planner<'a> {
             if let Some(class) = &storage.class
                 && claim.storage_class != storage.class
             {
-                let message = format!("the volume `{key}` cannot move to the class `{class}`");
+                let message =
+                    format!("the volume `{claim_key}` cannot move to the class `{class}`");
                 refuse_volume_change_once(message, "restore its `storage.className`", plan);
             } else if shrinks {
                 let message =
-                    format!("the volume `{key}` cannot shrink from {old_size} to {new_size}");
+                    format!("the volume `{claim_key}` cannot shrink from {old_size} to {new_size}");
                 refuse_volume_change_once(message, &size_remedy, plan);
             } else if let Some(reason) = &claim.resize_error {
                 let message = format!(
-                    "the volume `{key}` cannot grow from {old_size} to {new_size}: {reason}"
+                    "the volume `{claim_key}` cannot grow from {old_size} to {new_size}: {reason}"
                 );
                 refuse_volume_change_once(message, &size_remedy, plan);
             } else if grows {
                 let grow = Action::GrowVolume {
-                    claim: key.clone(),
+                    claim: claim_key.clone(),
                     size: new_size.clone(),
                 };
-                let step = Step::new(grow, Effect::Change, "enlarge volume", &key);
+                let step = Step::new(grow, Effect::Change, "enlarge volume", &claim_key);
                 plan.add(step.with_reason(format!("{old_size} → {new_size}")));
             }
         }
@@ -240,23 +244,7 @@ impl<'a> Planner<'a> {
     /// of `earlier_plan`, when no channel needs them.
     pub(super) fn plan_deletions(&self, views: &[ChannelView<'a>], earlier_plan: &Plan) -> Plan {
         let mut plan = Plan::default();
-        let extra_objects: Vec<_> = self
-            .observed
-            .inventory
-            .objects
-            .iter()
-            .filter_map(|(object, state)| match state {
-                ObjectState::Extra { org, component } if self.scope.manages(org) => {
-                    Some((object, component))
-                }
-                _ => None,
-            })
-            .filter(|(object, component)| {
-                self.input
-                    .project
-                    .can_own(self.desired, &object.key.namespace, component)
-            })
-            .collect();
+        let extra_objects = self.deletable_objects();
         if extra_objects.is_empty() {
             return plan;
         }
@@ -273,11 +261,13 @@ impl<'a> Planner<'a> {
             if object.kind == "StatefulSet" {
                 check_not_consenter(key, views, &mut plan);
                 step = step.with_hazard(Harm::RemovesNode.into_hazard(&change_identity));
-            } else if object.is_workload() && component == names::CHAINCODE {
-                let server = self.observed.workloads.get(key);
-                let server_uses =
-                    server.and_then(|server| package_uses.get(server.package_id.as_ref()?));
-                for package_use in server_uses.into_iter().flatten() {
+            } else if object.is_workload()
+                && component == names::CHAINCODE
+                && let Some(server) = self.observed.workloads.get(key)
+                && let Some(package_id) = &server.package_id
+                && let Some(server_uses) = package_uses.get(package_id)
+            {
+                for package_use in server_uses {
                     if is_use_ending(package_use, views) {
                         must_wait = true;
                     } else {
@@ -288,6 +278,7 @@ impl<'a> Planner<'a> {
                     }
                 }
             }
+
             if !project_namespaces.contains(key.namespace.as_str()) {
                 step.subject = key.qualified();
                 let namespace = key.namespace.clone();
@@ -295,8 +286,9 @@ impl<'a> Planner<'a> {
                     Harm::DeletesInUnlistedNamespace { namespace }.into_hazard(&change_identity),
                 );
             }
+
             let step = step.with_reason("not in your files");
-            match component.as_str() {
+            match component {
                 // An old operator goes at once, because it would undo the changes of this run.
                 names::OPERATOR => plan.add(step),
                 _ => deferrable_steps.push(step),
@@ -307,6 +299,21 @@ impl<'a> Planner<'a> {
             plan.add(step.deferred_if(must_wait));
         }
         plan
+    }
+
+    /// The objects of managed orgs that the files no longer have, each with its component.
+    fn deletable_objects(&self) -> Vec<(&'a ObjectKey, &'a str)> {
+        let project = &self.input.project;
+        let mut objects = Vec::new();
+        for (object, state) in &self.observed.inventory.objects {
+            if let ObjectState::Extra { org, component } = state
+                && self.scope.manages(org)
+                && project.can_own(self.desired, &object.key.namespace, component)
+            {
+                objects.push((object, component.as_str()));
+            }
+        }
+        objects
     }
 
     fn package_uses(&self) -> BTreeMap<&'a String, Vec<&'a PackageUse>> {
@@ -373,8 +380,8 @@ fn apply_step(
     let mut step = Step::new(Action::Apply(object.clone()), effect, title, key);
     if let ObjectState::Changed(change) = state {
         step.details.clone_from(&change.fields);
-        if let Some(tool) = change.applier {
-            step.details.push(tool_help(tool));
+        if let Some(other_tool) = change.applier {
+            step.details.push(tool_help(other_tool));
         }
         step.last_writer.clone_from(&change.last_writer);
         if change.changed_claim_templates.is_some() {
@@ -450,7 +457,7 @@ fn is_use_ending(package_use: &PackageUse, views: &[ChannelView<'_>]) -> bool {
 
 /// Refuses to delete an orderer that stays a consenter, because the channel would lose a vote.
 fn check_not_consenter(orderer: &Key, views: &[ChannelView<'_>], plan: &mut Plan) {
-    let address_prefix = format!("{orderer}.{}.", orderer.namespace);
+    let address_prefix = format!("{}.{}.", orderer.name, orderer.namespace);
     for view in views {
         let Some(comparison) = view.comparison else {
             continue;

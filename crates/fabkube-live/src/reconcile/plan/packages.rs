@@ -10,18 +10,7 @@ impl Planner<'_> {
     /// Plans the installation of the chaincode packages that managed peers lack.
     pub(super) fn plan_installs(&self) -> Plan {
         let mut plan = Plan::default();
-        let mut selected_packages = BTreeSet::new();
-        for channel in &self.desired.channels {
-            for chaincode in &channel.chaincodes {
-                if self.is_selected(chaincode) {
-                    selected_packages.extend(
-                        self.facts
-                            .packages_of(&channel.name, &chaincode.name)
-                            .values(),
-                    );
-                }
-            }
-        }
+        let selected_packages = self.selected_packages();
         let is_limited_to_some_chaincodes = self.scope.limits.chaincodes.is_some();
 
         for peer in self.managed_nodes() {
@@ -29,12 +18,12 @@ impl Planner<'_> {
             if desired_packages.is_empty() {
                 continue;
             }
-            let installed_packages = self
+            let package_query = self
                 .observed
                 .nodes
                 .get(&peer.key)
                 .and_then(|node| node.packages.as_ref());
-            let wait = match installed_packages {
+            let wait = match package_query {
                 // A restart can bring the builder that the package needs.
                 Some(Ok(_)) => self.is_outdated(peer).then_some(Wait::EarlierSteps),
                 Some(Err(error)) if !self.is_outdated(peer) => {
@@ -42,7 +31,8 @@ impl Planner<'_> {
                     continue;
                 }
                 None if self.is_new(peer) => Some(Wait::EarlierSteps),
-                _ => continue,
+                // Its packages are unknown until it answers or has restarted.
+                Some(Err(_)) | None => continue,
             };
 
             for package_id in desired_packages {
@@ -61,6 +51,23 @@ impl Planner<'_> {
             }
         }
         plan
+    }
+
+    /// The package IDs of the chaincodes that this run may change.
+    fn selected_packages(&self) -> BTreeSet<&String> {
+        let mut package_ids = BTreeSet::new();
+        for channel in &self.desired.channels {
+            for chaincode in &channel.chaincodes {
+                if self.is_selected(chaincode) {
+                    package_ids.extend(
+                        self.facts
+                            .packages_of(&channel.name, &chaincode.name)
+                            .values(),
+                    );
+                }
+            }
+        }
+        package_ids
     }
 
     /// Whether a peer is known to have installed the package with this ID.

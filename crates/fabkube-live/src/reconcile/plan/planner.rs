@@ -94,8 +94,8 @@ impl<'a> Planner<'a> {
             facts: &input.facts,
             scope,
             observed,
-            changing_workloads: BTreeSet::new(),
-            unapplied_workloads: BTreeSet::new(),
+            changing_workloads: workloads_with_changed_pods(scope, observed),
+            unapplied_workloads: unapplied_workloads(input, observed),
             stale_secret_readers: observed
                 .stale_secrets()
                 .flat_map(|(_, secret)| &secret.readers)
@@ -105,27 +105,8 @@ impl<'a> Planner<'a> {
             damage: diagnose(scope, observed),
         };
 
-        for object in scope.objects() {
-            let changes_pod_template = match observed.inventory.objects.get(object) {
-                Some(ObjectState::Changed(ObjectChange { fields, .. })) => fields
-                    .iter()
-                    .any(|field| field.starts_with(POD_TEMPLATE_PREFIX)),
-                _ => false,
-            };
-            if object.is_workload() && changes_pod_template {
-                planner.changing_workloads.insert(&object.key);
-            }
-        }
-
         for workload in &desired.workloads {
             let key = &workload.key;
-            if let Some(observed_workload) = observed.workloads.get(key)
-                && !input
-                    .settings
-                    .are_applied(key, &observed_workload.setting_digests)
-            {
-                planner.unapplied_workloads.insert(key);
-            }
             if planner.changing_workloads.contains(key)
                 || planner.unready_reason(workload).is_some()
             {
@@ -240,21 +221,52 @@ impl<'a> Planner<'a> {
 
     /// Why a workload does not work, as text for users. `None` if it works.
     pub(super) fn unready_reason(&self, workload: &DesiredWorkload) -> Option<&'static str> {
-        match self.observed.workloads.get(&workload.key) {
-            None => Some("not deployed"),
-            Some(_) if self.unapplied_workloads.contains(&workload.key) => {
-                Some("its manifest has not been applied yet")
-            }
-            // The operator becomes ready only after this run.
-            Some(observed) if workload.is_operator() => {
-                let is_running =
-                    observed.pods.iter().any(|pod| pod.is_running) && !observed.is_changing;
-                (!is_running).then_some("the pod does not run")
-            }
-            Some(observed) if !observed.is_ready() || observed.is_changing => {
-                Some("the pod is not ready")
-            }
-            Some(_) => None,
+        let Some(deployed) = self.observed.workloads.get(&workload.key) else {
+            return Some("not deployed");
+        };
+        if self.unapplied_workloads.contains(&workload.key) {
+            return Some("its manifest has not been applied yet");
+        }
+
+        // The operator becomes ready only after this run.
+        if workload.is_operator() {
+            let is_running =
+                deployed.pods.iter().any(|pod| pod.is_running) && !deployed.is_changing;
+            return (!is_running).then_some("the pod does not run");
+        }
+        let is_ready = deployed.is_ready() && !deployed.is_changing;
+        (!is_ready).then_some("the pod is not ready")
+    }
+}
+
+fn workloads_with_changed_pods<'a>(scope: RunScope<'a>, observed: &Observed) -> BTreeSet<&'a Key> {
+    let mut workloads = BTreeSet::new();
+    for object in scope.objects() {
+        let changes_pod_template = match observed.inventory.objects.get(object) {
+            Some(ObjectState::Changed(ObjectChange { fields, .. })) => fields
+                .iter()
+                .any(|field| field.starts_with(POD_TEMPLATE_PREFIX)),
+            _ => false,
+        };
+        if object.is_workload() && changes_pod_template {
+            workloads.insert(&object.key);
         }
     }
+    workloads
+}
+
+fn unapplied_workloads<'a>(input: &'a PlanInput, observed: &Observed) -> BTreeSet<&'a Key> {
+    let has_other_settings = |key: &Key| {
+        observed
+            .workloads
+            .get(key)
+            .is_some_and(|deployed| !input.settings.are_applied(key, &deployed.setting_digests))
+    };
+    input
+        .desired
+        .workloads
+        .iter()
+        .map(|workload| &workload.key)
+        .filter(|key| has_other_settings(key))
+        .collect()
 }

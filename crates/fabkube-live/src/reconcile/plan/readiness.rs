@@ -62,9 +62,10 @@ impl Planner<'_> {
 
         let deploys_all_chaincodes = scope.limits.chaincodes.is_none();
         for workload in scope.managed_workloads() {
-            // Without all chaincodes, a peer or a server may never be ready.
             let is_unobserved_peer = workload.component == Role::Peer.as_str()
                 && !observed.nodes.contains_key(&workload.key);
+            // Without all chaincodes, a peer or a server may never be ready. A peer must then only
+            // come up far enough to be observed.
             let must_become_ready = deploys_all_chaincodes
                 || workload.component == Role::Orderer.as_str()
                 || is_unobserved_peer;

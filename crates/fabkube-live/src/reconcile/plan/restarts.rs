@@ -36,6 +36,7 @@ impl<'a> Planner<'a> {
         let mut plan = Plan::default();
         let mut migrating_nodes = BTreeSet::new();
         for node in &reasons.migrating_orderers {
+            // An orderer is listed once for each of its migrating channels.
             let is_first_mention = migrating_nodes.insert(&node.key);
             if is_first_mention {
                 let mut step = self.restart_step(node, reasons);
@@ -61,6 +62,7 @@ impl<'a> Planner<'a> {
                 step.wait = Some(Wait::EarlierSteps);
                 plan.add_for_node(node, step);
             } else if self.has_rejected_key(node, views) {
+                // It cannot work with that key, so it need not wait for its turn.
                 roles_with_rejected_key.insert(node.role);
                 plan.add_for_node(node, self.restart_step(node, reasons));
             } else if node.role == Role::Orderer {
@@ -78,6 +80,7 @@ impl<'a> Planner<'a> {
                 .ready_steps()
                 .any(|step| step.action.kind().changes_membership());
         let orderers_wait = must_orderers_wait.then_some(Wait::EarlierSteps);
+
         // If a restarted node fails, the new settings may be the cause, so no more peers get them.
         let fails_with_new_settings =
             |node| self.has_up_to_date_pod(node) && self.refuses_blocks(node);
@@ -117,6 +120,7 @@ impl<'a> Planner<'a> {
         let mut plan = Plan::default();
         for node in orderers {
             let mut step = self.restart_step(node, reasons);
+            // An orderer that is down anyway restarts at once.
             if self.is_ready(node) {
                 step = step.with_wait(wait);
                 let is_leader = self.leads_any_channel(node);
@@ -157,13 +161,7 @@ impl<'a> Planner<'a> {
             }
         }
 
-        // A peer without channels is not ready before it joins, which may need these restarts.
-        let unready_peer_wait = self
-            .managed_nodes()
-            .filter(|node| node.role == Role::Peer && !self.is_ready(node))
-            .find(|node| !self.is_new(node) && !self.observed.has_no_ledgers(node))
-            .map(|node| Wait::Network(format!("{}: the pod is not ready", node.key)));
-
+        let unready_peer_wait = self.unready_peer_wait();
         let mut plan = Plan::default();
         let mut is_turn_taken = false;
         for node in peers {
@@ -194,6 +192,20 @@ impl<'a> Planner<'a> {
             plan.add_for_node(node, step);
         }
         plan
+    }
+
+    fn unready_peer_wait(&self) -> Option<Wait> {
+        // A peer without channels is not ready before it joins, which may need the restarts.
+        let may_have_channels =
+            |peer: &DesiredNode| !self.is_new(peer) && !self.observed.has_no_ledgers(peer);
+        let unready_peer = self
+            .managed_nodes()
+            .filter(|node| node.role == Role::Peer)
+            .find(|peer| !self.is_ready(peer) && may_have_channels(peer))?;
+        Some(Wait::Network(format!(
+            "{}: the pod is not ready",
+            unready_peer.key
+        )))
     }
 
     fn restart_step(&self, node: &DesiredNode, reasons: &RestartReasons<'_>) -> Step {
@@ -231,29 +243,33 @@ impl<'a> Planner<'a> {
             );
         }
 
+        step.with_wait(self.restart_wait(node, reasons))
+    }
+
+    fn restart_wait(&self, node: &DesiredNode, reasons: &RestartReasons<'_>) -> Option<Wait> {
+        if reasons.awaits_objects || self.stale_secret_readers.contains(&node.key) {
+            return Some(Wait::EarlierSteps);
+        }
+        if self
+            .observed
+            .nodes_with_outdated_secrets
+            .contains(&node.key)
+        {
+            return Some(Wait::Network(format!(
+                "{}: its Secrets have other certificates than your files, or cannot be read",
+                node.key
+            )));
+        }
+
         let is_changing = self
             .observed
             .workloads
             .get(&node.key)
             .is_some_and(|workload| workload.is_changing);
-        let is_stopping = pod.is_none_or(|pod| {
+        let is_stopping = self.pod(node).is_none_or(|pod| {
             matches!(pod.state, PodState::Stopping | PodState::MachineDown { .. })
         });
-        let restart_wait = (is_changing || is_stopping)
-            .then(|| Wait::Network(format!("{}: restarting", node.key)));
-        let has_outdated_secrets = self
-            .observed
-            .nodes_with_outdated_secrets
-            .contains(&node.key);
-        let secrets_wait = has_outdated_secrets.then(|| {
-            Wait::Network(format!(
-                "{}: its Secrets have other certificates than your files, or cannot be read",
-                node.key
-            ))
-        });
-        step.deferred_if(reasons.awaits_objects || self.stale_secret_readers.contains(&node.key))
-            .with_wait(secrets_wait)
-            .with_wait(restart_wait)
+        (is_changing || is_stopping).then(|| Wait::Network(format!("{}: restarting", node.key)))
     }
 
     /// Whether an orderer leads any channel.
@@ -297,6 +313,7 @@ impl<'a> Planner<'a> {
         } else {
             quorum.available_votes
         };
+        // If the quorum needs every consenter, it is enough that all others work.
         let other_consenters = quorum.size - 1;
         let is_vote_needed = remaining_votes < quorum.needed_votes.min(other_consenters);
         (has_unmanaged_consenters && quorum.may_have_leader && is_vote_needed)
@@ -330,6 +347,7 @@ impl<'a> Planner<'a> {
                 PodState::Stopping | PodState::Starting | PodState::NotReady | PodState::Ready,
             ) => true,
             Some(PodState::MachineDown { .. }) => quorum.may_have_leader && !is_quorum_lost,
+            // The pod cannot start, or keeps crashing.
             Some(_) => !is_quorum_lost,
         }
     }
@@ -353,10 +371,14 @@ impl<'a> Planner<'a> {
         sibling: &DesiredNode,
         views: &[ChannelView<'a>],
     ) -> Option<Wait> {
+        if sibling.key == node.key {
+            return None;
+        }
+
         let has_caught_up = || !views.iter().any(|view| self.is_behind(sibling, node, view));
         // An outdated peer joins no channels, so it would never catch up.
         let can_serve = self.is_ready(sibling) && (self.is_outdated(sibling) || has_caught_up());
-        if sibling.key == node.key || can_serve {
+        if can_serve {
             return None;
         }
         Some(Wait::Network(format!(
@@ -380,7 +402,8 @@ impl<'a> Planner<'a> {
         let lacks_blocks = sibling_ledger.height < node_ledger.height.min(view.height);
         let knows_fewer_endorsers =
             lacks_endorsers(sibling_ledger) && !lacks_endorsers(node_ledger);
-        lacks_blocks || (knows_fewer_endorsers && !self.may_use_revoked_key(node, view))
+        let is_restart_urgent = || self.may_use_revoked_key(node, view);
+        lacks_blocks || (knows_fewer_endorsers && !is_restart_urgent())
     }
 
     /// Whether a peer may still run with a revoked key. A peer that has restarted with the

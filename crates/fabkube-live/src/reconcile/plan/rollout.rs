@@ -26,7 +26,7 @@ impl Rollout<'_, '_> {
         &self,
         call: LifecycleCall,
         definition: Definition,
-        peers: &[&DesiredNode],
+        endorsers: &[&DesiredNode],
     ) -> Step {
         let add_or_change = match self.observed.committed {
             Some(_) => Effect::Change,
@@ -58,9 +58,9 @@ impl Rollout<'_, '_> {
             channel: channel.to_owned(),
             call,
             definition,
-            endorsers: peers.iter().map(|peer| peer.key.clone()).collect(),
+            endorsers: endorsers.iter().map(|peer| peer.key.clone()).collect(),
         };
-        Step::new(action, effect, title, &channel).deferred_if(peers.is_empty())
+        Step::new(action, effect, title, &channel).deferred_if(endorsers.is_empty())
     }
 }
 
@@ -108,13 +108,19 @@ impl<'a> Planner<'a> {
     ) -> Definition {
         let chaincode = rollout.chaincode;
         let packages = self.facts.packages_of(rollout.view.name(), &chaincode.name);
-        let package = packages.get(org).cloned();
+        let source = match packages.get(org).cloned() {
+            Some(package_id) => ChaincodeSource {
+                unavailable: None,
+                local_package: Some(LocalPackage { package_id }),
+            },
+            None => ChaincodeSource {
+                unavailable: Some(Empty {}),
+                local_package: None,
+            },
+        };
         Definition {
             sequence,
-            source: Some(ChaincodeSource {
-                unavailable: package.is_none().then_some(Empty {}),
-                local_package: package.map(|package_id| LocalPackage { package_id }),
-            }),
+            source: Some(source),
             ..chaincode.definition.clone()
         }
     }
@@ -125,13 +131,13 @@ impl<'a> Planner<'a> {
         rollout: &Rollout<'_, 'a>,
         org: &str,
     ) -> Vec<&'a DesiredNode> {
+        let Some(org_peers) = rollout.peers_by_org.get(org) else {
+            return Vec::new();
+        };
         let awaits_restart =
             |peer: &DesiredNode| self.is_outdated(peer) && self.scope.manages(&peer.org);
-        rollout
-            .peers_by_org
-            .get(org)
-            .into_iter()
-            .flatten()
+        org_peers
+            .iter()
             .copied()
             .filter(|peer| self.synced_ledger(peer, rollout.view).is_some())
             .filter(|peer| !awaits_restart(peer))
@@ -151,9 +157,11 @@ impl<'a> Planner<'a> {
         let awaits_server = self
             .starting_workloads
             .get(org_name)
-            .into_iter()
-            .flatten()
-            .any(|workload| chaincode.servers.contains(workload));
+            .is_some_and(|workloads| {
+                workloads
+                    .iter()
+                    .any(|workload| chaincode.servers.contains(workload))
+            });
         awaits_server || peers.iter().any(|peer| !self.has_package(peer, package))
     }
 

@@ -39,14 +39,14 @@ impl Planner<'_> {
             plan.add(Step::waiting(secret, reason));
         }
 
-        let max_listed = 5;
         let message = format!(
             "another controller owns these Secrets, and their data differs from your files: {}",
-            list_at_most(max_listed, due_secrets.keys().map(|secret| &secret.name))
+            list_at_most(5, due_secrets.keys().map(|secret| &secret.name))
         );
         let mut help = Advice::default();
         let mut select_options = String::new();
         if !postponed_secrets.is_empty() {
+            // The suggested commands must render only the Secrets that are due.
             help += "consenters get their new keys one at a time, so ";
             for secret in due_secrets.keys() {
                 select_options += " -s ";

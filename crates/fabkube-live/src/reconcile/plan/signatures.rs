@@ -54,7 +54,7 @@ impl<'a> Planner<'a> {
         let missing_admins =
             |admins: &[&str]| Rule::missing_admins(policies.iter().copied(), admins);
         let are_enough = |admins: &[&str]| missing_admins(admins).is_none();
-        let mut admins = self.admins_with(published_signers.iter().copied());
+        let admins = self.admins_with(published_signers.iter().copied());
         let mut missing_signers = missing_admins(&admins);
 
         let members = view.member_msp_ids().unwrap_or_default();
@@ -68,18 +68,7 @@ impl<'a> Planner<'a> {
             .filter(|msp_id| self.signs_for(msp_id) && members.contains(msp_id))
             .map(str::to_owned)
             .collect();
-
-        // `admins` begins with the additional administrators. Try without each of them, and let it
-        // sign only if more signatures would then be missing.
-        let additional_admin_count = self.scope.limits.additional_admins.len();
-        for index in (0..additional_admin_count).rev() {
-            let msp_id = admins.remove(index);
-            let is_needed = missing_admins(&admins) != missing_signers;
-            if is_needed {
-                admins.push(msp_id);
-                signers.push(msp_id.to_owned());
-            }
-        }
+        signers.extend(self.needed_additional_admins(&policies, admins));
         signers.sort();
 
         // An agent has no second administrator, so it asks for one only if no other org can help.
@@ -122,12 +111,35 @@ impl<'a> Planner<'a> {
             signers,
             wait: (lacks_signatures && !should_ask_partners).then_some(Wait::OtherOrgs),
             awaited_orgs: missing_signers
+                .unwrap_or_default()
                 .into_iter()
-                .flatten()
                 .map(str::to_owned)
                 .collect(),
             ..Step::new(action, Effect::Change, "update channel", &view.name())
         }
+    }
+
+    /// The MSP IDs of the additional administrators without whom more signatures would be missing.
+    fn needed_additional_admins(
+        &self,
+        policies: &[&'a Rule],
+        mut admins: Vec<&str>,
+    ) -> Vec<String> {
+        let missing_admins =
+            |admins: &[&str]| Rule::missing_admins(policies.iter().copied(), admins);
+        let missing_if_all_sign = missing_admins(&admins);
+
+        // `admins` begins with the additional administrators. Try without each of them.
+        let additional_admin_count = self.scope.limits.additional_admins.len();
+        let mut needed_admins = Vec::new();
+        for index in (0..additional_admin_count).rev() {
+            let msp_id = admins.remove(index);
+            if missing_admins(&admins) != missing_if_all_sign {
+                admins.push(msp_id);
+                needed_admins.push(msp_id.to_owned());
+            }
+        }
+        needed_admins
     }
 
     /// The signatures that fit these files and the running configuration. Only agents use them.
@@ -177,11 +189,12 @@ impl<'a> Planner<'a> {
 
             let mut step =
                 self.signed_update_step(view, request.edit.clone(), policies.into_iter());
+            // Only add our signature; the partner submits its own update.
             if let Action::Update { delivery, .. } = &mut step.action {
                 *delivery = UpdateDelivery::Publish;
             }
-            let completes_signatures = step.wait.is_none() && !step.signers.is_empty();
-            if completes_signatures {
+            let can_sign_now = step.wait.is_none() && !step.signers.is_empty();
+            if can_sign_now {
                 draft
                     .plan
                     .add(step.with_reason(format!("{} has signed it", request.msp_id)));
@@ -202,6 +215,7 @@ impl<'a> Planner<'a> {
             Edit::Settings(keys) => {
                 let mut policies = Vec::new();
                 for key in keys {
+                    // Sign only changes that our own files ask for too.
                     let difference = differences
                         .iter()
                         .find(|difference| difference.key == key)?;

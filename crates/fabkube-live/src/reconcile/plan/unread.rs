@@ -28,6 +28,10 @@ impl<'a> Planner<'a> {
             return manages_peers || self.manages_any(&view.orderers);
         }
 
+        if !manages_peers || view.has_no_transactions() {
+            return false;
+        }
+
         let has_synced_peer = self.has_synced_peer(view);
         let are_definitions_read = view.desired.chaincodes.iter().all(|chaincode| {
             let answer = view
@@ -35,7 +39,7 @@ impl<'a> Planner<'a> {
                 .and_then(|channel| channel.chaincodes.get(&chaincode.name));
             has_synced_peer && matches!(answer, Some(Ok(_)))
         });
-        manages_peers && !are_definitions_read && !view.has_no_transactions()
+        !are_definitions_read
     }
 
     /// Whether any peer has the channel's highest known block.

@@ -87,6 +87,9 @@ impl<'a> ChannelView<'a> {
         let are_files_unchanged = files_equal_genesis
             || (would_job_have_applied_it && was_deployed_with(wanted_digest))
             || (!is_addition && self.wants_default_anchor_peers(key));
+        if are_files_unchanged {
+            return DifferenceOrigin::Channel;
+        }
 
         // Without the genesis block, only anchor peers are known to be absent at first.
         let was_absent_at_genesis = match self.genesis_settings {
@@ -95,9 +98,7 @@ impl<'a> ChannelView<'a> {
         };
         // A member that the genesis block lacks may have come and gone since.
         let is_new_value = is_addition && was_absent_at_genesis && !key.is_member_or_consenter();
-        if are_files_unchanged {
-            DifferenceOrigin::Channel
-        } else if is_new_value {
+        if is_new_value {
             DifferenceOrigin::Files
         } else {
             DifferenceOrigin::Unknown

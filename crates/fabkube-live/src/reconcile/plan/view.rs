@@ -97,13 +97,13 @@ impl<'a> ChannelView<'a> {
         running_digest: Option<&str>,
         wanted_digest: Option<&str>,
     ) -> DifferenceOrigin {
-        let matching_digests: Vec<_> = self
+        let matching_deployments: Vec<_> = self
             .digests
             .iter()
             .filter(|digests| digests.has_value(subject, running_digest))
             .collect();
-        if !matching_digests.is_empty() {
-            let has_finished_deployment = matching_digests
+        if !matching_deployments.is_empty() {
+            let has_finished_deployment = matching_deployments
                 .iter()
                 .any(|digests| !digests.is_unfinished());
             let is_from_earlier_files =
@@ -119,8 +119,9 @@ impl<'a> ChannelView<'a> {
         let matches_record = self
             .stored_record
             .and_then(|record| record.values.get(subject))
-            .is_some_and(|recorded_digests| {
-                recorded_digests.as_slice() == running_digest.as_slice()
+            .is_some_and(|recorded_digests| match running_digest {
+                Some(digest) => *recorded_digests == [digest],
+                None => recorded_digests.is_empty(),
             });
         let is_script_change_undone = self.sees_all_digests
             && matches_record
@@ -128,14 +129,16 @@ impl<'a> ChannelView<'a> {
                 .digests
                 .iter()
                 .all(|digests| digests.is_editable(subject));
+        if !is_script_change_undone {
+            return origin;
+        }
+
         match self.digests.first() {
-            Some(digests)
-                if is_script_change_undone && digests.has_value(subject, wanted_digest) =>
-            {
+            Some(deployed) if deployed.has_value(subject, wanted_digest) => {
                 DifferenceOrigin::Channel
             }
-            Some(_) if is_script_change_undone => DifferenceOrigin::Both,
-            _ => origin,
+            Some(_) => DifferenceOrigin::Both,
+            None => origin,
         }
     }
 
@@ -207,7 +210,6 @@ impl<'a> Planner<'a> {
             .desired
             .nodes_of(desired_channel)
             .partition(|node| node.role == Role::Orderer);
-        let nodes = peers.iter().chain(&orderers).copied();
         let observed_channel = self.observed.channels.get(name);
         let record = self.observed.inventory.records.get(name);
         let is_new = observed_channel.is_none() && self.is_absent_from_all_nodes(desired_channel);
@@ -222,13 +224,7 @@ impl<'a> Planner<'a> {
             None => None,
         };
         let membership = comparison.map(|comparison| &comparison.membership);
-        // Followers do not deliver blocks.
-        let block_source = nodes
-            .filter_map(|node| Some((node, self.observed.ledger(node, name)?)))
-            .filter(|(_, ledger)| !ledger.is_passive && ledger.deliver_error.is_none())
-            .filter(|(node, _)| !self.is_damaged(node))
-            .max_by_key(|(_, ledger)| ledger.height)
-            .map(|(node, _)| node);
+        let block_source = self.best_block_source(peers.iter().chain(&orderers).copied(), name);
 
         ChannelView {
             desired: desired_channel,
@@ -247,6 +243,21 @@ impl<'a> Planner<'a> {
             orderers,
             peers,
         }
+    }
+
+    /// The undamaged node with the highest ledger, among those that deliver the channel's blocks.
+    fn best_block_source(
+        &self,
+        nodes: impl Iterator<Item = &'a DesiredNode>,
+        channel: &str,
+    ) -> Option<&'a DesiredNode> {
+        nodes
+            .filter_map(|node| Some((node, self.observed.ledger(node, channel)?)))
+            // Passive orderers (followers) do not deliver blocks.
+            .filter(|(_, ledger)| !ledger.is_passive && ledger.deliver_error.is_none())
+            .filter(|(node, _)| !self.is_damaged(node))
+            .max_by_key(|(_, ledger)| ledger.height)
+            .map(|(node, _)| node)
     }
 
     /// Whether it is certain that no node has this channel, which no node has reported.

@@ -13,7 +13,7 @@ use fabkube_model::network::names;
 use fabkube_model::{advice, command};
 use std::slice;
 
-const MAX_REASON_CHARS: usize = 400;
+pub(super) const MAX_REASON_CHARS: usize = 400;
 
 /// Whether a run has ended in the middle of a change. The scripts then accept no manifests.
 pub(super) fn awaits_apply(desired: &Desired, observed: &Observed) -> bool {
@@ -149,10 +149,7 @@ impl<'a> Diagnosis<'a> {
                 Cause::JobFailed.finding(message, help)
             }
             // The Job's advice to delete the volumes is meant for the other project.
-            JobState::Failed(reason)
-                if reason.contains(&Code::OtherNetwork.to_string())
-                    && self.observed.volume_owner(self.desired) == VolumeOwner::ThisNetwork =>
-            {
+            JobState::Failed(reason) if self.is_failure_of_other_network(reason) => {
                 let message = "the Job of another network's manifests has failed";
                 Cause::JobFailed.finding(message, Self::redeploy_help())
             }
@@ -171,6 +168,12 @@ impl<'a> Diagnosis<'a> {
                 .into_warning(),
         };
         self.report(&job.name, finding);
+    }
+
+    /// Whether a Job has failed because it came from another network's manifests.
+    fn is_failure_of_other_network(&self, reason: &str) -> bool {
+        let has_rejected_volumes = reason.contains(&Code::OtherNetwork.to_string());
+        has_rejected_volumes && self.observed.volume_owner(self.desired) == VolumeOwner::ThisNetwork
     }
 
     fn failed_job_help(&self, namespace: &str, job_name: &str, reason: &str) -> Advice {

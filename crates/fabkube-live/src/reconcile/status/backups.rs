@@ -1,5 +1,6 @@
 //! Scheduled backups. Their problems are warnings, because the network works without them.
 
+use super::activity::MAX_REASON_CHARS;
 use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{JobState, ObservedCronJob, ObservedJob, ScheduledBackups};
 use fabkube_generate::desired::Key;
@@ -12,10 +13,10 @@ use time::OffsetDateTime;
 impl Diagnosis<'_> {
     /// Reports a scheduled backup that has failed or is overdue.
     pub(super) fn check_backups(&mut self, now: OffsetDateTime) {
-        let (Some(key), Some(backups)) = (
-            &self.project.backup_cron_job,
-            &self.observed.activity.backups,
-        ) else {
+        let Some(key) = &self.project.backup_cron_job else {
+            return;
+        };
+        let Some(backups) = &self.observed.activity.backups else {
             return;
         };
 
@@ -63,7 +64,7 @@ impl BackupRuns<'_> {
                     .with_details(slice::from_ref(reason))
             }
             JobState::Stuck(reason) => Cause::BackupFailed.finding(
-                format!("the pod of a scheduled backup cannot start: {reason:.400}"),
+                format!("the pod of a scheduled backup cannot start: {reason:.MAX_REASON_CHARS$}"),
                 advice!(
                     "create what is missing; or deploy corrected files, and {}",
                     self.replace_job_help(job)
@@ -90,9 +91,11 @@ impl BackupRuns<'_> {
         }
 
         let since = self.cron_job.unsuccessful_since;
-        if now - since <= overdue_after(&self.cron_job.schedule)? {
+        let max_pause = overdue_after(&self.cron_job.schedule)?;
+        if now - since <= max_pause {
             return None;
         }
+
         let message = format!(
             "a scheduled backup is overdue: none has succeeded since {} {:02}:{:02} UTC",
             since.date(),

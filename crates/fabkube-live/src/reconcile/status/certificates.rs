@@ -102,8 +102,11 @@ impl Diagnosis<'_> {
             }
         }
 
+        if are_files_older {
+            return;
+        }
         for node in &self.desired.nodes {
-            if !are_files_older && observed.has_reverted_key(node) {
+            if observed.has_reverted_key(node) {
                 let message = "has restarted with a replaced key from older manifests";
                 self.report(&node.key, Cause::OlderSecrets.finding(message, &help));
             }

@@ -1,6 +1,6 @@
 //! The definition, the approvals, the packages and the endorsers of a chaincode.
 
-use super::{Cause, Diagnosis};
+use super::{Cause, Diagnosis, Finding};
 use crate::reconcile::observed::{self, Definition, ObservedWorkload, Runnable};
 use fabkube_generate::desired::{DesiredChaincode, DesiredChannel};
 use fabkube_model::advice::Advice;
@@ -65,8 +65,10 @@ impl Diagnosis<'_> {
                 key.name.clone(),
                 server.is_some_and(ObservedWorkload::is_ready),
             );
-            for pod in server.iter().flat_map(|server| &server.pods) {
-                restarts += pod.restarts;
+            if let Some(server) = server {
+                for pod in &server.pods {
+                    restarts += pod.restarts;
+                }
             }
         }
 
@@ -126,8 +128,8 @@ impl Diagnosis<'_> {
             .committed
             .as_ref()
             .filter(|definition| definition.matches(chaincode));
-        if matching_definition.is_none()
-            && let Some(committed) = &definitions.committed
+        if let Some(committed) = &definitions.committed
+            && !committed.matches(chaincode)
         {
             self.check_committed_packages(channel, chaincode, committed);
         }
@@ -168,26 +170,36 @@ impl Diagnosis<'_> {
         } else if matching_definition.is_some() {
             self.check_chaincode_peers(channel, chaincode);
         } else if !has_failed_server {
-            let mut finding = Cause::NotCommitted.finding(
-                format!("{version_label} is not committed"),
-                self.apply_help(),
-            );
-            if let Some(committed) = &definitions.committed
-                && let Some(field) = committed.first_differing_field(chaincode)
-            {
-                finding.message = format!(
-                    "the definition in `{}` differs from your files in `{field}`",
-                    channel.name
-                );
-                let owns_all_orgs = channel.external_msp_ids.is_empty();
-                finding.help = if owns_all_orgs {
-                    advice!("if your files are the newer ones, {}", finding.help)
-                } else {
-                    differing_definition_help()
-                };
-            }
+            let finding = self
+                .differing_definition_finding(channel, chaincode, definitions)
+                .unwrap_or_else(|| {
+                    let message = format!("{version_label} is not committed");
+                    Cause::NotCommitted.finding(message, self.apply_help())
+                });
             self.report(&chaincode.name, finding);
         }
+    }
+
+    fn differing_definition_finding(
+        &self,
+        channel: &DesiredChannel,
+        chaincode: &DesiredChaincode,
+        definitions: &observed::ObservedChaincode,
+    ) -> Option<Finding> {
+        let committed = definitions.committed.as_ref()?;
+        let field = committed.first_differing_field(chaincode)?;
+
+        let message = format!(
+            "the definition in `{}` differs from your files in `{field}`",
+            channel.name
+        );
+        let owns_all_orgs = channel.external_msp_ids.is_empty();
+        let help = if owns_all_orgs {
+            advice!("if your files are the newer ones, {}", self.apply_help())
+        } else {
+            differing_definition_help()
+        };
+        Some(Cause::NotCommitted.finding(message, help))
     }
 
     /// Reports peers that lack the package or the server of the `committed` definition.
@@ -199,10 +211,10 @@ impl Diagnosis<'_> {
         committed: &Definition,
     ) {
         for node in self.desired.nodes_of(channel) {
-            let should_run_chaincode = chaincode.orgs.contains(&node.msp_id)
-                && committed.approvals.get(&node.msp_id) == Some(&true)
-                && self.observed.ledger(node, &channel.name).is_some();
-            if !should_run_chaincode {
+            let is_in_chaincode_org = chaincode.orgs.contains(&node.msp_id);
+            let has_org_approved = committed.approvals.get(&node.msp_id) == Some(&true);
+            let has_joined = self.observed.ledger(node, &channel.name).is_some();
+            if !is_in_chaincode_org || !has_org_approved || !has_joined {
                 continue;
             }
             let Some(Ok(packages)) = &self.observed.nodes[&node.key].packages else {

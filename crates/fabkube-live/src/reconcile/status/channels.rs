@@ -108,11 +108,11 @@ impl Diagnosis<'_> {
             .zip(self.observed.channels.get(channel_name))
             .map(|(ledger, channel)| channel.height.saturating_sub(ledger.height));
 
-        // Orderers that are not consenters fetch blocks only now and then.
         let tolerated_lag = self
             .observed
             .membership(channel_name)
             .map_or(0, |membership| membership.tolerated_lag(node.role));
+        // Orderers that are not consenters fetch blocks only now and then.
         if let Some(lag) = lag
             && lag > tolerated_lag
             && !self.observed.is_passive(node, channel_name)
@@ -188,16 +188,17 @@ impl Diagnosis<'_> {
             .collect();
         let unknown_count = consenter_count.saturating_sub(active_ledgers.len() + down_nodes.len());
 
-        let is_every_consenter_known = unknown_count == 0;
-        let has_no_leader = active_ledgers.iter().all(|ledger| {
-            let reports_no_leader = ledger.has_leader == Some(false);
+        let is_leader_possible = active_ledgers.iter().any(|ledger| {
+            let may_have_leader = ledger.has_leader.unwrap_or(true);
             match ledger.is_leader {
-                Some(true) => false,
+                Some(true) => true,
                 // A follower's leader could be one of the unknown consenters.
-                Some(false) => is_every_consenter_known || reports_no_leader,
-                None => reports_no_leader,
+                Some(false) => may_have_leader && unknown_count > 0,
+                None => may_have_leader,
             }
         });
+        let is_leaderless = !active_ledgers.is_empty() && !is_leader_possible;
+
         if quorum.is_lost() {
             let message = format!(
                 "no quorum, so no transaction commits: {needed_votes} of {consenter_count} \
@@ -209,7 +210,7 @@ impl Diagnosis<'_> {
                 list_at_most(5, down_nodes.iter())
             );
             self.report(&channel.name, Cause::NoQuorum.finding(message, help));
-        } else if membership.is_raft() && !active_ledgers.is_empty() && has_no_leader {
+        } else if membership.is_raft() && is_leaderless {
             let message = "the orderers have no leader, so no transaction commits";
             let help = "an election takes some seconds; if it takes longer, the orderers' logs \
                         say which consenters they cannot reach; exposed orderers must reach each \
@@ -260,15 +261,14 @@ impl Diagnosis<'_> {
             .filter(|(_, anchors)| **anchors == 0)
             .map(|(org, _)| org)
             .collect();
-        let org_count = anchor_counts.len();
-        let has_any_anchor = orgs_without_anchors.len() < org_count;
+        let has_any_anchor = anchor_counts.values().any(|&anchors| anchors > 0);
         // Other companies set their own anchor peers.
         if has_any_anchor && !channel.external_msp_ids.is_empty() {
             orgs_without_anchors
                 .retain(|msp_id| self.desired.orgs.iter().any(|org| org.msp_id == **msp_id));
         }
-        let needs_anchors = org_count > 1;
-        if !needs_anchors || orgs_without_anchors.is_empty() {
+        let has_several_orgs = anchor_counts.len() > 1;
+        if !has_several_orgs || orgs_without_anchors.is_empty() {
             return;
         }
 

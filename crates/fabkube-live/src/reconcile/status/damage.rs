@@ -19,6 +19,7 @@ impl Diagnosis<'_> {
             }
             self.report(damage.subject(), finding);
         }
+        // This comes after the reports, because it suppresses further errors of these subjects.
         self.findings
             .damaged_subjects
             .extend(damages.iter().map(|damage| damage.subject().clone()));

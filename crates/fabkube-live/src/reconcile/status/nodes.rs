@@ -154,7 +154,9 @@ impl Diagnosis<'_> {
         if is_operator_blocked {
             return advice!("unblock the operator, or run {}", apply_command);
         }
-        if !operator_namespaces.is_empty() {
+
+        let has_operator = !operator_namespaces.is_empty();
+        if has_operator {
             let logs_command = command::logs("operator");
             return advice!(
                 "wait for the operator ({}), or run {}",
@@ -211,6 +213,7 @@ impl Diagnosis<'_> {
                     ),
                 )
                 .with_details(std::slice::from_ref(reason)),
+            // Unlike the errors above, those below can follow from another error of the node.
             _ if is_already_explained => return,
             Error::CertificateExpired => Cause::CertificateExpired.finding(
                 "the pod still uses an expired TLS certificate",

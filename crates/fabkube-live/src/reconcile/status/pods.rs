@@ -66,17 +66,15 @@ impl Diagnosis<'_> {
             |verb: &str| command::kubectl_in(&key.namespace, &format!("{verb} {}", pod.name));
         let apply_command = command::apply();
 
-        // Arms that return early keep their help, even if the pod is outdated.
-        let mut finding = match &pod.state {
+        let finding = match &pod.state {
             PodState::NotReady if self.is_chaincode_server(key) => {
                 Self::not_listening_finding(&kubectl_for_pod("logs"))
             }
-            PodState::Ready | PodState::NotReady => {
+            PodState::Ready | PodState::NotReady if pod.is_outdated => {
                 let help = advice!("{} restarts the nodes one by one", apply_command);
-                return pod
-                    .is_outdated
-                    .then(|| Cause::Outdated.finding("the pod still has its old settings", help));
+                return Some(Cause::Outdated.finding("the pod still has its old settings", help));
             }
+            PodState::Ready | PodState::NotReady => return None,
             PodState::Starting => Cause::NotRunning.finding(
                 "the pod has not started yet",
                 advice!("wait, or see {}", kubectl_for_pod("describe pod")),
@@ -133,10 +131,12 @@ impl Diagnosis<'_> {
             ),
         };
 
+        // Unlike the problems returned above, these may end once the pod has its new settings.
+        let mut finding = finding.with_details(&pod.details);
         if pod.is_outdated {
             finding.help = Self::help_for_outdated_pod();
         }
-        Some(finding.with_details(&pod.details))
+        Some(finding)
     }
 
     fn crash_finding(
@@ -260,6 +260,18 @@ impl Diagnosis<'_> {
     /// The finding for a pod whose volume claims are unbound. The remedy names all such claims,
     /// because `apply` refuses a new class while one is left.
     fn unbound_claims_finding(&self) -> Finding {
+        let help = advice!(
+            "create the missing StorageClass or volumes, or make a class the default; or, in \
+             values.yaml, set `storage.className` of `peer`, `orderer`, `couchdb` and other \
+             components to a class in {}, delete the empty claims with {}, and run {}",
+            command::kubectl("get storageclass"),
+            self.commands_to_delete_unbound_claims(),
+            command::apply()
+        );
+        Cause::UnboundClaim.finding("the pod has no volume yet", help)
+    }
+
+    fn commands_to_delete_unbound_claims(&self) -> Advice {
         let mut objects_by_namespace = BTreeMap::<_, Vec<_>>::new();
         for desired_workload in &self.desired.workloads {
             let key = &desired_workload.key;
@@ -288,22 +300,14 @@ impl Diagnosis<'_> {
             delete_commands +=
                 command::kubectl_in(namespace, &format!("delete {}", objects.join(" ")));
         }
-
-        let help = advice!(
-            "create the missing StorageClass or volumes, or make a class the default; or, in \
-             values.yaml, set `storage.className` of `peer`, `orderer`, `couchdb` and other \
-             components to a class in {}, delete the empty claims with {}, and run {}",
-            command::kubectl("get storageclass"),
-            delete_commands,
-            command::apply()
-        );
-        Cause::UnboundClaim.finding("the pod has no volume yet", help)
+        delete_commands
     }
 
     fn not_built_finding(pod: &ObservedPod, image: &str) -> Finding {
         let build_command = command::on_cluster("chaincode build");
+        let is_local_image = image.starts_with(&format!("{}/", ImageBuild::LOCAL_REGISTRY));
         // No registry has such an image, so the reason of the failed pull does not matter.
-        if image.starts_with(&format!("{}/", ImageBuild::LOCAL_REGISTRY)) {
+        if is_local_image {
             let message = format!("the image `{image}` has not been built for this cluster");
             return Cause::NoImage.finding(message, advice!("run {}", build_command));
         }

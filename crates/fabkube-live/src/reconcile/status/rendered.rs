@@ -27,15 +27,7 @@ impl Status {
     /// come first, because they usually explain the difference.
     pub fn check_files_are_deployed(&mut self, rendered: &RenderedFiles, observed: &Observed) {
         if self.health == Health::Unhealthy {
-            for finding in &mut self.problems {
-                if is_from_replaced_manifests(finding, rendered, observed) {
-                    finding.cause = Cause::NotApplied;
-                    finding
-                        .message
-                        .insert_str(0, "with other manifests than yours, ");
-                    finding.help = deploy_help();
-                }
-            }
+            self.blame_replaced_manifests(rendered, observed);
             return;
         }
 
@@ -58,6 +50,16 @@ impl Status {
             errors.append(&mut self.problems);
             self.problems = errors;
             self.health = Health::Unhealthy;
+        }
+    }
+
+    fn blame_replaced_manifests(&mut self, rendered: &RenderedFiles, observed: &Observed) {
+        for finding in &mut self.problems {
+            if is_from_replaced_manifests(finding, rendered, observed) {
+                finding.cause = Cause::NotApplied;
+                finding.message = format!("with other manifests than yours, {}", finding.message);
+                finding.help = deploy_help();
+            }
         }
     }
 }
@@ -114,11 +116,14 @@ fn check_channels(rendered: &RenderedFiles, observed: &Observed, findings: &mut 
 }
 
 fn check_jobs(rendered: &RenderedFiles, observed: &Observed, findings: &mut Findings) {
+    if rendered.job_names.is_empty() {
+        return;
+    }
+
     // Only a Job's name shows changes to other objects, such as network policies. `apply`
     // deletes the Job when it changes anything.
     for (namespace, job) in &observed.activity.jobs {
-        let is_from_other_files =
-            !rendered.job_names.is_empty() && !rendered.job_names.contains(&job.name);
+        let is_from_other_files = !rendered.job_names.contains(&job.name);
         if job.state == JobState::Complete && is_from_other_files {
             let message = "the last Job was rendered from other files";
             let delete_command =

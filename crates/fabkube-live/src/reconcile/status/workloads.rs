@@ -150,6 +150,7 @@ impl Diagnosis<'_> {
     /// Says what a namespace has instead of the network. `None` if it cannot be read.
     fn not_deployed_finding(&self, namespace: &str) -> Option<Finding> {
         let observed = self.observed;
+        // None of the project's workloads exists, so any node belongs to another project.
         let foreign_node = observed
             .workloads
             .iter()
@@ -235,19 +236,16 @@ impl Diagnosis<'_> {
 
     fn workload_findings(&self, desired_workload: &desired::DesiredWorkload) -> Vec<Finding> {
         let key = &desired_workload.key;
-        let workload = match self.observed.workloads.get(key) {
-            None if self
+        let Some(workload) = self.observed.workloads.get(key) else {
+            if self
                 .observed
                 .forbidden_namespaces
-                .contains_key(&key.namespace) =>
+                .contains_key(&key.namespace)
             {
                 return Vec::new();
             }
-            None => {
-                let help = advice!("run {}", command::apply());
-                return vec![Cause::NotDeployed.finding("not deployed", help)];
-            }
-            Some(workload) => workload,
+            let help = advice!("run {}", command::apply());
+            return vec![Cause::NotDeployed.finding("not deployed", help)];
         };
 
         if workload.replicas == 0 {
@@ -262,13 +260,13 @@ impl Diagnosis<'_> {
             return vec![finding.with_details(workload.pod_creation_failure.as_slice())];
         }
 
-        // A stopping pod is no problem if its replacement is ready.
-        let mut findings: Vec<_> = workload
-            .pods
-            .iter()
-            .filter(|pod| pod.state != PodState::Stopping || !workload.is_ready())
-            .filter_map(|pod| self.pod_finding(key, pod))
-            .collect();
+        let mut findings = Vec::new();
+        for pod in &workload.pods {
+            let is_already_replaced = pod.state == PodState::Stopping && workload.is_ready();
+            if !is_already_replaced && let Some(finding) = self.pod_finding(key, pod) {
+                findings.push(finding);
+            }
+        }
 
         let is_image_known = !desired_workload.image.is_empty();
         if is_image_known && !is_same_image(&workload.image, &desired_workload.image) {

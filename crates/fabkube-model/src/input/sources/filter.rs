@@ -83,11 +83,16 @@ impl Filter {
     pub fn check_link_target(&mut self, path: &Path) -> Result<(), Stop> {
         let display_path = self.dir.display_path(path);
         let target = Dir::at_any_path(&display_path)?;
-        if let Ok(target_path) = target.real_path().strip_prefix(self.dir.real_path()) {
-            let is_link = target_path != path;
-            if !is_link || !self.skips(target_path)? {
-                return Ok(());
+        let leads_to_ignored_file = match target.real_path().strip_prefix(self.dir.real_path()) {
+            Ok(target_path) => {
+                let is_link = target_path != path;
+                is_link && self.skips(target_path)?
             }
+            // Nothing outside the folder is included.
+            Err(_) => true,
+        };
+        if !leads_to_ignored_file {
+            return Ok(());
         }
 
         let message = format!("`{}` leads to an ignored file", display_path.display());
@@ -168,6 +173,7 @@ impl Filter {
     /// Whether a file, or every file in a folder, is readable and has no private key. Files that
     /// git does not track count, too.
     fn has_no_private_key(&self, path: &Path) -> bool {
+        // What cannot be read may contain a key.
         let files = match self.dir.is_dir(path) {
             Ok(true) => self.dir.walk(path),
             Ok(false) => Ok(vec![path.to_owned()]),

@@ -104,11 +104,14 @@ impl SourceFolder {
 
         let is_test_key = DockerRules::parse(&self.test_key_patterns.join("\n"))
             .is_ok_and(|rules| rules.excludes(file));
-        let (key_description, help) = if self.contains_project_key(&bytes)? {
+        let is_network_key = self.contains_project_key(&bytes)?;
+        if is_test_key && !is_network_key {
+            return Ok(bytes);
+        }
+
+        let (key_description, help) = if is_network_key {
             let help = "remove the file: other organizations get the chaincode's files";
             ("a private key of this network", help.to_owned())
-        } else if is_test_key {
-            return Ok(bytes);
         } else {
             let help = format!(
                 "remove the file, or write `{}` in `{}`",

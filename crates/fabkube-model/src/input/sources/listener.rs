@@ -157,7 +157,7 @@ fn wrong_port_warning(context: &BuildContext) -> Result<Option<Problem>, Error> 
 
 impl Library {
     fn detect_start_mode(&self, context: &BuildContext) -> Result<StartMode, Error> {
-        let is_source = |file: &&PathBuf| {
+        let is_own_source = |file: &&PathBuf| {
             let extension = file.extension().unwrap_or_default();
             self.extensions
                 .iter()
@@ -166,7 +166,7 @@ impl Library {
         };
 
         let mut client_call_place = None;
-        for file in context.files.iter().filter(is_source) {
+        for file in context.files.iter().filter(is_own_source) {
             for (line_number, line) in (1..).zip(context.read_text(file)?.lines()) {
                 let code = line.split_once(" //").map_or(line, |(code, _comment)| code);
                 let is_comment = code.trim_start().starts_with(['/', '*']);
@@ -200,13 +200,12 @@ impl Library {
                 continue;
             };
 
-            if newest_version_with_prefix(version.as_str()) < self.min_version {
-                let line_number = text[..version.end()].lines().count();
+            let newest_allowed_version = newest_version_with_prefix(version.as_str());
+            if newest_allowed_version < self.min_version {
+                let lines_up_to_version = text[..version.end()].lines().count();
+                let line_number = u32::try_from(lines_up_to_version).unwrap_or(0);
                 let path = context.dir.display_path(file.as_ref());
-                return Ok(Some(Place::new(
-                    &path,
-                    u32::try_from(line_number).unwrap_or(0),
-                )));
+                return Ok(Some(Place::new(&path, line_number)));
             }
         }
         Ok(None)

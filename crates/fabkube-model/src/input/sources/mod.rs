@@ -149,14 +149,17 @@ impl BuildContext {
                 let path = subdir.join(name);
                 let real_path = source_dir.real_path().join(&path);
                 let file_type = real_path.symlink_metadata()?.file_type();
-                let is_network_dir =
+                let belongs_to_fabkube =
                     file_type.is_dir() && is_project_or_key_dir(&real_path, source, &project_dir)?;
                 // A broken link named `Dockerfile` would replace the standard one.
-                let is_always_skipped = is_network_dir
-                    || path == Path::new(DOCKERFILE)
-                    || builtin_rules.excludes(&path);
+                let is_dockerfile = path == Path::new(DOCKERFILE);
                 let is_build_manifest = path == Path::new(recipe.manifest_file);
-                if !is_build_manifest && (is_always_skipped || filter.skips(&path)?) {
+                let is_skipped = !is_build_manifest
+                    && (belongs_to_fabkube
+                        || is_dockerfile
+                        || builtin_rules.excludes(&path)
+                        || filter.skips(&path)?);
+                if is_skipped {
                     continue;
                 }
 
@@ -202,14 +205,8 @@ impl BuildContext {
         for file in &self.files {
             let name = to_slash_path(file);
             if let Some(target) = self.dir.link_target(file) {
-                // Builders follow some links. Editors leave broken ones, which do no harm.
-                if let Err(fs::Error::Refused(refusal)) = self.dir.exists(file) {
-                    let help = "replace the link with a copy of its target, or add it to the \
-                                chaincode's `.dockerignore`";
-                    return Err(Error::Refused(Problem::from(refusal).help(help).into()));
-                }
-                let mut header = symlink_header();
-                archive.append_link(&mut header, name, target)?;
+                self.check_link_is_safe(file)?;
+                archive.append_link(&mut symlink_header(), name, target)?;
             } else {
                 let mode = if self.dir.is_executable(file) {
                     0o755
@@ -221,6 +218,18 @@ impl BuildContext {
             }
         }
         Ok(archive.into_inner()?)
+    }
+
+    /// Fails if a link has an unsafe target, because builders follow some links. Broken links,
+    /// which editors leave, do no harm.
+    fn check_link_is_safe(&self, link: &Path) -> Result<(), Error> {
+        // `exists` follows the link, and refuses an unsafe target.
+        if let Err(fs::Error::Refused(refusal)) = self.dir.exists(link) {
+            let help = "replace the link with a copy of its target, or add it to the chaincode's \
+                        `.dockerignore`";
+            return Err(Error::Refused(Problem::from(refusal).help(help).into()));
+        }
+        Ok(())
     }
 }
 

@@ -126,9 +126,8 @@ pub(super) fn ignored_lock_file(
     filter: &mut Filter,
 ) -> Result<Option<&'static str>, Error> {
     for (manifest, lock_files) in LOCK_FILES {
-        let lacks_lock_file =
-            context.has_file(manifest) && !lock_files.iter().any(|name| context.has_file(name));
-        if !lacks_lock_file {
+        let includes_lock_file = lock_files.iter().any(|name| context.has_file(name));
+        if includes_lock_file || !context.has_file(manifest) {
             continue;
         }
         for name in lock_files {

@@ -70,19 +70,18 @@ fn collect_changed_settings<'a>(
     defaults: &YamlNode,
     settings: &mut Vec<ChangedSetting<'a>>,
 ) {
+    for (key, value) in node.entries() {
+        path.push(key.text().unwrap_or_default());
+        collect_changed_settings(value, path, defaults, settings);
+        path.pop();
+    }
+
     let is_empty = match &node.content {
         YamlContent::Scalar(scalar) => scalar.text.is_empty() || node.is_null(),
         YamlContent::Sequence(items) => items.is_empty(),
-        YamlContent::Mapping(entries) => {
-            for (key, value) in entries {
-                path.push(key.text().unwrap_or_default());
-                collect_changed_settings(value, path, defaults, settings);
-                path.pop();
-            }
-            return;
-        }
+        // A map is not a setting itself.
+        YamlContent::Mapping(_) => return,
     };
-
     let is_set_by_user = node.place.source_name() != DEFAULTS_NAME;
     if is_empty || !is_set_by_user {
         return;

@@ -66,6 +66,7 @@ impl Values {
             |key: &str| new_name_for(key).filter(|name| !taken_org_keys.contains(name));
         settings.orgs.rename_keys(&new_org_key);
 
+        // The YAML tree holds the same settings, and must keep the same keys.
         if let Some(orgs) = self.tree.get_mut("orgs")
             && let YamlContent::Mapping(entries) = &mut orgs.content
         {
@@ -215,12 +216,12 @@ impl Values {
         domains: &[&str],
         component: &str,
     ) -> Option<Place> {
-        let has_component_placement = self
+        let component_has_constraint = self
             .tree
             .get(component)
             .and_then(placement_setting)
             .is_some();
-        if has_component_placement || self.orgs_have_equal_defaults(domains) {
+        if component_has_constraint || self.orgs_have_equal_defaults(domains) {
             return None;
         }
 

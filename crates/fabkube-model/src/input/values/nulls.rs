@@ -38,7 +38,6 @@ pub(super) fn without_applied_nulls(section: YamlNode) -> YamlNode {
         ["podSecurityContext", "securityContext"].map(|key| (key, section.get(key).cloned()));
 
     let mut section = section.without_nulls();
-    // The nulls in security contexts are restored, because they remove the defaults of templates.
     for (key, original) in original_contexts {
         if let Some(YamlContent::Mapping(mut fields)) = original.map(|node| node.content)
             && let Some(context) = section.get_mut(key)
@@ -57,25 +56,23 @@ fn remove_nulls(node: &mut YamlNode, shape: &Shape) {
     match shape {
         Shape::Struct(fields) => entries.retain_mut(|(key, value)| {
             let field = fields.iter().find(|(name, _)| key.text() == Some(name));
-            match field {
-                Some((name, field_shape)) => {
-                    let removes_resources = matches!(*name, "resources" | "requests" | "limits")
-                        && is_explicit_null(value);
-                    if removes_resources {
-                        return true;
-                    }
-                    expand_null_security_context(name, value);
-
-                    let was_empty = is_empty_mapping(value);
-                    remove_nulls(value, field_shape);
-                    let had_only_nulls = !was_empty && is_empty_mapping(value);
-                    !value.is_null() && !had_only_nulls
-                }
-                // An unknown key stays, so that it is reported later.
-                None => true,
+            // An unknown key stays, so that it is reported later.
+            let Some((name, field_shape)) = field else {
+                return true;
+            };
+            // Such a null stays too: it means "no resources", and not "the default".
+            let is_resources_field = matches!(*name, "resources" | "requests" | "limits");
+            if is_resources_field && is_explicit_null(value) {
+                return true;
             }
+            expand_null_security_context(name, value);
+
+            let was_empty = is_empty_mapping(value);
+            remove_nulls(value, field_shape);
+            let had_only_nulls = !was_empty && is_empty_mapping(value);
+            !value.is_null() && !had_only_nulls
         }),
-        // Orgs and nodes have no more general entry.
+        // These are orgs or nodes. They inherit no entry that a null could remove.
         Shape::Map(item_shape) if matches!(**item_shape, Shape::Struct(_)) => {
             entries.retain_mut(|(_, value)| {
                 remove_nulls(value, item_shape);

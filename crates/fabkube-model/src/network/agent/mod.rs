@@ -62,6 +62,20 @@ pub struct Agent {
     pub grants: Vec<Grant>,
 }
 
+impl Agent {
+    /// An agent that has no administrators or rights yet.
+    fn new(kind: AgentKind, workload: Workload, account: String, arguments: Vec<String>) -> Self {
+        Self {
+            kind,
+            workload,
+            account,
+            arguments,
+            admin_orgs: Vec::new(),
+            grants: Vec::new(),
+        }
+    }
+}
+
 /// The kind of an agent, which decides the Kubernetes object that starts its pod.
 #[derive(Clone, Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -162,14 +176,8 @@ impl Network {
                 service_monitor: operator.service_monitor.clone().map(Box::new),
                 rule_labels: self.prometheus_rule_labels(&workload),
             };
-            Agent {
-                kind,
-                workload,
-                account: names::operator(&self.name),
-                arguments: vec![names::OPERATOR.to_owned()],
-                admin_orgs: Vec::new(),
-                grants: Vec::new(),
-            }
+            let arguments = vec![names::OPERATOR.to_owned()];
+            Agent::new(kind, workload, names::operator(&self.name), arguments)
         })
     }
 
@@ -187,6 +195,7 @@ impl Network {
         let account = names::job_account(&self.name);
 
         self.build_agent_per_namespace(|namespace| {
+            // Without an image of fabkube, the Job runs scripts with Fabric's tools.
             let (kind, image) = match &self.agents.image {
                 Some(fabkube_image) => (AgentKind::Job, fabkube_image),
                 None => (scripts_kind.clone(), &self.job_pods[namespace].image),
@@ -197,14 +206,8 @@ impl Network {
                 labels.insert(names::JOB_LABEL.to_owned(), self.name.clone());
             }
 
-            Agent {
-                kind,
-                workload,
-                account: account.clone(),
-                arguments: vec!["job".to_owned()],
-                admin_orgs: Vec::new(),
-                grants: Vec::new(),
-            }
+            let arguments = vec!["job".to_owned()];
+            Agent::new(kind, workload, account.clone(), arguments)
         })
     }
 
@@ -214,31 +217,27 @@ impl Network {
             names::FLOW.to_owned(),
             format!("--timeout={}s", flow.timeout_seconds),
         ];
-        let flow_name = match &flow.chaincodes {
-            Some(chaincode_names) if chaincode_names.is_empty() => {
-                arguments.push("--no-chaincodes".to_owned());
-                "channels"
-            }
-            Some(chaincode_names) => {
-                arguments.extend(
-                    chaincode_names
-                        .iter()
-                        .map(|name| format!("--chaincode={name}")),
-                );
-                "chaincodes"
-            }
-            // Without a selection, the flow deploys all chaincodes.
-            None => "chaincodes",
-        };
+        let skips_chaincodes = flow.chaincodes.as_ref().is_some_and(BTreeSet::is_empty);
+        if skips_chaincodes {
+            arguments.push("--no-chaincodes".to_owned());
+        } else if let Some(selected_names) = &flow.chaincodes {
+            arguments.extend(
+                selected_names
+                    .iter()
+                    .map(|name| format!("--chaincode={name}")),
+            );
+        }
 
+        let flow_name = if skips_chaincodes {
+            "channels"
+        } else {
+            "chaincodes"
+        };
         let job_name = names::job(&self.name, flow_name, &flow.name_suffix);
-        self.build_agent_per_namespace(|namespace| Agent {
-            kind: AgentKind::Workflow,
-            workload: self.job_workload(&job_name, namespace, names::FLOW, image),
-            account: format!("{}-{}", self.name, names::FLOW),
-            arguments: arguments.clone(),
-            admin_orgs: Vec::new(),
-            grants: Vec::new(),
+        self.build_agent_per_namespace(|namespace| {
+            let workload = self.job_workload(&job_name, namespace, names::FLOW, image);
+            let account = format!("{}-{}", self.name, names::FLOW);
+            Agent::new(AgentKind::Workflow, workload, account, arguments.clone())
         })
     }
 
@@ -261,6 +260,8 @@ impl Network {
         let BackupConfig { store, schedule } = &self.agents.backups;
         let schedule = schedule.as_ref()?;
         let image = self.agents.image.as_ref()?;
+
+        // The pod mounts a claim, and so sees it as a folder.
         let (claim_name, store_in_pod) = match store {
             BackupLocation::Claim { name } => (
                 Some(name.clone()),

@@ -121,37 +121,45 @@ fn observer_rules() -> Vec<RoleRule> {
 pub(super) fn agent_grants(network: &Network, agent: &Agent) -> Vec<Grant> {
     let account = &agent.account;
     let namespace = &*agent.workload.namespace;
-    let (mut rules, mut partner_rules) = match agent.kind {
-        AgentKind::Scripts { .. } => (script_rules(network), node_listing_rules()),
-        _ => (
-            reconcile_loop_rules(network, namespace),
-            vec![read_config_maps_rule()],
-        ),
+    let mut rules = match agent.kind {
+        AgentKind::Scripts { .. } => script_rules(network),
+        _ => reconcile_loop_rules(network, namespace),
     };
     rules.extend(common_agent_rules(network, namespace));
     rules.extend(kind_specific_rules(network, &agent.kind));
-    let mut grants = vec![Grant::new(account, namespace, rules, &[namespace])];
 
-    // Partners are the agents in the other namespaces.
-    let org_namespaces = network.org_namespaces();
-    let hosts_lease = org_namespaces.first() == Some(&namespace);
-    if hosts_lease {
-        partner_rules.extend(lease_rules());
-    }
-    let partner_namespaces: Vec<&str> = org_namespaces
-        .into_iter()
-        .filter(|org_namespace| *org_namespace != namespace)
-        .collect();
-    if !partner_namespaces.is_empty() {
-        let role_name = format!("{account}-partners");
-        grants.push(Grant::new(
-            &role_name,
-            namespace,
-            partner_rules,
-            &partner_namespaces,
-        ));
+    let subject_namespaces = [namespace];
+    let mut grants = vec![Grant::new(account, namespace, rules, &subject_namespaces)];
+    if let Some(grant) = grant_for_other_namespaces(network, agent) {
+        grants.push(grant);
     }
     grants
+}
+
+/// What the agents of the other namespaces may do in this agent's namespace, if there are any.
+fn grant_for_other_namespaces(network: &Network, agent: &Agent) -> Option<Grant> {
+    let namespace = agent.workload.namespace.as_str();
+    let org_namespaces = network.org_namespaces();
+    let other_namespaces: Vec<&str> = org_namespaces
+        .iter()
+        .copied()
+        .filter(|org_namespace| *org_namespace != namespace)
+        .collect();
+    if other_namespaces.is_empty() {
+        return None;
+    }
+
+    let mut rules = match agent.kind {
+        AgentKind::Scripts { .. } => node_listing_rules(),
+        _ => vec![read_config_maps_rule()],
+    };
+    let hosts_lease = org_namespaces.first() == Some(&namespace);
+    if hosts_lease {
+        rules.extend(lease_rules());
+    }
+
+    let role_name = format!("{}-partners", agent.account);
+    Some(Grant::new(&role_name, namespace, rules, &other_namespaces))
 }
 
 fn common_agent_rules(network: &Network, namespace: &str) -> [RoleRule; 3] {
@@ -180,6 +188,7 @@ fn kind_specific_rules(network: &Network, kind: &AgentKind) -> Vec<RoleRule> {
             "workflowtaskresults",
             "create patch",
         )],
+        // A Job removes an operator that is no longer enabled.
         AgentKind::Job | AgentKind::Scripts { .. } => {
             let first_bundle_part = names::bundle_part(&operator_name, 0);
             vec![
@@ -210,10 +219,8 @@ fn names_per_channel(
 }
 
 fn script_rules(network: &Network) -> Vec<RoleRule> {
-    let read_only_config_maps = [
-        names::job_account(&network.name),
-        names::restore_marker(&network.name),
-    ];
+    let job_config_map = names::job_account(&network.name);
+    let read_only_config_maps = [job_config_map, names::restore_marker(&network.name)];
     let mut rules = node_listing_rules();
     rules.extend(lease_rules());
     rules.extend([
@@ -234,6 +241,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
     let nodes = || network.orgs_in(namespace).flat_map(|org| &org.nodes);
     let node_secrets =
         nodes().flat_map(|node| [node.secrets.msp.clone(), node.secrets.tls.clone()]);
+    let secret_names = org_msp_secrets(network.orgs_in(namespace)).chain(node_secrets);
     let writable_config_maps = names_per_channel(network, names::channel_record)
         .chain(names_per_channel(network, names::signatures_config_map))
         .chain(names_per_channel(network, names::digests_config_map))
@@ -245,9 +253,7 @@ fn reconcile_loop_rules(network: &Network, namespace: &str) -> Vec<RoleRule> {
 
     let mut rules = observer_rules();
     rules.extend([
-        RoleRule::core("secrets", "get").restricted_to_node_objects(
-            org_msp_secrets(network.orgs_in(namespace)).chain(node_secrets),
-        ),
+        RoleRule::core("secrets", "get").restricted_to_node_objects(secret_names),
         RoleRule::core("configmaps", "create patch").restricted_to(writable_config_maps),
         // Restarts the nodes that an interrupted backup has stopped.
         RoleRule::new("apps", "statefulsets/scale", "patch")
@@ -277,7 +283,8 @@ pub(super) fn backup_grants(network: &Network, agent_name: &str) -> Vec<Grant> {
             if let Some(secret) = &credentials_secret {
                 secret_names.push(secret.clone());
             }
-            secret_names.push(agent_name.to_owned());
+            let agent_secret = agent_name.to_owned();
+            secret_names.push(agent_secret);
         }
 
         let mut rules = observer_rules();

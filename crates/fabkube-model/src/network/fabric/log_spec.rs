@@ -16,6 +16,8 @@ const LEVELS: [&str; 11] = [
 /// Reports a specification with which Fabric's programs panic when they start (flogging's
 /// `loggerlevels.go`, ActivateSpec).
 pub(crate) fn check(spec: &str, place: &Place, problems: &mut Problems) {
+    let help = "write `debug`, `info`, `warning`, `error` or `fatal`; single loggers can follow, \
+                as in `info:gossip=debug`";
     for part in spec.split(':').filter(|part| !part.is_empty()) {
         let (loggers, level) = match part.split_once('=') {
             Some((loggers, level)) => (Some(loggers), level),
@@ -24,19 +26,16 @@ pub(crate) fn check(spec: &str, place: &Place, problems: &mut Problems) {
         let is_known_level = LEVELS
             .iter()
             .any(|name| level == *name || level == name.to_uppercase());
-        let message = if !is_known_level {
-            format!("unknown log level `{level}`")
+
+        if !is_known_level {
+            let message = format!("unknown log level `{level}`");
+            problems.report_at(Code::InvalidSetting, place, message, help);
         } else if let Some(loggers) = loggers
             && !loggers.split(',').all(is_valid_logger_name)
         {
-            format!("invalid names of loggers `{loggers}`")
-        } else {
-            continue;
-        };
-
-        let help = "write `debug`, `info`, `warning`, `error` or `fatal`; single loggers can follow, \
-                    as in `info:gossip=debug`";
-        problems.report_at(Code::InvalidSetting, place, message, help);
+            let message = format!("invalid names of loggers `{loggers}`");
+            problems.report_at(Code::InvalidSetting, place, message, help);
+        }
     }
 }
 

@@ -24,14 +24,13 @@ pub(crate) fn parse_size(text: &str) -> Result<u32, String> {
         let digits = lowercase.strip_suffix(unit)?.trim_end();
         Some((digits, *unit_bytes))
     });
-    let (digits, unit_bytes) = match number_with_unit {
-        // Only digits may precede a unit. YAML allows hexadecimal and `_` only in plain numbers.
-        Some((digits, _)) if !digits.bytes().all(|byte| byte.is_ascii_digit()) => {
-            return Err(invalid_size());
-        }
-        Some(digits_and_unit) => digits_and_unit,
-        None => (lowercase.as_str(), 1),
-    };
+    // Only digits may precede a unit. YAML allows hexadecimal and `_` only in plain numbers.
+    if let Some((digits, _)) = number_with_unit
+        && !digits.bytes().all(|byte| byte.is_ascii_digit())
+    {
+        return Err(invalid_size());
+    }
+    let (digits, unit_bytes) = number_with_unit.unwrap_or((lowercase.as_str(), 1));
 
     parse_integer(digits)
         .ok_or_else(invalid_size)?
@@ -84,22 +83,11 @@ pub fn parse_go_duration(text: &str) -> Result<i64, String> {
         return Err(invalid_duration());
     }
 
-    let is_number_char = |c: char| c.is_ascii_digit() || c == '.';
     let mut total_nanoseconds = 0.0;
     while !rest.is_empty() {
-        let number_end = rest
-            .find(|c: char| !is_number_char(c))
-            .ok_or_else(invalid_duration)?;
-        let number: f64 = rest[..number_end].parse().map_err(|_| invalid_duration())?;
-        rest = &rest[number_end..];
-
-        let unit_end = rest.find(is_number_char).unwrap_or(rest.len());
-        let (_, unit_nanoseconds) = NANOSECONDS_PER_UNIT
-            .iter()
-            .find(|(unit, _)| *unit == &rest[..unit_end])
-            .ok_or_else(invalid_duration)?;
-        total_nanoseconds += number * unit_nanoseconds;
-        rest = &rest[unit_end..];
+        let (nanoseconds, after_term) = split_duration_term(rest).ok_or_else(invalid_duration)?;
+        total_nanoseconds += nanoseconds;
+        rest = after_term;
     }
 
     if total_nanoseconds > i64::MAX as f64 {
@@ -111,6 +99,23 @@ pub fn parse_go_duration(text: &str) -> Result<i64, String> {
         )]
         Ok((sign * total_nanoseconds).round() as i64)
     }
+}
+
+/// The nanoseconds of a leading number with its unit, such as `1.5h`, and the text after them.
+fn split_duration_term(text: &str) -> Option<(f64, &str)> {
+    let is_number_char = |c: char| c.is_ascii_digit() || c == '.';
+    let number_length = text.find(|c: char| !is_number_char(c))?;
+    let (digits, after_number) = text.split_at(number_length);
+    let unit_length = after_number
+        .find(is_number_char)
+        .unwrap_or(after_number.len());
+    let (unit, after_unit) = after_number.split_at(unit_length);
+
+    let number: f64 = digits.parse().ok()?;
+    let (_, unit_nanoseconds) = NANOSECONDS_PER_UNIT
+        .iter()
+        .find(|(name, _)| *name == unit)?;
+    Some((number * unit_nanoseconds, after_unit))
 }
 
 /// A duration as Go prints it: `2s`, `2m0s`, `500ms`.

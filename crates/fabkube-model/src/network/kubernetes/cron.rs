@@ -104,11 +104,8 @@ impl Calendar {
             run_dates.windows(2).map(|pair| pair[1] - pair[0]).max()?;
         let first_to_last_run = *times_of_day.last()? - *times_of_day.first()?;
         let longest_overnight_pause = longest_date_gap - first_to_last_run;
-        times_of_day
-            .windows(2)
-            .map(|pair| pair[1] - pair[0])
-            .chain([longest_overnight_pause])
-            .max()
+        let pauses_within_day = times_of_day.windows(2).map(|pair| pair[1] - pair[0]);
+        Some(pauses_within_day.fold(longest_overnight_pause, Duration::max))
     }
 }
 

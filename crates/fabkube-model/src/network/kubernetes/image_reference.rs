@@ -28,8 +28,9 @@ impl<'t> ImageReference<'t> {
             Some((first_part, _)) if is_host(first_part) => first_part.len(),
             _ => 0,
         };
+        let includes_whole_host = |name: &str| name.len() >= host_length;
         let (name, tag) = match tagged_name.rsplit_once(':') {
-            Some((name, tag)) if name.len() >= host_length => (name, Some(tag)),
+            Some((name, tag)) if includes_whole_host(name) => (name, Some(tag)),
             _ => (tagged_name, None),
         };
         Self { name, tag, digest }

@@ -114,22 +114,13 @@ const BASELINE_SYSCTLS: &[&str] = &[
 /// Finds the Pod Security violations in a whole pod template.
 pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
     let spec = template.get("spec");
-    let security_context = spec.get("securityContext");
+    let pod_context = spec.get("securityContext");
     let maps_in_list = |field| {
         spec.get(field)
             .items()
             .iter()
             .filter_map(|item| item.entries())
     };
-    let apparmor_profiles = template
-        .get("metadata")
-        .get("annotations")
-        .entries()
-        .into_iter()
-        .flat_map(|annotations| annotations.iter())
-        .filter(|(key, _)| key.starts_with(APPARMOR_ANNOTATION_PREFIX))
-        .map(|(_, profile)| profile.text().unwrap_or_default());
-
     let containers = || maps_in_list("initContainers").chain(maps_in_list("containers"));
     let container_contexts: Vec<_> = containers().map(security_context_of).collect();
 
@@ -140,14 +131,14 @@ pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
     for volume in maps_in_list("volumes") {
         violations.append(volume_violations(volume));
     }
-    if let Some(context_fields) = security_context.entries() {
+    if let Some(context_fields) = pod_context.entries() {
         violations.append(context_override_violations(context_fields));
     }
-    for profile in apparmor_profiles {
+    for profile in annotated_apparmor_profiles(template) {
         violations.append(apparmor_violations(profile));
     }
     for (field, _) in REQUIRED_FIELDS {
-        if security_context.get(field) == UNSET {
+        if pod_context.get(field) == UNSET {
             violations.append(missing_field_violations(field, &container_contexts));
         }
     }
@@ -161,6 +152,17 @@ pub(crate) fn pod_violations(template: &FreeForm) -> PodSecurityViolations {
             .push("a namespace of its machine");
     }
     violations
+}
+
+fn annotated_apparmor_profiles(template: &FreeForm) -> Vec<&str> {
+    let Some(annotations) = template.get("metadata").get("annotations").entries() else {
+        return Vec::new();
+    };
+    annotations
+        .iter()
+        .filter(|(key, _)| key.starts_with(APPARMOR_ANNOTATION_PREFIX))
+        .map(|(_, profile)| profile.text().unwrap_or_default())
+        .collect()
 }
 
 /// Finds the Pod Security violation of a pod whose own `securityContext` lacks `field`. There is
@@ -245,6 +247,10 @@ fn baseline_violations(container: &FreeMap, security_context: &FreeForm) -> Vec<
         .iter()
         .map(|sysctl| sysctl.get("name").text().unwrap_or_default())
         .any(|name| !BASELINE_SYSCTLS.contains(&name));
+    let has_custom_proc_mount = security_context
+        .get("procMount")
+        .text()
+        .is_some_and(|mount| mount != "Default");
 
     let mut violations = Vec::new();
     if security_context.get("privileged") == &FreeForm::Bool(true) {
@@ -256,10 +262,7 @@ fn baseline_violations(container: &FreeMap, security_context: &FreeForm) -> Vec<
     if has_host_port {
         violations.push("a `hostPort`");
     }
-    if !matches!(
-        security_context.get("procMount").text(),
-        None | Some("Default")
-    ) {
+    if has_custom_proc_mount {
         violations.push("a custom `procMount`");
     }
     if has_host_in_probe_or_hook(container) {
@@ -357,14 +360,15 @@ pub(crate) fn apparmor_violations(profile: &str) -> PodSecurityViolations {
 pub(crate) fn volume_violations(volume: &FreeMap) -> PodSecurityViolations {
     let mut violations = PodSecurityViolations::default();
     for (key, settings) in volume.iter() {
-        let is_volume_type = key.value != "name" && settings.value != FreeForm::Null;
+        let key = key.as_str();
+        let is_volume_type = key != "name" && settings.value != FreeForm::Null;
         if !is_volume_type {
             continue;
         }
-        if key.value == "hostPath" {
+        if key == "hostPath" {
             violations.beyond_baseline.push("a `hostPath`");
         }
-        if !RESTRICTED_VOLUMES.contains(&key.as_str()) {
+        if !RESTRICTED_VOLUMES.contains(&key) {
             violations
                 .beyond_restricted
                 .push("a type that `restricted` does not allow");

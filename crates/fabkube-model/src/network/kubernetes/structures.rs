@@ -35,6 +35,7 @@ pub(crate) fn check_structure(problems: &mut Problems, type_name: &str, entries:
         if let Some(field) = fields.iter().find(|field| field.name == key.value) {
             check_value(problems, key, field.value_type, value);
         } else if let Some(suggestion) = closest_match(key, &field_names) {
+            // Only likely typos are reported, because newer Kubernetes versions add fields.
             let message = format!("unknown field `{key}` in `{type_name}`");
             let help = format!("did you mean `{suggestion}`?");
             problems.report_at(Code::UnknownKey, &key.place, message, help);
@@ -43,13 +44,14 @@ pub(crate) fn check_structure(problems: &mut Problems, type_name: &str, entries:
 }
 
 /// Reports a value that does not have the type `field_type`, which is written as in structures.txt.
-fn check_value(problems: &mut Problems, key: &str, field_type: &str, value: &Spanned<FreeForm>) {
+fn check_value(problems: &mut Problems, key: &str, field_type: &str, node: &Spanned<FreeForm>) {
+    // A type is written as `[item]`, `{item}`, `Structure` or the name of a scalar type.
     let expects_list = field_type.starts_with('[');
     let expects_map = field_type.starts_with('{');
     let expects_structure = field_type.starts_with(char::is_uppercase);
     let item_type = field_type.trim_matches(BRACKETS);
 
-    match (field_type, &value.value) {
+    match (field_type, &node.value) {
         ("any", _)
         | (_, FreeForm::Null)
         | ("text" | "scalar", FreeForm::Text(_))
@@ -57,11 +59,11 @@ fn check_value(problems: &mut Problems, key: &str, field_type: &str, value: &Spa
         | ("scalar", FreeForm::Float(_))
         | ("bool", FreeForm::Bool(_)) => {}
         ("cidr", FreeForm::Text(text)) => {
-            check_cidr(&Spanned::new(text.clone(), value.place.clone()), problems);
+            check_cidr(&Spanned::new(text.clone(), node.place.clone()), problems);
         }
         ("quantity", _) => {
-            let text = value.scalar_text().unwrap_or_default();
-            check_quantity(key, &Spanned::new(text, value.place.clone()), problems);
+            let text = node.scalar_text().unwrap_or_default();
+            check_quantity(key, &Spanned::new(text, node.place.clone()), problems);
         }
         ("int", FreeForm::Float(number)) if number.fract() == 0.0 => {}
         (_, FreeForm::List(items)) if expects_list => {
@@ -78,14 +80,14 @@ fn check_value(problems: &mut Problems, key: &str, field_type: &str, value: &Spa
             }
         }
         (_, FreeForm::Map(entries)) if expects_map => {
-            for (key, value) in entries.iter() {
-                check_value(problems, key, item_type, value);
+            for (item_key, item) in entries.iter() {
+                check_value(problems, item_key, item_type, item);
             }
         }
         (_, FreeForm::Map(entries)) if expects_structure => {
             check_structure(problems, field_type, entries);
         }
-        _ => report_wrong_type(problems, key, field_type, value),
+        _ => report_wrong_type(problems, key, field_type, node),
     }
 }
 

@@ -44,7 +44,11 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     {
         return Some(key_description);
     }
+    forbidden_pod_change(before, after)
+}
 
+/// Describes a forbidden change in the pod template of an object, if it has one.
+fn forbidden_pod_change(before: &Value, after: &Value) -> Option<String> {
     let pod_before = pod_template(before)?;
     let pod_after = pod_template(after)?;
     if let Some(key_description) =
@@ -52,6 +56,7 @@ pub(super) fn forbidden_change(before: &Value, after: &Value) -> Option<String> 
     {
         return Some(format!("{key_description} in the pods"));
     }
+
     for container in list_items(&pod_before["spec"]["containers"]) {
         let name = container["name"].as_str().unwrap_or_default();
         let is_kept =

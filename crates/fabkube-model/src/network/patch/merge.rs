@@ -109,17 +109,30 @@ impl Merger {
             _ => {}
         }
 
-        let patch_items = patch.iter().filter(|item| !is_list_directive(item));
+        let patch_items: Vec<&Value> = patch
+            .iter()
+            .filter(|item| !is_list_directive(item))
+            .collect();
+        self.merge_items(old_items, patch_items, field)
+    }
+
+    /// Merges the items of a list by their keys. A list without keys is replaced.
+    fn merge_items(
+        &self,
+        mut old_items: Vec<Value>,
+        patch_items: Vec<&Value>,
+        field: &str,
+    ) -> Result<Value, String> {
         let Some((merge_key, secondary_keys)) = self.merge_keys(field).split_first() else {
             let has_item_directive = patch_items
-                .clone()
+                .iter()
                 .any(|item| item.get(PATCH_DIRECTIVE_KEY).is_some());
             if has_item_directive {
                 return Err(format!(
                     "the items of `{field}` have no key, so write the whole list"
                 ));
             }
-            return Ok(patch_items.cloned().collect());
+            return Ok(patch_items.into_iter().cloned().collect());
         };
 
         // `leading_items` precede the old items in the result. An item with secondary keys is

@@ -75,13 +75,7 @@ impl Patch {
 
         let body = match &mut document {
             Value::Mapping(fields) => {
-                // These fields only identify the target.
-                fields.shift_remove("apiVersion");
-                fields.shift_remove("kind");
-                if let Some(Value::Mapping(metadata)) = fields.get_mut("metadata") {
-                    metadata.shift_remove("name");
-                    metadata.shift_remove("namespace");
-                }
+                remove_identifying_fields(fields);
                 if let Some(directive) = merge::unsupported_directive(&document) {
                     let help = "use `$patch: delete` or `$patch: replace`, or write a JSON patch";
                     return Err(invalid_patch(
@@ -148,10 +142,10 @@ impl Patch {
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let object_description = format!("the {kind} `{name}`");
 
-        let patched = match self
+        let patch_result = self
             .patched_copy(object)
-            .and_then(result::normalize_and_check)
-        {
+            .and_then(result::normalize_and_check);
+        let patched = match patch_result {
             Ok(patched) => patched,
             Err(reason) => {
                 let message = format!("the patch does not fit {object_description}: {reason}");
@@ -198,6 +192,7 @@ impl Patch {
 
         let mut json = serde_json::to_value(object).map_err(|error| error.to_string())?;
         for operation in operations {
+            // "Unsafe" only means that a failure is not rolled back, which a copy does not need.
             json_patch::patch_unsafe(&mut json, std::slice::from_ref(operation))
                 .map_err(|error| format!("`{}`: {}", error.path, error.kind))?;
             // Each copy can double the object.
@@ -246,5 +241,15 @@ impl Patch {
                     capabilities: {drop: [ALL]}}`, and the pod no other privileges";
         problems.report_at(Code::PodSecurityLevel, &self.place, message, help);
         Some(new_level)
+    }
+}
+
+/// Removes the fields of a strategic merge patch that only identify its target.
+fn remove_identifying_fields(patch: &mut yaml::Mapping) {
+    patch.shift_remove("apiVersion");
+    patch.shift_remove("kind");
+    if let Some(Value::Mapping(metadata)) = patch.get_mut("metadata") {
+        metadata.shift_remove("name");
+        metadata.shift_remove("namespace");
     }
 }

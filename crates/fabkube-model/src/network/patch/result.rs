@@ -12,29 +12,34 @@ pub(super) fn normalize_and_check(mut object: Value) -> Result<Value, String> {
     }
 
     normalize_metadata(&mut object)?;
-    if let Some(path) = pod_template_path(&object)
-        && let Some(template) = path
-            .iter()
-            .try_fold(&mut object, |value, key| value.get_mut(key))
-    {
+    if let Some(template) = pod_template_mut(&mut object) {
         normalize_metadata(template)?;
     }
-
-    if let Some(template) = pod_template(&object) {
-        let pod_spec = &template["spec"];
-        let claim_names = list_items(&object["spec"]["volumeClaimTemplates"])
-            .map(|claim| &claim["metadata"]["name"]);
-        let volume_names: Vec<_> = list_items(&pod_spec["volumes"])
-            .map(|volume| &volume["name"])
-            .chain(claim_names)
-            .collect();
-        for container in
-            list_items(&pod_spec["initContainers"]).chain(list_items(&pod_spec["containers"]))
-        {
-            check_container(container, &volume_names)?;
-        }
-    }
+    check_containers(&object)?;
     Ok(object)
+}
+
+fn pod_template_mut(object: &mut Value) -> Option<&mut Value> {
+    pod_template_path(object)?
+        .iter()
+        .try_fold(object, |value, key| value.get_mut(key))
+}
+
+fn check_containers(object: &Value) -> Result<(), String> {
+    let Some(template) = pod_template(object) else {
+        return Ok(());
+    };
+    let pod_spec = &template["spec"];
+    let claim_names =
+        list_items(&object["spec"]["volumeClaimTemplates"]).map(|claim| &claim["metadata"]["name"]);
+    let volume_names: Vec<_> = list_items(&pod_spec["volumes"])
+        .map(|volume| &volume["name"])
+        .chain(claim_names)
+        .collect();
+
+    list_items(&pod_spec["initContainers"])
+        .chain(list_items(&pod_spec["containers"]))
+        .try_for_each(|container| check_container(container, &volume_names))
 }
 
 /// Converts the labels and annotations of an object or pod to text, and checks the labels.

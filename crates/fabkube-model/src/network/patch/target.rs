@@ -82,6 +82,7 @@ impl PatchTarget {
             return None;
         }
 
+        // An escaped text is a valid pattern. An empty one gives `None`, which matches anything.
         let literal_pattern = |text: &str| anchored_regex(&regex::escape(text)).ok().flatten();
         Some(Self {
             patterns: IdentifyingFields {
@@ -133,6 +134,7 @@ fn anchored_regex(pattern: &str) -> Result<Option<Regex>, regex::Error> {
 
 /// Parses a selector as `kubectl -l` takes it.
 fn parse_selector(text: &Spanned<String>) -> Result<Vec<Requirement>, Problem> {
+    // The commas in a set, such as `in (a, b)`, do not separate requirements.
     let mut is_in_parentheses = false;
     let is_separator = |c: char| {
         match c {
@@ -182,15 +184,7 @@ impl Requirement {
             return None;
         }
 
-        let (operator, operand) = match condition.strip_suffix(')') {
-            // A set, as in `in (a, b)`.
-            Some(set_condition) => set_condition
-                .split_once('(')
-                .filter(|(operator, _)| matches!(operator.trim(), "in" | "notin"))?,
-            None => ["!=", "==", "="]
-                .into_iter()
-                .find_map(|operator| Some((operator, condition.strip_prefix(operator)?)))?,
-        };
+        let (operator, operand) = split_operator(condition)?;
         let values: Vec<_> = operand
             .split(',')
             .map(|value| value.trim().to_owned())
@@ -200,7 +194,7 @@ impl Requirement {
         are_values_valid.then(|| Self {
             key: key.to_owned(),
             values: Some(values),
-            is_negated: matches!(operator.trim(), "!=" | "notin"),
+            is_negated: matches!(operator, "!=" | "notin"),
         })
     }
 
@@ -212,6 +206,19 @@ impl Requirement {
         });
         has_match != self.is_negated
     }
+}
+
+/// Splits a selector's condition, such as `!= a` or `in (a, b)`, into operator and operand.
+fn split_operator(condition: &str) -> Option<(&str, &str)> {
+    if let Some(set_condition) = condition.strip_suffix(')') {
+        let (operator, operand) = set_condition.split_once('(')?;
+        let operator = operator.trim();
+        return matches!(operator, "in" | "notin").then_some((operator, operand));
+    }
+
+    ["!=", "==", "="]
+        .into_iter()
+        .find_map(|operator| Some((operator, condition.strip_prefix(operator)?)))
 }
 
 #[cfg(test)]

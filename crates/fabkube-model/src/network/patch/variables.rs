@@ -31,18 +31,21 @@ pub(super) fn refused_change(
 
     let new_pod = pod_template(after)?;
     let old_pod = pod_template(before)?;
-    pod_containers(old_pod)
-        .filter(|old_container| {
-            let is_main_container = old_container["name"] == component;
-            is_main_container || old_container["name"] == "couchdb"
-        })
-        .find_map(|old_container| {
-            pod_containers(new_pod)
-                .filter(|new_container| new_container["name"] == old_container["name"])
-                .find_map(|new_container| {
-                    refused_container_change(old_container, new_container, managed_names)
-                })
-        })
+    let checked_containers = pod_containers(old_pod).filter(|container| {
+        let is_main_container = container["name"] == component;
+        is_main_container || container["name"] == "couchdb"
+    });
+    for old_container in checked_containers {
+        let refusal = pod_containers(new_pod)
+            .filter(|new_container| new_container["name"] == old_container["name"])
+            .find_map(|new_container| {
+                refused_container_change(old_container, new_container, managed_names)
+            });
+        if refusal.is_some() {
+            return refusal;
+        }
+    }
+    None
 }
 
 fn pod_containers(template: &Value) -> impl Iterator<Item = &Value> {

@@ -78,6 +78,11 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Records variables that fabkube sets in a container, so that patches cannot change them.
+    pub(crate) fn record_managed_variables(&self, names: impl IntoIterator<Item = String>) {
+        self.managed_variables.borrow_mut().extend(names);
+    }
+
     /// Whether nodes require client certificates.
     pub(crate) fn has_mutual_tls(&self) -> bool {
         self.tls == Tls::On && self.inputs.values.settings.mutual_tls.value
@@ -226,6 +231,13 @@ fn tls_mode(inputs: &Inputs) -> Tls {
 /// by the lock file, which knows what existing keys need.
 fn resolve_addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> Addressing {
     let setting = &inputs.values.settings.addressing;
+    let Some(addressing) = setting.get() else {
+        let message = format!("unknown addressing `{setting}`");
+        let help = "write `service` or `domain`";
+        problems.report_at(Code::InvalidSetting, &setting.place, message, help);
+        return Addressing::Service;
+    };
+
     let use_actual_domains = inputs
         .network
         .as_ref()
@@ -234,16 +246,10 @@ fn resolve_addressing(inputs: &Inputs, lock: &Lock, problems: &mut Problems) -> 
         Some(flag) => flag.value,
         None => lock.addressing == "domain",
     };
-
-    match setting.get() {
-        Some(_) if is_default(setting) && defaults_to_domain => Addressing::Domain,
-        Some(addressing) => addressing,
-        None => {
-            let message = format!("unknown addressing `{setting}`");
-            let help = "write `service` or `domain`";
-            problems.report_at(Code::InvalidSetting, &setting.place, message, help);
-            Addressing::Service
-        }
+    if is_default(setting) && defaults_to_domain {
+        Addressing::Domain
+    } else {
+        addressing
     }
 }
 

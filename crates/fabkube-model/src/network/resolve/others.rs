@@ -9,9 +9,15 @@ use std::path::Path;
 /// The declared addresses of external nodes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PartnerNodes {
-    /// Role and domain of each organization that declared its nodes, even if it has none.
-    org_domains: Vec<(Role, String)>,
+    /// Each organization that declared its nodes, even if it has none.
+    orgs: Vec<PartnerOrg>,
     nodes: Vec<PartnerNode>,
+}
+
+#[derive(Clone, Debug)]
+struct PartnerOrg {
+    role: Role,
+    domain: String,
 }
 
 #[derive(Clone, Debug)]
@@ -29,9 +35,10 @@ impl PartnerNodes {
             let org_dir = Path::new(org_dir);
             let role = role_of_nodes_in(org_dir);
             let domain = org_dir.file_name().unwrap_or_default().to_string_lossy();
-            partner_nodes
-                .org_domains
-                .push((role, addresses::normalize_host(&domain)));
+            partner_nodes.orgs.push(PartnerOrg {
+                role,
+                domain: addresses::normalize_host(&domain),
+            });
 
             for (node_name, node) in nodes {
                 if let Ok(address) = node.address.parse() {
@@ -83,10 +90,10 @@ impl PartnerNodes {
 
         // Only one label may precede the domain: a subdomain may belong to another organization.
         let (_, parent_domain) = host.split_once('.')?;
-        self.org_domains
+        self.orgs
             .iter()
-            .find(|(org_role, domain)| *org_role == role && domain == parent_domain)
-            .map(|(_, domain)| domain.as_str())
+            .find(|org| org.role == role && org.domain == parent_domain)
+            .map(|org| org.domain.as_str())
     }
 }
 

@@ -35,7 +35,7 @@ impl<'a> NetworkLayout<'a> {
         let roster = Roster::new(cx);
         let ordering = OrderingService::new(cx);
         let exposures = Exposures::new(cx, &roster.orgs, &ordering);
-        let external = ExternalNodes::new(cx, &roster.orgs);
+        let external_nodes = ExternalNodes::new(cx, &roster.orgs);
 
         // Channels and chaincode servers add names and keys to those of cryptogen. Their mistakes
         // must not prevent the other keys.
@@ -57,7 +57,7 @@ impl<'a> NetworkLayout<'a> {
             roster,
             ordering,
             exposures,
-            external_nodes: external,
+            external_nodes,
             channels,
             endpoints,
             kafka,

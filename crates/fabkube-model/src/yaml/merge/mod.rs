@@ -4,7 +4,7 @@
 mod tests;
 
 use super::node::{Style, YamlContent, YamlNode};
-use crate::diag::{Code, Place, Problem, Problems};
+use crate::diag::{Code, Place, Problems};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
@@ -159,22 +159,34 @@ impl MappingBuilder {
                 let YamlContent::Mapping(source_entries) = source.content else {
                     continue;
                 };
-                for (source_key, _) in &source_entries {
-                    let Some(name) = source_key.text() else {
-                        continue;
-                    };
-                    if explicit_keys.contains(name)
-                        && let Some((_, old_value)) = self.entry_mut(source_key)
-                    {
-                        explicit_values_before_merge
-                            .entry(name.to_string())
-                            .or_insert_with(|| old_value.clone());
-                    }
-                }
+                self.save_explicit_values(
+                    &source_entries,
+                    &explicit_keys,
+                    &mut explicit_values_before_merge,
+                );
                 // A merge within the merged map is reported at its own place.
                 self.extend_like_go_yaml_v2(source_entries, dialect, problems);
             }
             self.report_overridden_values(&key, &explicit_values_before_merge, problems);
+        }
+    }
+
+    /// Saves the values of the explicit keys that `source_entries` are about to override. A value
+    /// that was saved earlier is kept.
+    fn save_explicit_values(
+        &self,
+        source_entries: &[(YamlNode, YamlNode)],
+        explicit_keys: &BTreeSet<String>,
+        saved_values: &mut BTreeMap<String, YamlNode>,
+    ) {
+        for name in source_entries.iter().filter_map(|(key, _)| key.text()) {
+            if explicit_keys.contains(name)
+                && let Some(value) = self.value(name)
+            {
+                saved_values
+                    .entry(name.to_string())
+                    .or_insert_with(|| value.clone());
+            }
         }
     }
 
@@ -215,7 +227,9 @@ impl MappingBuilder {
             return;
         };
 
+        // The text is the same, but messages must point to the key that sets the value.
         *old_key = key;
+
         let merges_repeated_maps = dialect == Dialect::GoYamlV2Structs;
         if merges_repeated_maps
             && let YamlContent::Mapping(old_entries) = &mut old_value.content
@@ -296,11 +310,6 @@ fn report_duplicates(entries: &[(YamlNode, YamlNode)], code: Code, problems: &mu
         } else {
             "merge them into one, or remove one of them"
         };
-        problems.push(
-            Problem::new(code, message)
-                .at(&key.place)
-                .at(first_place)
-                .help(help),
-        );
+        problems.report_at_both(code, [&key.place, *first_place], message, help);
     }
 }

@@ -87,6 +87,34 @@ struct OpenCollection {
     anchor: usize,
 }
 
+impl OpenCollection {
+    /// Adds the next item of a list, or the next key or value of a map.
+    fn add_child(&mut self, child: MeasuredNode) {
+        self.value.value_count += child.value_count;
+        self.value.depth = self.value.depth.max(child.depth + 1);
+
+        let mut node = child.node;
+        match &mut self.value.node.content {
+            YamlContent::Sequence(items) => items.push(node),
+            YamlContent::Mapping(entries) => {
+                let Some(key) = self.pending_key.take() else {
+                    self.pending_key = Some(node);
+                    return;
+                };
+                if let YamlContent::Scalar(scalar) = &node.content
+                    && scalar.text.is_empty()
+                    && scalar.style == Style::Plain
+                {
+                    // An omitted value has no text that a message could point to.
+                    node.place = key.place.clone();
+                }
+                entries.push((key, node));
+            }
+            YamlContent::Scalar(_) => {}
+        }
+    }
+}
+
 struct TreeBuilder<'a> {
     file_text: &'a str,
     file_place: Place,
@@ -130,6 +158,7 @@ impl<'a> TreeBuilder<'a> {
                 .with_line(u32::try_from(span.start.line()).unwrap_or(u32::MAX))
                 .with_columns(first_line_columns(span));
 
+            // A document that starts after the root is complete is the second one.
             if matches!(event, Event::DocumentStart(_))
                 && let Some(node) = root
             {
@@ -162,29 +191,29 @@ impl<'a> TreeBuilder<'a> {
         place: Place,
     ) -> Result<Option<YamlNode>> {
         match event {
-            Event::Scalar(text, style, anchor, tag) => {
+            Event::Scalar(text, style, anchor_id, tag) => {
                 let scalar = self.build_scalar(text.into_owned(), style, tag.as_deref(), span);
                 self.value_count += 1;
                 self.add_value(
                     MeasuredNode::new(YamlContent::Scalar(scalar), place),
-                    anchor,
+                    anchor_id,
                 )
             }
-            Event::Alias(anchor) => {
+            Event::Alias(anchor_id) => {
                 // The parser rejects unknown anchors, so a missing value is still being built.
-                let Some(anchored_value) = self.anchors.get(&anchor).cloned() else {
+                let Some(anchored_value) = self.anchors.get(&anchor_id).cloned() else {
                     let message = "this alias refers to the value that contains it";
                     return Err(Problem::new(Code::InvalidAlias, message).at(&place).into());
                 };
                 self.value_count += anchored_value.value_count;
                 self.add_value(anchored_value, NO_ANCHOR)
             }
-            Event::SequenceStart(anchor, _) => {
-                self.begin_collection(YamlContent::Sequence(Vec::new()), anchor, &place)?;
+            Event::SequenceStart(anchor_id, _) => {
+                self.begin_collection(YamlContent::Sequence(Vec::new()), anchor_id, &place)?;
                 Ok(None)
             }
-            Event::MappingStart(anchor, _) => {
-                self.begin_collection(YamlContent::Mapping(Vec::new()), anchor, &place)?;
+            Event::MappingStart(anchor_id, _) => {
+                self.begin_collection(YamlContent::Mapping(Vec::new()), anchor_id, &place)?;
                 Ok(None)
             }
             Event::SequenceEnd | Event::MappingEnd => match self.open_collections.pop() {
@@ -233,6 +262,7 @@ impl<'a> TreeBuilder<'a> {
             pending_key: None,
             anchor,
         });
+        // The new collection is still empty.
         let content_depth = 0;
         self.check_limits(content_depth, place)
     }
@@ -245,14 +275,14 @@ impl<'a> TreeBuilder<'a> {
     ) -> Result<Option<YamlNode>> {
         const END_OF_LINE: usize = usize::MAX;
 
-        let place = collection.value.node.place;
-        let start = place.columns().start;
-        let end = if place.line() == closing_bracket.line() {
+        let opening_place = collection.value.node.place;
+        let start_column = opening_place.columns().start;
+        let end_column = if opening_place.line() == closing_bracket.line() {
             closing_bracket.columns().end
         } else {
             END_OF_LINE
         };
-        collection.value.node.place = place.with_columns(start..end);
+        collection.value.node.place = opening_place.with_columns(start_column..end_column);
         self.add_value(collection.value, collection.anchor)
     }
 
@@ -269,27 +299,7 @@ impl<'a> TreeBuilder<'a> {
             let root = measured.node;
             return Ok(Some(root));
         };
-        parent.value.value_count += measured.value_count;
-        parent.value.depth = parent.value.depth.max(measured.depth + 1);
-
-        let mut node = measured.node;
-        match &mut parent.value.node.content {
-            YamlContent::Sequence(items) => items.push(node),
-            YamlContent::Mapping(entries) => match parent.pending_key.take() {
-                None => parent.pending_key = Some(node),
-                Some(key) => {
-                    if let YamlContent::Scalar(scalar) = &node.content
-                        && scalar.text.is_empty()
-                        && scalar.style == Style::Plain
-                    {
-                        // An omitted value has no text that a message could point to.
-                        node.place = key.place.clone();
-                    }
-                    entries.push((key, node));
-                }
-            },
-            YamlContent::Scalar(_) => {}
-        }
+        parent.add_child(measured);
         Ok(None)
     }
 
@@ -345,6 +355,7 @@ impl<'a> TreeBuilder<'a> {
 
         let mut place = self.line_place(line);
         let column = error.marker().col();
+        // The scanner's column means nothing on another line.
         let is_on_scanner_line = place.line() == u32::try_from(scanner_line).ok();
         if is_on_scanner_line {
             place = place.with_columns(column..column + 1);

@@ -137,6 +137,12 @@ impl<'a> PolicyEvaluator<'a> {
         let msp = msp_config
             .as_ref()
             .map(|msp_config| ChannelMsp::new(msp_config, msp_version(self.root)));
+        let certified_roles = |certificate: &Certificate| {
+            msp.as_ref()
+                .map(|msp| msp.roles(certificate))
+                .unwrap_or_default()
+        };
+
         let member_identities: Vec<_> = identities
             .iter()
             .filter(|identity| identity.msp_id == msp_id)
@@ -147,20 +153,20 @@ impl<'a> PolicyEvaluator<'a> {
         }
 
         for &kind in &member.identity_kinds {
-            let new_signer = |certificate: Option<Certificate>, assumption| ChannelSigner {
+            let certified_signer = |certificate: Certificate, assumption| ChannelSigner {
                 msp_id: msp_id.to_owned(),
                 kind,
-                roles: match &certificate {
-                    Some(certificate) => msp
-                        .as_ref()
-                        .map(|msp| msp.roles(certificate))
-                        .unwrap_or_default(),
-                    None => assumed_roles(msp.as_ref(), kind, assumption),
-                },
-                certificate,
+                roles: certified_roles(&certificate),
+                certificate: Some(certificate),
                 assumption,
             };
-            let assumed_signer = |assumption| new_signer(None, assumption);
+            let assumed_signer = |assumption| ChannelSigner {
+                msp_id: msp_id.to_owned(),
+                kind,
+                roles: assumed_roles(msp.as_ref(), kind, assumption),
+                certificate: None,
+                assumption,
+            };
 
             let project_certificates: Vec<_> = member_identities
                 .iter()
@@ -180,16 +186,14 @@ impl<'a> PolicyEvaluator<'a> {
                 signers.push(assumed_signer(Assumption::OneOfEachKind));
             }
             if project_certificates.is_empty() {
-                signers.extend(vec![
-                    assumed_signer(Assumption::ManyOfEachKind);
-                    ASSUMED_IDENTITY_COUNT
-                ]);
+                let signer = assumed_signer(Assumption::ManyOfEachKind);
+                signers.extend(std::iter::repeat_n(signer, ASSUMED_IDENTITY_COUNT));
             }
             for certificate in project_certificates {
-                signers.push(new_signer(Some(certificate), Assumption::ProjectOnly));
+                signers.push(certified_signer(certificate, Assumption::ProjectOnly));
             }
             for certificate in admins_outside_project {
-                signers.push(new_signer(Some(certificate), Assumption::ManyOfEachKind));
+                signers.push(certified_signer(certificate, Assumption::ManyOfEachKind));
             }
         }
     }
@@ -217,13 +221,15 @@ impl<'a> PolicyEvaluator<'a> {
     /// Whether the signatures of `signers` satisfy a policy. `policy_path` is absolute, or relative
     /// to `/Channel`. Nothing satisfies one that is missing or invalid.
     pub(super) fn satisfies(&self, signers: &[&ChannelSigner], policy_path: &str) -> bool {
-        let signature_policy_to_rule =
-            |policy: &Policy| match SignaturePolicyEnvelope::decode(&*policy.value) {
-                Ok(envelope) if policy.r#type == POLICY_SIGNATURE => {
-                    decode_signature_rule(&envelope)
-                }
-                _ => Rule::unsatisfiable(),
-            };
+        let signature_policy_to_rule = |policy: &Policy| {
+            if policy.r#type == POLICY_SIGNATURE
+                && let Ok(envelope) = SignaturePolicyEnvelope::decode(policy.value.as_slice())
+            {
+                decode_signature_rule(&envelope)
+            } else {
+                Rule::unsatisfiable()
+            }
+        };
         let rule = self.rules.get_or_compute(policy_path, || {
             let root_path = &[];
             resolve_policy(self.root, root_path, policy_path, &signature_policy_to_rule).into()

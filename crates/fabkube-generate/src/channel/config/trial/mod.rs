@@ -65,15 +65,14 @@ pub(crate) fn find_objections(
         before.map(|root| PolicyEvaluator::new(root, &inputs.identities, certificates));
     let new_evaluator = PolicyEvaluator::new(after, &inputs.identities, certificates);
     let undo_update = Undo::new(before, after);
-    // For the old configuration, the change itself takes the place of the undo.
-    let old_requirements: BTreeMap<_, _> = old_evaluator
-        .iter()
-        .flat_map(|evaluator| {
-            let change = Undo::new(Some(after), evaluator.root);
-            requirements::evaluate(evaluator, inputs, &change)
-        })
-        .map(|requirement| (requirement.key.clone(), requirement))
-        .collect();
+    let mut old_requirements = BTreeMap::new();
+    if let Some(old_evaluator) = &old_evaluator {
+        // The old configuration must allow the change itself, which is the undo of the undo.
+        let change = Undo::new(Some(after), old_evaluator.root);
+        for requirement in requirements::evaluate(old_evaluator, inputs, &change) {
+            old_requirements.insert(requirement.key.clone(), requirement);
+        }
+    }
 
     // A user who admits a company expects the channel to rely on its identities.
     let admits_external_orgs = old_evaluator.as_ref().is_none_or(|old_evaluator| {
@@ -82,6 +81,7 @@ pub(crate) fn find_objections(
             .is_subset(&old_evaluator.external_msp_ids);
         has_new_external_org && has_same_policies(old_evaluator.root, after)
     });
+    // Other companies have the identities that their own policies need.
     let is_new_shared_channel = before.is_none() && !new_evaluator.external_msp_ids.is_empty();
 
     for requirement in requirements::evaluate(&new_evaluator, inputs, &undo_update) {
@@ -95,21 +95,24 @@ pub(crate) fn find_objections(
         };
 
         let failure = requirement.failure;
-        let doubt = match requirement.needed_assumption {
-            Some(assumption) if assumption <= tolerated_assumption => continue,
-            Some(Assumption::OneOfEachKind) if admits_external_orgs => continue,
-            // Other companies have the identities that their own policies need.
-            Some(_) if is_new_shared_channel => continue,
-            Some(_) => {
-                format!("{failure}; this would need identities that are not in your project")
-            }
-            None if requirement.importance == Importance::Vital => {
+        let Some(assumption) = requirement.needed_assumption else {
+            // The requirement fails, whatever is assumed.
+            if requirement.importance == Importance::Vital {
                 objections.fatal_reason.get_or_insert(failure);
-                continue;
+            } else {
+                objections.doubts.insert(requirement.key, failure);
             }
-            None => failure,
+            continue;
         };
-        objections.doubts.insert(requirement.key, doubt);
+
+        let relies_on_admitted_orgs =
+            admits_external_orgs && assumption == Assumption::OneOfEachKind;
+        let is_expected = relies_on_admitted_orgs || is_new_shared_channel;
+        if assumption > tolerated_assumption && !is_expected {
+            let doubt =
+                format!("{failure}; this would need identities that are not in your project");
+            objections.doubts.insert(requirement.key, doubt);
+        }
     }
     objections
 }

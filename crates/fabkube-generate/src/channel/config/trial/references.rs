@@ -32,6 +32,12 @@ pub(super) fn acl_policy(root: &ConfigGroup, resource: &str, default: &str) -> S
 
 /// Messages about likely mistakes in ACLs and in the policies of orgs, by the key of each doubt.
 pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
+    let mut failures_by_key = acls_with_missing_policies(root);
+    failures_by_key.extend(policies_naming_only_other_msps(root));
+    failures_by_key
+}
+
+fn acls_with_missing_policies(root: &ConfigGroup) -> BTreeMap<String, String> {
     let mut failures_by_key = BTreeMap::new();
     for (resource, acl) in channel_acls(root).acls {
         let policy = absolute_policy_path(&["Application"], &acl.policy_ref);
@@ -43,10 +49,15 @@ pub(super) fn likely_mistakes(root: &ConfigGroup) -> BTreeMap<String, String> {
             failures_by_key.insert(format!("ACL {resource} {policy}"), failure);
         }
     }
+    failures_by_key
+}
 
+fn policies_naming_only_other_msps(root: &ConfigGroup) -> BTreeMap<String, String> {
     let members: Vec<_> = all_orgs(root)
         .filter_map(|org| Some((msp_id_of(org)?, org)))
         .collect();
+
+    let mut failures_by_key = BTreeMap::new();
     for (msp_id, org) in &members {
         for (name, entry) in &org.policies {
             let Some(policy) = entry.policy.as_ref().and_then(decode_policy) else {

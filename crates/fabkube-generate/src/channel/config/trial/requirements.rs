@@ -106,6 +106,7 @@ pub(super) fn evaluate(
         requirements.require_endorsements(inputs);
     }
 
+    // A likely mistake is recorded as a requirement that fails.
     for (key, failure) in likely_mistakes(evaluator.root) {
         let never_met = |_| false;
         requirements.require(Importance::Useful, &key, &failure, never_met);
@@ -127,7 +128,7 @@ impl Requirements<'_> {
         failure: &str,
         is_met: impl Fn(Assumption) -> bool,
     ) {
-        let assumptions = [
+        let weakest_first = [
             Assumption::ProjectOnly,
             Assumption::OneOfEachKind,
             Assumption::ManyOfEachKind,
@@ -136,7 +137,7 @@ impl Requirements<'_> {
             key: key.to_owned(),
             failure: failure.to_owned(),
             importance,
-            needed_assumption: assumptions
+            needed_assumption: weakest_first
                 .into_iter()
                 .find(|assumption| is_met(*assumption)),
         });
@@ -181,7 +182,7 @@ impl Requirements<'_> {
             }
 
             // Another company may have no peers.
-            let importance = if is_external && kind != IdentityKind::Orderer {
+            let org_importance = if is_external && kind != IdentityKind::Orderer {
                 Importance::Useful
             } else {
                 importance
@@ -190,7 +191,7 @@ impl Requirements<'_> {
             let failure = format!(
                 "the {role} of `{msp_id}` could not {task}: they do not satisfy `{policy}`"
             );
-            self.require(importance, &key, &failure, |assumption| {
+            self.require(org_importance, &key, &failure, |assumption| {
                 let signers = signers_assuming(assumption);
                 !signers.is_empty()
                     && signers
@@ -204,22 +205,7 @@ impl Requirements<'_> {
     fn require_ordering(&mut self) {
         let root = self.evaluator.root;
         if is_bft(root) {
-            let consenter_signers: Vec<_> = consenters(root)
-                .iter()
-                .map(|consenter| {
-                    ChannelSigner::for_consenter(
-                        self.evaluator,
-                        &consenter.msp_id,
-                        &consenter.identity,
-                    )
-                })
-                .collect();
-            let signers: Vec<_> = consenter_signers.iter().collect();
-            let failure = format!(
-                "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
-            );
-            let is_met = self.evaluator.satisfies(&signers, BLOCK_VALIDATION);
-            self.require(Importance::Vital, "consenters", &failure, |_| is_met);
+            self.require_consenters_can_sign_blocks();
         } else {
             self.require_each_identity_satisfies(
                 IdentityKind::Orderer,
@@ -252,6 +238,22 @@ impl Requirements<'_> {
         );
     }
 
+    fn require_consenters_can_sign_blocks(&mut self) {
+        let evaluator = self.evaluator;
+        let signers: Vec<_> = consenters(evaluator.root)
+            .iter()
+            .map(|consenter| {
+                ChannelSigner::for_consenter(evaluator, &consenter.msp_id, &consenter.identity)
+            })
+            .collect();
+        let signer_refs: Vec<_> = signers.iter().collect();
+        let is_met = evaluator.satisfies(&signer_refs, BLOCK_VALIDATION);
+        let failure = format!(
+            "peers would accept no block: the consenters do not satisfy `{BLOCK_VALIDATION}`"
+        );
+        self.require(Importance::Vital, "consenters", &failure, |_| is_met);
+    }
+
     /// Requires that nodes trust the TLS certificates of consenters, and know the address of one.
     fn require_reachable_orderers(&mut self) {
         let root = self.evaluator.root;
@@ -275,12 +277,12 @@ impl Requirements<'_> {
             let is_met = orderer_msps
                 .iter()
                 .any(|folder| folder.has_issued(&certificate, Usage::Tls));
-            self.require(Importance::Vital, &format!("TLS {name}"), &failure, |_| {
-                is_met
-            });
+            let key = format!("TLS {name}");
+            self.require(Importance::Vital, &key, &failure, |_| is_met);
         }
 
-        if root.groups.contains_key("Application") {
+        let has_peers = root.groups.contains_key("Application");
+        if has_peers {
             self.require_consenter_endpoint();
         }
     }
@@ -309,11 +311,16 @@ impl Requirements<'_> {
 
     /// Requires that elections and blocks do not take too long.
     fn require_short_timeouts(&mut self, orderer: &ConfigGroup) {
+        self.require_quick_election();
+        self.require_short_batch_timeout(orderer);
+    }
+
+    fn require_quick_election(&mut self) {
         const MAX_USABLE_ELECTION_NANOS: i64 = 100 * CLIENT_TIMEOUT_NANOS;
         const MAX_QUICK_ELECTION_NANOS: i64 = 2 * CLIENT_TIMEOUT_NANOS;
 
         let root = self.evaluator.root;
-        // Raft reads these at the next start, and an undo then needs a leader.
+        // Raft applies these options at its next start, and undoing them then needs a leader.
         let raft_options = raft_metadata(root)
             .and_then(|raft| raft.options)
             .unwrap_or_default();
@@ -330,9 +337,12 @@ impl Requirements<'_> {
         self.require(Importance::Useful, SLOW_ELECTION_DOUBT_KEY, failure, |_| {
             is_election_quick
         });
+    }
 
+    fn require_short_batch_timeout(&mut self, orderer: &ConfigGroup) {
         let batch: BatchTimeout = orderer.value("BatchTimeout").unwrap_or_default();
-        let is_batch_timeout_short = [batch.timeout, bft_options(root).request_batch_max_interval]
+        let bft_timeout = bft_options(self.evaluator.root).request_batch_max_interval;
+        let is_batch_timeout_short = [batch.timeout, bft_timeout]
             .iter()
             .all(|text| parse_go_duration(text).unwrap_or(0) < CLIENT_TIMEOUT_NANOS);
         let failure = "clients would give up before the orderers cut a block";
@@ -343,8 +353,11 @@ impl Requirements<'_> {
 
     /// Requires that administrators are able to sign and send the undo.
     fn require_undo_authorized(&mut self, undo: &Undo) {
-        for (path, name) in &undo.mod_policies {
-            self.require_admins_satisfy(Importance::Vital, &absolute_policy_path(path, name));
+        for (group_path, policy_name) in &undo.mod_policies {
+            self.require_admins_satisfy(
+                Importance::Vital,
+                &absolute_policy_path(group_path, policy_name),
+            );
         }
 
         let evaluator = self.evaluator;
@@ -386,6 +399,7 @@ impl Requirements<'_> {
             "orderers would refuse updates: `AbsoluteMaxBytes` must allow about {signed_size} bytes"
         );
         let fits = |size: usize| size as u64 <= max_bytes;
+        // The signed size is only an estimate, so only the unsigned size is vital.
         self.require(Importance::Vital, "size", &failure, |_| {
             fits(undo.size_bytes)
         });
@@ -498,7 +512,7 @@ impl Requirements<'_> {
         let evaluator = self.evaluator;
         let peers_assuming = |assumption| evaluator.signers(&[IdentityKind::Peer], assumption);
         let root_path: &[&str] = &[];
-        let mut unchecked_default_policies = vec![
+        let mut unused_default_policies = vec![
             "/Channel/Application/Endorsement",
             "/Channel/Application/LifecycleEndorsement",
         ];
@@ -509,7 +523,9 @@ impl Requirements<'_> {
                 .channel_config_policy_reference
                 .map(|reference| absolute_policy_path(root_path, &reference));
             let policy_path = policy_path.as_deref();
-            unchecked_default_policies.retain(|path| Some(*path) != policy_path);
+            if let Some(used_path) = policy_path {
+                unused_default_policies.retain(|path| *path != used_path);
+            }
 
             let key = format!("chaincode {name}");
             let policy_label =
@@ -525,9 +541,11 @@ impl Requirements<'_> {
             });
         }
 
-        unchecked_default_policies
-            .retain(|path| find_policy(evaluator.root, root_path, path).is_some());
-        for policy in unchecked_default_policies {
+        // Later chaincodes will rely on the default policies.
+        for policy in unused_default_policies {
+            if find_policy(evaluator.root, root_path, policy).is_none() {
+                continue;
+            }
             let key = format!("{ENDORSERS_DOUBT_KEY_PREFIX} {policy}");
             let failure = format!(
                 "chaincodes could not be defined or endorsed: the peers do not satisfy `{policy}`"

@@ -37,12 +37,13 @@ impl Undo {
     ) {
         let mut add_mod_policy =
             |name: &String| self.mod_policies.insert((path.to_vec(), name.clone()));
-        let is_group_changed = match before {
+        let is_root = path.is_empty();
+        let must_be_changeable = match before {
             Some(before) => before.needs_new_version(after),
-            // Nothing ever changes the members of `/Channel` itself.
-            None => !path.is_empty(),
+            // In a new channel, any group may be changed later, except for `/Channel` itself.
+            None => !is_root,
         };
-        if is_group_changed {
+        if must_be_changeable {
             add_mod_policy(&after.mod_policy);
         }
 

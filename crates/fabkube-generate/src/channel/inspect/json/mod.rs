@@ -65,6 +65,8 @@ pub(crate) fn decode_for_version(
     if let Some(major) = requested_major {
         return decode(bytes, schema, major);
     }
+
+    // Only the decoded content shows whether it comes from Fabric 3.
     let decoded_as_v3 = decode(bytes, schema, MajorVersion::V3)?;
     if needs_v3(&decoded_as_v3.value) {
         Ok(decoded_as_v3)
@@ -116,8 +118,8 @@ pub(crate) fn message_types() -> impl Iterator<Item = &'static Schema> {
     packages
         .into_iter()
         .flatten()
-        .map(|schema| schema())
-        .filter(|schema| !schema.is_part)
+        .map(|schema_fn| schema_fn())
+        .filter(|schema| !schema.is_nested_only)
 }
 
 #[cfg(test)]

@@ -9,7 +9,6 @@ use fabric_proto::schema::{
 };
 use fabric_proto::wire::{WireFields, WireValue};
 use serde_json::{Map, Value, json};
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
@@ -43,7 +42,10 @@ pub(crate) struct Remark {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum RemarkKind {
     /// A field that the message does not have. It is omitted.
-    UnknownField { message: &'static str, number: u32 },
+    UnknownField {
+        type_name: &'static str,
+        number: u32,
+    },
     /// Bytes or a group that configtxlator refuses, with the reason. They are printed undecoded.
     Undecodable(&'static str),
 }
@@ -127,7 +129,7 @@ impl Reader {
             .filter(|field| field.exists_in(self.fabric_major))
             .collect();
         let chosen_oneof_number = resolve_oneof(&mut wire, &known_fields);
-        let mut members = BTreeMap::new();
+        let mut json_fields = BTreeMap::new();
         for field in &known_fields {
             let is_unset_oneof =
                 field.label == Label::Oneof && chosen_oneof_number != Some(field.number);
@@ -137,7 +139,7 @@ impl Reader {
             let value = self.with_path_segment(field.name.to_owned(), |reader| {
                 reader.read_field(&wire, field)
             })?;
-            members.insert(field.name, value);
+            json_fields.insert(field.name, value);
         }
 
         for (number, raw_value) in wire.iter() {
@@ -146,14 +148,14 @@ impl Reader {
                 .any(|field| field.number == number && field.accepts_wire_type(raw_value));
             if !is_known {
                 self.add_remark(RemarkKind::UnknownField {
-                    message: schema.name,
+                    type_name: schema.name,
                     number,
                 });
             }
         }
 
         self.depth -= 1;
-        Ok(members.into_iter().collect())
+        Ok(json_fields.into_iter().collect())
     }
 
     fn read_field(&mut self, wire: &WireFields<'_>, field: &FieldSchema) -> Result<Value, String> {
@@ -192,18 +194,10 @@ impl Reader {
             FieldKind::Bool => json!(varint != 0),
             FieldKind::Int32 => json!(varint as i32),
             FieldKind::Uint32 => json!(varint as u32),
+            // Protobuf's JSON has 64-bit integers as strings.
             FieldKind::Int64 => json!(varint.cast_signed().to_string()),
             FieldKind::Uint64 => json!(varint.to_string()),
-            FieldKind::Enum(names) => {
-                let number = varint as i32;
-                let name = usize::try_from(number)
-                    .ok()
-                    .and_then(|index| names.get(index));
-                match name {
-                    Some(name) => json!(name),
-                    None => json!(number),
-                }
-            }
+            FieldKind::Enum(names) => enum_json(varint as i32, names),
             FieldKind::Text => {
                 // The last occurrence counts, but all must be valid.
                 let mut text = "";
@@ -234,6 +228,7 @@ impl Reader {
                 }
             }
             FieldKind::RootGroup => {
+                // Config values are decoded only while `group_path` is set.
                 self.group_path = Some(Vec::new());
                 let tree = match wire.merged_message(field.number) {
                     Some(bytes) => self.read_message(&bytes, ConfigGroup::schema())?,
@@ -323,18 +318,20 @@ impl Reader {
 
         let mut members = Map::new();
         for (key, entry) in entries {
-            // For an entry without a value, the output depends on its type and on the version.
-            let bytes = match entry.merged_message(MAP_VALUE_FIELD) {
-                Some(bytes) => bytes,
-                None => match (field.kind, self.fabric_major) {
+            let value_bytes = entry.merged_message(MAP_VALUE_FIELD);
+            if value_bytes.is_none() {
+                // configtxlator prints such an entry as null, omits it, or treats it as empty.
+                match (field.kind, self.fabric_major) {
                     (FieldKind::Bytes, MajorVersion::V1 | MajorVersion::V2) => {
                         members.insert(key.to_owned(), Value::Null);
                         continue;
                     }
                     (FieldKind::DynamicBytes(_), _) | (_, MajorVersion::V1) => continue,
-                    _ => Cow::default(),
-                },
-            };
+                    _ => {}
+                }
+            }
+
+            let bytes = value_bytes.unwrap_or_default();
             let value = self.with_path_segment(key.to_owned(), |reader| match field.kind {
                 FieldKind::Groups => reader.read_group(&bytes, key),
                 kind => reader.read_element(&bytes, kind, wire),
@@ -386,4 +383,15 @@ fn timestamp_json(bytes: &[u8]) -> Result<Value, String> {
     let trimmed_fraction = fraction.trim_end_matches("000").trim_end_matches('.');
     let without_zone = date_time.trim_end_matches('Z');
     Ok(json!(format!("{without_zone}{trimmed_fraction}Z")))
+}
+
+/// The name of an enum's value, or its number if it has no name.
+fn enum_json(number: i32, names: &[&str]) -> Value {
+    let name = usize::try_from(number)
+        .ok()
+        .and_then(|index| names.get(index));
+    match name {
+        Some(name) => json!(name),
+        None => json!(number),
+    }
 }

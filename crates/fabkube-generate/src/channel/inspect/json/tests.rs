@@ -117,7 +117,7 @@ fn omitted_and_refused_parts_are_reported() {
     let unknown = read(&field(9, b"x"), "common.HashingAlgorithm", MajorVersion::V2);
     assert_eq!(unknown.value, json!({"name": ""}));
     let kind = RemarkKind::UnknownField {
-        message: "common.HashingAlgorithm",
+        type_name: "common.HashingAlgorithm",
         number: 9,
     };
     assert_eq!(

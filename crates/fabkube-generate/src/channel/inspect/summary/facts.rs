@@ -60,10 +60,9 @@ pub(crate) fn content_facts(content: &SettingContent) -> Facts {
             metadata,
         } => consensus_option_facts(orderer_type.name(), metadata),
         SettingContent::Consenter(consenter) => consenter_facts(consenter),
-        SettingContent::Addresses(items) | SettingContent::Capabilities(items) => items
-            .iter()
-            .map(|item| (item.clone(), String::new()))
-            .collect(),
+        SettingContent::Addresses(items) | SettingContent::Capabilities(items) => {
+            items.iter().cloned().map(name_only_fact).collect()
+        }
         SettingContent::Acls(policies) => policies.clone(),
         SettingContent::Policy(None) => single_fact("nothing".to_owned()),
         SettingContent::Policy(Some(bytes)) => single_fact(
@@ -76,6 +75,10 @@ pub(crate) fn content_facts(content: &SettingContent) -> Facts {
         SettingContent::Other { key, value } => other_value_facts(key, value),
         SettingContent::Unreadable(bytes) => single_fact(short_digest(bytes)),
     }
+}
+
+fn name_only_fact(name: String) -> (String, String) {
+    (name, String::new())
 }
 
 fn other_value_facts(key: &str, value: &Value) -> Facts {
@@ -183,7 +186,6 @@ fn consenter_facts(consenter: &ConsenterEntry) -> Facts {
 }
 
 fn msp_facts(msp: &MspContent) -> Facts {
-    let name_only_fact = |name: String| (name, String::new());
     let certificate_fact = |folder: &str, pem: &[u8]| {
         name_only_fact(format!("{folder} {}", describe_certificates(pem)))
     };
@@ -222,27 +224,31 @@ fn msp_facts(msp: &MspContent) -> Facts {
 
 /// The units that define roles, and the CAs that must issue their certificates.
 fn describe_node_ous(role_units: &[RoleUnit]) -> String {
-    let mut role_names = Vec::new();
-    let mut issuer_suffixes = Vec::new();
-    for RoleUnit { role, unit } in role_units {
-        role_names.push(match &unit.name {
-            name if name == role => name.clone(),
-            name => format!("{role} as {name}"),
-        });
-        issuer_suffixes.push(issuer_suffix(unit));
+    let role_name = |RoleUnit { role, unit }: &RoleUnit| {
+        if unit.name == *role {
+            unit.name.clone()
+        } else {
+            format!("{role} as {}", unit.name)
+        }
+    };
+    let Some(first) = role_units.first() else {
+        return String::new();
+    };
+
+    let first_suffix = issuer_suffix(&first.unit);
+    let have_same_issuer = role_units
+        .iter()
+        .all(|role_unit| issuer_suffix(&role_unit.unit) == first_suffix);
+    if have_same_issuer {
+        let role_names: Vec<_> = role_units.iter().map(role_name).collect();
+        return role_names.join(", ") + &first_suffix;
     }
 
-    if let Some(first_suffix) = issuer_suffixes.first()
-        && issuer_suffixes.iter().all(|suffix| suffix == first_suffix)
-    {
-        return role_names.join(", ") + first_suffix;
-    }
-    role_names
-        .into_iter()
-        .zip(&issuer_suffixes)
-        .map(|(name, suffix)| name + suffix)
-        .collect::<Vec<_>>()
-        .join("; ")
+    let descriptions: Vec<_> = role_units
+        .iter()
+        .map(|role_unit| role_name(role_unit) + &issuer_suffix(&role_unit.unit))
+        .collect();
+    descriptions.join("; ")
 }
 
 fn issuer_suffix(unit: &OrganizationalUnit) -> String {

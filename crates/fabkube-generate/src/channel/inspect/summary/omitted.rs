@@ -38,21 +38,24 @@ pub(crate) fn undescribed_fields<T: PartialEq>(
         let content = json_bytes(field);
         let has_more_than_certificates = keep_public_pem_blocks(content.clone())
             .is_some_and(|certificates| certificates != content);
-        let text = if has_more_than_certificates {
-            format!("has more than certificates ({})", short_digest(&content))
-        } else if is_shown {
-            continue;
-        } else {
-            let json = field.to_string();
-            if json.len() > MAX_TEXT_LENGTH {
-                short_digest(json.as_bytes())
-            } else {
-                json
-            }
-        };
-        facts.insert(format!("field {pointer}"), text);
+        let fact_name = format!("field {pointer}");
+        if has_more_than_certificates {
+            let text = format!("has more than certificates ({})", short_digest(&content));
+            facts.insert(fact_name, text);
+        } else if !is_shown {
+            facts.insert(fact_name, json_or_digest(field));
+        }
     }
     facts
+}
+
+fn json_or_digest(value: &Value) -> String {
+    let json = value.to_string();
+    if json.len() > MAX_TEXT_LENGTH {
+        short_digest(json.as_bytes())
+    } else {
+        json
+    }
 }
 
 /// The texts, numbers and booleans that are not protobuf's default, with their JSON pointers.

@@ -88,6 +88,7 @@ fn format_principal(identity: &Value) -> String {
         return "unknown principal".to_owned();
     }
 
+    // Each of the three kinds is recognized by its own fields.
     let msp_id = json_str(&principal["msp_identifier"]);
     let role_name = json_str(&principal["role"]).to_lowercase();
     let role = PrincipalRole::ALL

@@ -73,11 +73,14 @@ impl OrgCheck<'_> {
             "the Fabric CA of `{}` cannot issue certificates as `{}`, which has a key of type {}",
             self.org.domain, certificate.common_name, certificate.key_kind
         );
-        let problem = Problem::new(Code::UnsupportedByFabricCa, message).at(&self.place(pair));
-        Some(problem.help(
-            "Fabric CA supports only ECDSA keys: turn it off in values.yaml with `orgs: \
-             {<Domain>: {ca: {enabled: false}}}`, or use an intermediate CA with an ECDSA key",
-        ))
+        let help = "Fabric CA supports only ECDSA keys: turn it off in values.yaml with `orgs: \
+                    {<Domain>: {ca: {enabled: false}}}`, or use an intermediate CA with an ECDSA \
+                    key";
+        Some(
+            Problem::new(Code::UnsupportedByFabricCa, message)
+                .at(&self.place(pair))
+                .help(help),
+        )
     }
 
     /// The problem of a CA and a TLS CA with the same subject and issuer, which Fabric CA rejects
@@ -94,12 +97,13 @@ impl OrgCheck<'_> {
              serve both",
             self.org.domain, ca_cert.common_name
         );
-        let problem = Problem::new(Code::UnsupportedByFabricCa, message)
-            .at(&self.place(ca))
-            .at(&self.place(tlsca));
-        Some(problem.help(
-            "turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: \
-             false}}}`, or give the org a separate TLS CA with another subject",
-        ))
+        let help = "turn the Fabric CA off in values.yaml with `orgs: {<Domain>: {ca: {enabled: \
+                    false}}}`, or give the org a separate TLS CA with another subject";
+        Some(
+            Problem::new(Code::UnsupportedByFabricCa, message)
+                .at(&self.place(ca))
+                .at(&self.place(tlsca))
+                .help(help),
+        )
     }
 }

@@ -162,15 +162,14 @@ impl MspCheck<'_> {
                  CA's certificate into `cacerts`; if the org's `ca` folder contains this CA, add \
                  the certificates of all CAs above it to that folder",
             )
-        } else {
-            let Err(error) = authorities.unique_chain(certificate) else {
-                return None;
-            };
+        } else if let Err(error) = authorities.unique_chain(certificate) {
             (
                 error.code(),
                 format!("the certificate of the CA {}", error.message(certificate)),
                 error.help(),
             )
+        } else {
+            return None;
         };
 
         Some(MspFinding {
@@ -219,7 +218,7 @@ impl MspCheck<'_> {
                     Code::OuWithUnknownCa,
                     "it is not in `cacerts` or `intermediatecerts`",
                 ),
-                // A damaged file is reported elsewhere.
+                // The file has a CA of the MSP, or is damaged, which is reported elsewhere.
                 Some(_) => continue,
             };
             findings.push(MspFinding {
@@ -260,6 +259,8 @@ impl MspCheck<'_> {
         }
 
         let authorities = Authorities::from_msp(self.msp, Usage::Identity);
+        // A folder without CAs is filled later or reported elsewhere.
+        let has_root_cas = !authorities.roots.is_empty();
         let is_admin_or_client_ou = |ou_name: &String| {
             role_ous.iter().any(|(role, ou)| {
                 matches!(role, PrincipalRole::Admin | PrincipalRole::Client) && ou.name() == ou_name
@@ -272,21 +273,19 @@ impl MspCheck<'_> {
                     .organizational_units
                     .iter()
                     .any(is_admin_or_client_ou);
-            let (code, detail) = match authorities.unique_chain(certificate) {
-                // A folder without CAs is filled later or reported elsewhere.
-                Err(error) if !authorities.roots.is_empty() => {
+            let (code, detail) =
+                if has_root_cas && let Err(error) = authorities.unique_chain(certificate) {
                     (error.code(), error.message(certificate))
-                }
-                _ if lacks_required_ou => (
-                    Code::RefusedIdentity,
-                    format!(
+                } else if lacks_required_ou {
+                    let detail = format!(
                         "`{}` has neither the client OU nor the administrator OU, but NodeOUs are \
                          enabled",
                         certificate.common_name
-                    ),
-                ),
-                _ => continue,
-            };
+                    );
+                    (Code::RefusedIdentity, detail)
+                } else {
+                    continue;
+                };
             findings.push(MspFinding {
                 code,
                 message: format!("the certificate of the administrator {detail}"),

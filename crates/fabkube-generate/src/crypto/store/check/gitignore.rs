@@ -65,7 +65,8 @@ fn could_overwrite_key(store: &Store, file: &Path) -> bool {
     // macOS and Windows ignore case. Going through upper case also folds letters such as `ſ`.
     let case_folded_path = fs::to_slash_path(file).to_uppercase().to_lowercase();
     // `is_key_file` expects the spelling `peerOrganizations` or `ordererOrganizations`.
-    let path = PathBuf::from(case_folded_path.replace("organizations/", "Organizations/"));
+    let normalized_path =
+        PathBuf::from(case_folded_path.replace("organizations/", "Organizations/"));
     let name = case_folded_path.rsplit('/').next().unwrap_or_default();
     if layout::is_key_folder(name) {
         return true;
@@ -78,9 +79,9 @@ fn could_overwrite_key(store: &Store, file: &Path) -> bool {
             .is_ok_and(|metadata| metadata.len() == 0);
     if is_placeholder {
         // Only its folders can be in the way of a key.
-        path.ancestors().skip(1).any(fs::is_key_file)
+        normalized_path.ancestors().skip(1).any(fs::is_key_file)
     } else {
-        path.ancestors().any(fs::is_key_file)
+        normalized_path.ancestors().any(fs::is_key_file)
     }
 }
 

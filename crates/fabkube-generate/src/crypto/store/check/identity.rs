@@ -165,13 +165,14 @@ impl OrgCheck<'_> {
             }
         };
 
-        // A required issuer that is not a CA of the MSP is reported elsewhere.
         let required_issuer = self
             .planned_msp
             .file_at(role_ou.ca_path())
-            .and_then(|file| file.certificate().ok())
-            .filter(|required_issuer| self.authorities.contains(required_issuer));
-        if required_issuer.is_some_and(|required_issuer| !issuer.is_same_as(required_issuer)) {
+            .and_then(|file| file.certificate().ok());
+        // A required issuer that is not a CA of the MSP is reported elsewhere.
+        let has_wrong_issuer = required_issuer
+            .is_some_and(|ca| self.authorities.contains(ca) && !issuer.is_same_as(ca));
+        if has_wrong_issuer {
             let message = format!(
                 "the OU `{}` of `{name}` is valid only if `{}` issued the certificate, but \
                  another CA did",
@@ -200,11 +201,13 @@ impl OrgCheck<'_> {
             Member::User(user) if user.has_admin_rights() => PrincipalRole::Admin,
             Member::User(_) | Member::FabricCa(_) | Member::Chaincode(_) => PrincipalRole::Client,
         };
-        // `admincerts` may list an administrator by its certificate.
-        let is_in_admincerts =
+        let is_listed_admin =
             expected_role == PrincipalRole::Admin && self.stored_org.msp.lists_admin(certificate);
-        // `named_user_problem` reports the roles of named users.
-        if role == expected_role || is_in_admincerts || member.named_user().is_some() {
+        if role == expected_role || is_listed_admin {
+            return None;
+        }
+        // `named_user_mismatch_problem` reports the roles of the users in values.yaml.
+        if member.named_user().is_some() {
             return None;
         }
 
@@ -237,7 +240,7 @@ impl OrgCheck<'_> {
     ) -> Option<Problem> {
         let pair = stored_member.pair(usage);
         let certificate = pair.certificate()?;
-        let (trusted_cas, location) = match usage {
+        let (member_cas, location) = match usage {
             Usage::Identity => (
                 stored_member.msp.issuers(usage).cloned().collect(),
                 "`msp/cacerts`",
@@ -247,7 +250,7 @@ impl OrgCheck<'_> {
                 "`tls/ca.crt`",
             ),
         };
-        if certificate.is_issued_by_one_of(&trusted_cas) {
+        if certificate.is_issued_by_one_of(&member_cas) {
             return None;
         }
 
@@ -259,7 +262,7 @@ impl OrgCheck<'_> {
             .iter()
             .any(|file| file.path.starts_with(&ca_path));
         let may_lack_cas = usage == Usage::Tls || will_get_ca;
-        if trusted_cas.is_empty() && may_lack_cas {
+        if member_cas.is_empty() && may_lack_cas {
             return None;
         }
 

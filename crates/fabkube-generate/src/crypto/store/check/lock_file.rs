@@ -14,6 +14,14 @@ use fabkube_model::{advice, command};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+/// Whether further checks can rely on the CAs of an org.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CaStatus {
+    Usable,
+    /// A CA is missing or only partly replaced, which has been reported.
+    Unusable,
+}
+
 /// Reports keys that differ from those in the lock file or in stored blocks, or that two holders
 /// share. Returns the indexes of the orgs whose CA is missing or partly replaced, for which nothing
 /// else is worth reporting.
@@ -24,8 +32,7 @@ pub(crate) fn check_recorded_keys(
 ) -> Result<BTreeSet<usize>, Stop> {
     let mut unusable_org_indices = BTreeSet::new();
     for (index, (org, stored_org)) in request.network.orgs.iter().zip(stored_orgs).enumerate() {
-        let has_usable_cas = check_org(request, org, stored_org, problems);
-        if !has_usable_cas {
+        if check_org(request, org, stored_org, problems) == CaStatus::Unusable {
             unusable_org_indices.insert(index);
         }
     }
@@ -44,9 +51,9 @@ pub(crate) fn check_recorded_keys(
         if unusable_org_indices.contains(&index) {
             continue;
         }
-        let has_usable_cas =
+        let ca_status =
             require_cas_of_org_in_block(request, org_in_block, &stored_orgs[index], problems);
-        if !has_usable_cas {
+        if ca_status == CaStatus::Unusable {
             unusable_org_indices.insert(index);
         }
     }
@@ -74,14 +81,14 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
                 .filter_map(|pair| Some((pair.fingerprint()?, &pair.path)))
                 .collect();
             for (key, path) in member_keys {
-                let Some(earlier_path) = paths_by_key.insert(key, path) else {
+                let Some(other_holder_path) = paths_by_key.insert(key, path) else {
                     continue;
                 };
                 let message = format!(
                     "`{}` has the same key as another holder",
                     member.common_name()
                 );
-                let places = [path, earlier_path].map(|path| request.store.place(path));
+                let places = [path, other_holder_path].map(|path| request.store.place(path));
                 let help = "restore the certificate that was replaced, or move the copy out of \
                             `crypto-config` to get a new key";
                 problems.push(
@@ -94,19 +101,19 @@ fn check_shared_keys(request: &KeyRequest<'_>, stored_orgs: &[StoredOrg], proble
     }
 }
 
-/// Reports a missing CA of an org that a stored block contains, and returns false in that case.
+/// Reports a missing CA of an org that a stored block contains.
 fn require_cas_of_org_in_block(
     request: &KeyRequest<'_>,
     org_in_block: &OrgInBlock,
     stored_org: &StoredOrg,
     problems: &mut Problems,
-) -> bool {
+) -> CaStatus {
     let org = request.network.org(org_in_block.org);
     let missing_ca_usage = Usage::BOTH
         .into_iter()
         .find(|&usage| matches!(stored_org.ca_pair(usage).state, PairState::Missing));
     let Some(usage) = missing_ca_usage else {
-        return true;
+        return CaStatus::Usable;
     };
 
     let message = format!(
@@ -122,25 +129,25 @@ fn require_cas_of_org_in_block(
                  the keys are in another folder, add `--crypto-dir DIR`",
             )),
     );
-    false
+    CaStatus::Unusable
 }
 
-/// Compares an org's keys with the lock file. Returns false if one of its CAs is missing or only
+/// Compares an org's keys with the lock file. Its CAs are unusable if one is missing or only
 /// partly replaced.
 fn check_org(
     request: &KeyRequest<'_>,
     org: &Org,
     stored_org: &StoredOrg,
     problems: &mut Problems,
-) -> bool {
-    let org_key = lock::folder_key(&org.dir());
-    let Some(org_lock) = request.lock.orgs.get(&org_key) else {
-        return true;
+) -> CaStatus {
+    let Some(org_lock) = request.org_lock(org) else {
+        return CaStatus::Usable;
     };
 
     let store = request.store;
-    let rotation = request.lock.ca_rotations.get(&org_key);
-    let was_interrupted = rotation.is_some_and(|rotation| !rotation.unfinished_ca_keys.is_empty());
+    let was_interrupted = request
+        .recorded_rotation(org)
+        .is_some_and(|rotation| !rotation.unfinished_ca_keys.is_empty());
     if was_interrupted {
         let message = format!("a CA of `{}` was only partly replaced", org.domain);
         let help = advice!(
@@ -151,11 +158,10 @@ fn check_org(
             ))
         );
         problems.report_at(Code::CaPartlyReplaced, &lock::place(), message, help);
-        return false;
+        return CaStatus::Unusable;
     }
-    let has_cas = check_ca_keys(store, org, stored_org, org_lock, problems);
-    if !has_cas {
-        return false;
+    if check_ca_keys(store, org, stored_org, org_lock, problems) == CaStatus::Unusable {
+        return CaStatus::Unusable;
     }
 
     problems.extend(changed_consenter_problems(store, org, stored_org, org_lock));
@@ -168,17 +174,17 @@ fn check_org(
     problems.extend(old_keys::unrevoked_cert_problems(
         store, org, stored_org, org_lock,
     ));
-    true
+    CaStatus::Usable
 }
 
-/// Reports CAs whose keys are not the recorded ones. Returns false if one is missing.
+/// Reports CAs whose keys are not the recorded ones. They are unusable if one is missing.
 fn check_ca_keys(
     store: &Store,
     org: &Org,
     stored_org: &StoredOrg,
     org_lock: &OrgLock,
     problems: &mut Problems,
-) -> bool {
+) -> CaStatus {
     for usage in Usage::BOTH {
         let (ca_kind, recorded_key) = match usage {
             Usage::Identity => ("CA", &org_lock.ca_key),
@@ -188,15 +194,11 @@ fn check_ca_keys(
         let stored_key = pair.fingerprint();
         let is_recorded = !recorded_key.is_empty();
         let is_unchanged = stored_key.as_ref() == Some(recorded_key);
-        // A damaged CA has been reported.
-        if pair.is_broken() || !is_recorded || is_unchanged {
+        if !is_recorded || is_unchanged {
             continue;
         }
-        // An MSP may contain several CAs: the recorded one need not be the one that issues.
-        let has_recorded_ca_too = stored_key.is_some()
-            && stored_org.msp_accepts_issuing_ca(usage)
-            && stored_org.has_ca_with_key(usage, recorded_key);
-        if has_recorded_ca_too {
+        // A damaged CA has been reported.
+        if pair.is_broken() {
             continue;
         }
 
@@ -212,7 +214,14 @@ fn check_ca_keys(
                  or select another folder with `--crypto-dir DIR`",
             );
             problems.report_at(Code::KeysElsewhere, &store.place(&dir), message, help);
-            return false;
+            return CaStatus::Unusable;
+        }
+
+        // An MSP may contain several CAs: the recorded one need not be the one that issues.
+        let has_recorded_ca_too = stored_org.msp_accepts_issuing_ca(usage)
+            && stored_org.has_ca_with_key(usage, recorded_key);
+        if has_recorded_ca_too {
+            continue;
         }
 
         let message = format!(
@@ -225,7 +234,7 @@ fn check_ca_keys(
         );
         problems.report_at(Code::ChangedCa, &store.place(&pair.path), message, help);
     }
-    true
+    CaStatus::Usable
 }
 
 /// The problems of consenters whose keys are not the recorded ones.
@@ -296,9 +305,12 @@ fn changed_admin_problem(
     let pair = &stored_admin.identity;
     let is_key_recorded = !org_lock.admin_key.is_empty();
     let is_key_unchanged = pair.fingerprint().as_ref() == Some(&org_lock.admin_key);
-    // `old_keys::unrevoked_cert_problems` reports the certificates of recorded holders.
-    let is_recorded_holder = org_lock.holders.contains_key(admin.common_name());
-    if !is_key_recorded || pair.is_broken() || is_key_unchanged || is_recorded_holder {
+    if !is_key_recorded || is_key_unchanged {
+        return None;
+    }
+    // A damaged pair has been reported, and `old_keys::unrevoked_cert_problems` reports the
+    // certificates of recorded holders.
+    if pair.is_broken() || org_lock.holders.contains_key(admin.common_name()) {
         return None;
     }
 

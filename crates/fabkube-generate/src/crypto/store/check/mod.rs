@@ -121,19 +121,7 @@ impl<'a> OrgCheck<'a> {
         );
 
         for usage in Usage::BOTH {
-            let pair = self.stored_org.ca_pair(usage);
-            let validity_code = match usage {
-                Usage::Identity => Code::NotValidToday,
-                Usage::Tls => Code::NodeNotValidToday,
-            };
-            let name = usage.ca_name(self.org);
-            let help = advice!(
-                "if it is self-signed, renew it with {}; otherwise have it reissued by the CA \
-                 that issued it",
-                command::fabkube(format!("crypto renew --ca {name}"))
-            );
-            problems.extend(self.validity_problem(pair, validity_code, &help));
-            problems.extend(self.key_mismatch_problem(pair, Severity::Warning));
+            self.check_ca_pair(usage, problems);
         }
         problems.extend(self.revoked_admin_problem());
         problems.extend(self.fabric_ca_problems());
@@ -148,15 +136,37 @@ impl<'a> OrgCheck<'a> {
         problems.extend(member_problems);
     }
 
+    fn check_ca_pair(&self, usage: Usage, problems: &mut Problems) {
+        let pair = self.stored_org.ca_pair(usage);
+        let validity_code = match usage {
+            Usage::Identity => Code::NotValidToday,
+            // An invalid TLS CA breaks connections, as a node's own certificate does.
+            Usage::Tls => Code::NodeNotValidToday,
+        };
+        let name = usage.ca_name(self.org);
+        let help = advice!(
+            "if it is self-signed, renew it with {}; otherwise have it reissued by the CA that \
+             issued it",
+            command::fabkube(format!("crypto renew --ca {name}"))
+        );
+        if let Some(problem) = self.validity_problem(pair, validity_code, &help) {
+            problems.push(problem);
+        }
+        if let Some(problem) = self.key_mismatch_problem(pair, Severity::Warning) {
+            problems.push(problem);
+        }
+    }
+
     fn place(&self, pair: &StoredPair) -> Place {
         self.store.place(&pair.path)
     }
 
     fn check_node_ous(&self, problems: &mut Problems) {
-        let msp = &self.stored_org.msp;
-        let has_node_ous = self.ou_config.has_node_ous();
-        let (setting, msp_state, help) = match (self.org.node_ous, has_node_ous) {
-            (NodeOus::On, false) if !msp.admincerts.is_empty() => (
+        let msp_has_node_ous = self.ou_config.has_node_ous();
+        // An MSP that has neither NodeOUs nor listed administrators is only incomplete.
+        let msp_lists_admins = !self.stored_org.msp.admincerts.is_empty();
+        let (setting, msp_state, help) = match self.org.node_ous {
+            NodeOus::On if !msp_has_node_ous && msp_lists_admins => (
                 "true",
                 "without NodeOUs",
                 advice!(
@@ -164,7 +174,7 @@ impl<'a> OrgCheck<'a> {
                     command::fabkube("crypto renew --node-ous")
                 ),
             ),
-            (NodeOus::Off, true) => (
+            NodeOus::Off if msp_has_node_ous => (
                 "false",
                 "with NodeOUs",
                 advice!("set `EnableNodeOUs: true`, because fabkube uses the existing MSP"),
@@ -189,7 +199,7 @@ impl<'a> OrgCheck<'a> {
         let dir = layout::org_msp_dir(self.org);
         for finding in &self.org_msp_findings {
             let mut problem = self.finding_to_problem(finding, &dir);
-            // A finding about a CA also concerns its file in `ca` or `tlsca`.
+            // A finding about a CA gets its file in `ca` or `tlsca` as a second place.
             let affected_file = self
                 .planned_msp
                 .certificate_files()
@@ -237,11 +247,13 @@ impl<'a> OrgCheck<'a> {
              `{}`{and_others}",
             first_cert.common_name
         );
-        let problem = Problem::new(Code::MspWithoutCa, message).at(&self.store.place(&roots_dir));
-        Some(problem.help(
-            "save the certificate of that CA in this folder, because channels trust only the CAs \
-             in the org's `msp` folder",
-        ))
+        let help = "save the certificate of that CA in this folder, because channels trust only \
+                    the CAs in the org's `msp` folder";
+        Some(
+            Problem::new(Code::MspWithoutCa, message)
+                .at(&self.store.place(&roots_dir))
+                .help(help),
+        )
     }
 
     fn finding_to_problem(&self, finding: &MspFinding, dir: &Path) -> Problem {
@@ -264,7 +276,8 @@ impl<'a> OrgCheck<'a> {
         }
         let member_msp = &stored_member.msp;
         let org_msp = &self.stored_org.msp;
-        // Usually, it is a copy of the org's folder with the member's own certificate.
+        // Usually, it is a copy of the org's folder. The check of that folder then covers it,
+        // unless files are still to be added.
         let is_copy_of_org_msp = member_msp.config == org_msp.config
             && member_msp
                 .certificate_files()
@@ -322,8 +335,12 @@ impl<'a> OrgCheck<'a> {
             .find(|incomplete_member| incomplete_member.index == member_index)
             .map(|incomplete_member| incomplete_member.missing_files.as_slice())
             .unwrap_or_default();
-        if let Some(problems) = self.problems_if_revoked(member, stored_member) {
-            return problems;
+        if self.is_member_revoked(stored_member) {
+            // The other checks do not matter for a revoked member.
+            return self
+                .revoked_member_problem(member, stored_member)
+                .into_iter()
+                .collect();
         }
 
         let mut problems = self.member_msp_problems(member, stored_member, planned_files);
@@ -355,26 +372,28 @@ impl<'a> OrgCheck<'a> {
         } else {
             Code::NotValidToday
         };
-        let mut issuer_problem = self.unknown_issuer_problem(pair, usage);
-        // Flows sign as the administrator, so its problem keeps its severity.
-        if !member.is_org_admin() {
-            issuer_problem =
-                issuer_problem.map(|problem| with_severity_for_member(member, problem));
-        }
+        let issuer_problem = self.unknown_issuer_problem(pair, usage).map(|problem| {
+            // Flows sign as the administrator, so its problem keeps its severity.
+            if member.is_org_admin() {
+                problem
+            } else {
+                with_severity_for_member(member, problem)
+            }
+        });
         let is_issuer_known = issuer_problem.is_none();
 
-        let mut problems = vec![
+        let mut check_results = vec![
             issuer_problem,
             self.validity_problem(pair, validity_code, &reissue_help(member)),
         ];
         if usage == Usage::Identity && member.has_hsm() {
-            problems.push(self.missing_hsm_cert_problem(member, pair));
+            check_results.push(self.missing_hsm_cert_problem(member, pair));
         } else {
-            problems.push(self.private_key_problem(member, pair));
+            check_results.push(self.private_key_problem(member, pair));
         }
-        problems.push(self.extended_usage_problem(member, pair, usage));
+        check_results.push(self.extended_usage_problem(member, pair, usage));
         if is_issuer_known {
-            problems.push(self.member_lacks_ca_problem(
+            check_results.push(self.member_lacks_ca_problem(
                 member,
                 stored_member,
                 usage,
@@ -382,12 +401,12 @@ impl<'a> OrgCheck<'a> {
             ));
         }
         if usage == Usage::Identity {
-            problems.push(self.key_kind_problem(member, pair));
+            check_results.push(self.key_kind_problem(member, pair));
             if is_issuer_known {
-                problems.push(self.chain_or_role_problem(member, pair));
+                check_results.push(self.chain_or_role_problem(member, pair));
             }
         }
-        problems.into_iter().flatten().collect()
+        check_results.into_iter().flatten().collect()
     }
 
     /// Whether one of the org's CAs issued a certificate.

@@ -17,10 +17,11 @@ impl OrgCheck<'_> {
         let certificate = pair.certificate()?;
         let monitor = self.org.monitoring.service_monitor.as_ref()?;
         let server_name = monitor.tls.as_ref()?.server_name.as_str();
+        if certificate.is_valid_for_host(server_name) {
+            return None;
+        }
         // `missing_sans_problem` reports the name if others connect by it too.
-        if certificate.is_valid_for_host(server_name)
-            || missing_sans(Member::Node(node), certificate).contains(&server_name)
-        {
+        if missing_sans(Member::Node(node), certificate).contains(&server_name) {
             return None;
         }
 
@@ -126,6 +127,7 @@ fn node_missing_sans_help(
             node.host
         )
     } else if certificate.sans().is_empty() {
+        // The certificate has no host that could be used instead.
         reissue_advice
     } else if lacks_external_host {
         advice!(

@@ -100,28 +100,28 @@ pub(crate) fn unrevoked_cert_problems(
             continue;
         }
 
-        let unrevoked_signing_cert = unrevoked_certs
-            .iter()
-            .find(|certificate| !certificate.is_tls);
-        let problem = if let Some(signing_cert) = unrevoked_signing_cert {
-            let message = format!(
-                "the old signing certificate of `{name}` is not revoked: serial number {}, valid \
-                 until {}",
-                signing_cert.serial, signing_cert.expires
-            );
-            Problem::new(Code::OldKeyNotRevoked, message)
-        } else {
-            let message =
-                format!("the old TLS key of `{name}` can still enroll again at its Fabric CA");
-            // Channels already refuse all that the old keys can sign.
-            let mut problem = Problem::new(Code::CanEnrollAgain, message);
-            problem.severity = Severity::Note;
-            problem
-        };
+        let problem = unrevoked_cert_problem(name, &unrevoked_certs);
         let help = revocation_help(store, org, stored_org, &holder_lock, &unrevoked_certs);
         problems.push(problem.at(&place).help(help));
     }
     problems
+}
+
+fn unrevoked_cert_problem(name: &str, unrevoked_certs: &[&CertificateLock]) -> Problem {
+    if let Some(signing_cert) = unrevoked_certs.iter().find(|cert| !cert.is_tls) {
+        let message = format!(
+            "the old signing certificate of `{name}` is not revoked: serial number {}, valid \
+             until {}",
+            signing_cert.serial, signing_cert.expires
+        );
+        return Problem::new(Code::OldKeyNotRevoked, message);
+    }
+
+    let message = format!("the old TLS key of `{name}` can still enroll again at its Fabric CA");
+    let mut problem = Problem::new(Code::CanEnrollAgain, message);
+    // Only a note, because channels already refuse all that the old keys can sign.
+    problem.severity = Severity::Note;
+    problem
 }
 
 /// The help that has the CA revoke the `old_certs` of a holder.

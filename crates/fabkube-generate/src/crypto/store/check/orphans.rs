@@ -9,7 +9,7 @@ use fabkube_model::store::Store;
 use fabkube_model::words::count;
 use fabkube_model::{advice, command, fs};
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Adds a note with the folders of orgs, nodes and users that the user's files do not name, if
 /// there are any.
@@ -73,20 +73,11 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
                 }
                 continue;
             }
-            for section in layout::MEMBER_SECTIONS {
-                for member_name in store.list(&org_dir.join(section))? {
-                    let member_dir = org_dir.join(section).join(member_name);
-                    if !defined_member_dirs.contains(&member_dir)
-                        && store.dir().is_dir(&member_dir)?
-                    {
-                        orphans.push(member_dir);
-                    }
-                }
-            }
+            orphans.extend(orphaned_member_dirs(store, &org_dir, &defined_member_dirs)?);
         }
     }
 
-    // Keys without certificates are what another branch has left behind.
+    // Git ignores keys, so switching branches leaves them behind without their certificates.
     orphans.retain(|dir| {
         let has_only_keys = store
             .dir()
@@ -95,5 +86,23 @@ pub(crate) fn orphaned_dirs(network: &Network, store: &Store) -> Result<Vec<Path
         !has_only_keys
     });
     orphans.sort();
+    Ok(orphans)
+}
+
+fn orphaned_member_dirs(
+    store: &Store,
+    org_dir: &Path,
+    defined_member_dirs: &BTreeSet<PathBuf>,
+) -> Result<Vec<PathBuf>, Stop> {
+    let mut orphans = Vec::new();
+    for section in layout::MEMBER_SECTIONS {
+        let section_dir = org_dir.join(section);
+        for member_name in store.list(&section_dir)? {
+            let member_dir = section_dir.join(member_name);
+            if !defined_member_dirs.contains(&member_dir) && store.dir().is_dir(&member_dir)? {
+                orphans.push(member_dir);
+            }
+        }
+    }
     Ok(orphans)
 }

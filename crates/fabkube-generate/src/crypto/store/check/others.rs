@@ -2,7 +2,7 @@
 
 use super::folder::MspCheck;
 use crate::crypto::msp::chains::Authorities;
-use crate::crypto::msp::folder::MspFolder;
+use crate::crypto::msp::folder::{MspFolder, PemFile};
 use crate::crypto::msp::ou_config::OuConfig;
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::issue;
@@ -36,8 +36,8 @@ pub fn check_external_msp(
         let components: Vec<_> = path.split('/').collect();
         // Only the certificates of nodes have to be checked against the CAs here.
         let issuers = match components.as_slice() {
-            [_section, _node, "msp", "signcerts", _file] => &identity_cas,
-            [_section, _node, "tls", "server.crt"] => &tls_cas,
+            [_nodes_dir, _node, "msp", "signcerts", _file] => &identity_cas,
+            [_nodes_dir, _node, "tls", "server.crt"] => &tls_cas,
             _ => continue,
         };
         if !certificate.is_issued_by_one_of(issuers.iter()) {
@@ -88,17 +88,20 @@ fn read_ou_config(msp: &MspFolder, identity_cas: &Authorities) -> Result<OuConfi
         return Err(format!("its `msp/config.yaml` cannot be read: {message}"));
     }
 
-    let required_ous = config.organizational_unit_identifiers.iter().flatten();
+    let required_ous = config.required_ous().iter();
     let role_ous = config.role_ous();
     for ou in required_ous.chain(role_ous.iter().map(|(_, ou)| *ou)) {
         let ca_path = ou.ca_path();
-        let is_accepted = match msp
-            .file_at(ca_path)
-            .and_then(|file| file.certificate().ok())
-        {
-            Some(certificate) => identity_cas.contains(certificate),
+        let accepts_any_ca = ca_path.is_empty();
+        if accepts_any_ca {
+            continue;
+        }
+        let is_accepted = if let Some(Ok(ca)) = msp.file_at(ca_path).map(PemFile::certificate) {
+            identity_cas.contains(ca)
+        } else {
             // Fabric ignores a missing certificate of a node OU, and many MSPs have such a path.
-            None => ca_path.is_empty() || msp.resolve_certificate_path(ca_path).is_some(),
+            // It only has to point into a folder of certificates.
+            msp.resolve_certificate_path(ca_path).is_some()
         };
         if !is_accepted {
             return Err(format!(

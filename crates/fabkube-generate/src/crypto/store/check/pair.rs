@@ -131,21 +131,25 @@ impl OrgCheck<'_> {
         }
 
         let name = &certificate.common_name;
-        let place = self.place(pair);
+        let cert_place = self.place(pair);
         if let Some(encrypted_key_path) = &pair.encrypted_key_path {
             let message = format!(
                 "the private key of `{name}` is encrypted, but Fabric cannot read encrypted keys"
             );
-            let problem = Problem::new(Code::MissingPrivateKey, message).at(&place);
             let help = reader::decryption_help(&self.store.path(encrypted_key_path));
-            return Some(problem.at(&self.store.place(encrypted_key_path)).help(help));
+            let places = [cert_place, self.store.place(encrypted_key_path)];
+            return Some(
+                Problem::new(Code::MissingPrivateKey, message)
+                    .at_places(places)
+                    .help(help),
+            );
         }
 
         let message = format!("no private key was found for the certificate of `{name}`");
         let help = self.missing_key_help();
         Some(
             Problem::new(Code::MissingPrivateKey, message)
-                .at(&place)
+                .at(&cert_place)
                 .help(help),
         )
     }
@@ -190,9 +194,8 @@ impl OrgCheck<'_> {
             ),
         };
 
-        let mut problem = Problem::new(Code::KeyMismatch, message)
-            .at(&self.place(pair))
-            .at(&self.store.place(first_key_path));
+        let places = [self.place(pair), self.store.place(first_key_path)];
+        let mut problem = Problem::new(Code::KeyMismatch, message).at_places(places);
         problem.severity = severity;
         Some(problem.help(advice!(
             "if somebody has replaced the key, run {}; otherwise, restore the matching key, or \
@@ -218,9 +221,11 @@ pub(crate) fn merge_missing_key_problems(problems: &mut Problems) {
         (Code::MissingPrivateKey, "certificates"),
         (Code::FabricCaWithoutKeys, "certificates of Fabric CAs"),
     ] {
-        // An encrypted key has its file as a second place, and another remedy.
-        let is_about_missing_key =
-            |problem: &Problem| problem.code == code && problem.places.len() == 1;
+        let is_about_missing_key = |problem: &Problem| {
+            // An encrypted key has its file as a second place, and another remedy.
+            let names_only_certificate = problem.places.len() == 1;
+            problem.code == code && names_only_certificate
+        };
         let key_problems: Vec<_> = problems
             .iter()
             .filter(|problem| is_about_missing_key(problem))

@@ -4,10 +4,12 @@
 use super::OrgCheck;
 use crate::crypto::store::layout;
 use crate::crypto::store::reader::{StoredMember, StoredPair};
+use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::Member;
 use fabkube_model::advice::Advice;
 use fabkube_model::diag::{Code, Place, Problem, Severity, help_start_again_or};
 use fabkube_model::{advice, command};
+use std::path::Path;
 
 fn new_key_help(name: &str) -> Advice {
     advice!(
@@ -17,25 +19,17 @@ fn new_key_help(name: &str) -> Advice {
 }
 
 impl OrgCheck<'_> {
-    /// The only problems to report for a revoked member; `None` if it is not revoked. For an
-    /// ordinary user the list is empty, because the network works without it.
-    pub(super) fn problems_if_revoked(
+    /// The problem of a member whose certificate or key is revoked; `None` if that does no harm.
+    pub(super) fn revoked_member_problem(
         &self,
         member: Member<'_>,
         stored_member: &StoredMember,
-    ) -> Option<Vec<Problem>> {
+    ) -> Option<Problem> {
         let certificate = stored_member.identity.certificate()?;
         let name = member.common_name();
-        let place = || self.place(&stored_member.identity);
-        let is_cert_revoked = self.revocations.is_revoked(certificate);
-        if !is_cert_revoked {
-            let is_key_revoked = self
-                .stored_org
-                .revoked_certs
-                .has_key(&certificate.key_fingerprint);
-            if !is_key_revoked {
-                return None;
-            }
+        let place = self.place(&stored_member.identity);
+        let is_only_key_revoked = !self.revocations.is_revoked(certificate);
+        if is_only_key_revoked {
             // Another tool has renewed the certificate, with a new serial number.
             let message = format!(
                 "the key of `{name}` is revoked, but has another certificate that is still valid"
@@ -45,22 +39,39 @@ impl OrgCheck<'_> {
             } else {
                 advice!("run {}", command::fabkube(format!("crypto revoke {name}")))
             };
-            let problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
-            return Some(vec![problem.help(help)]);
+            return Some(
+                Problem::new(Code::RevokedButNeeded, message)
+                    .at(&place)
+                    .help(help),
+            );
         }
 
         // The network works without this member, so its revocation is not a problem.
         if !member.is_node_or_admin() {
-            return Some(Vec::new());
+            return None;
         }
 
         let message = format!("the certificate of `{name}` is revoked");
-        let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place());
+        let mut problem = Problem::new(Code::RevokedButNeeded, message).at(&place);
         // Nodes run with a revoked administrator unless their MSP lists it. Only `apply` needs one.
         if !member.is_server() && !self.org.node_ous.uses_admincerts() {
             problem.severity = Severity::Warning;
         }
-        Some(vec![problem.help(new_key_help(name))])
+        Some(problem.help(new_key_help(name)))
+    }
+
+    /// Whether a member's signing certificate, or another one for its key, is revoked.
+    pub(super) fn is_member_revoked(&self, stored_member: &StoredMember) -> bool {
+        stored_member
+            .identity
+            .certificate()
+            .is_some_and(|certificate| {
+                self.revocations.is_revoked(certificate)
+                    || self
+                        .stored_org
+                        .revoked_certs
+                        .has_key(&certificate.key_fingerprint)
+            })
     }
 
     /// The problem of the first revoked certificate in the `admincerts` of the org or a server.
@@ -71,7 +82,7 @@ impl OrgCheck<'_> {
         }
 
         let mut msps = vec![(layout::org_msp_dir(self.org), &self.stored_org.msp)];
-        // `problems_if_revoked` reports the certificates of nodes and of `Admin`.
+        // `revoked_member_problem` reports the certificates of nodes and of `Admin`.
         let mut certs_checked_elsewhere = Vec::new();
         for (member, stored_member) in self.stored_org.members_of(self.org) {
             if member.is_server() {
@@ -96,23 +107,7 @@ impl OrgCheck<'_> {
                     && !is_checked_elsewhere(admin_cert)
                 {
                     let path = self.store.path(&dir.join("admincerts").join(&file.name));
-                    let message = format!(
-                        "the administrator `{}` is revoked, so Fabric would refuse this MSP",
-                        admin_cert.common_name
-                    );
-                    let help = advice!(
-                        "remove it from all MSPs with {}",
-                        command::fabkube(format!(
-                            "crypto revoke {}",
-                            command::shell_quoted_path(path.display())
-                        ))
-                    );
-                    let place = Place::file(&path);
-                    return Some(
-                        Problem::new(Code::RevokedButNeeded, message)
-                            .at(&place)
-                            .help(help),
-                    );
+                    return Some(revoked_admincert_problem(admin_cert, &path));
                 }
             }
         }
@@ -158,4 +153,19 @@ impl OrgCheck<'_> {
                 .help(help_start_again_or(help)),
         )
     }
+}
+
+fn revoked_admincert_problem(admin_cert: &Certificate, path: &Path) -> Problem {
+    let message = format!(
+        "the administrator `{}` is revoked, so Fabric would refuse this MSP",
+        admin_cert.common_name
+    );
+    let quoted_path = command::shell_quoted_path(path.display());
+    let help = advice!(
+        "remove it from all MSPs with {}",
+        command::fabkube(format!("crypto revoke {quoted_path}"))
+    );
+    Problem::new(Code::RevokedButNeeded, message)
+        .at(&Place::file(path))
+        .help(help)
 }

@@ -38,6 +38,8 @@ impl OrgGenerator<'_> {
         if !new_pairs.pairs.is_empty() {
             self.progress.step();
         }
+
+        // `files` is the whole content only of a new folder. The caller reads others back.
         if !is_new_folder {
             return Ok(None);
         }
@@ -117,26 +119,24 @@ impl OrgGenerator<'_> {
         source: &'c FileSource,
         certs_to_copy: CertsToCopy<'c>,
     ) -> Result<&'c [u8], Stop> {
-        let bytes = match source {
-            FileSource::Bytes(bytes) => Some(bytes.as_slice()),
-            FileSource::CaCert(usage) => {
-                let ca = certs_to_copy.authorities.get(*usage);
-                Some(ca.certificate.pem.as_slice())
-            }
+        match source {
+            FileSource::Bytes(bytes) => Ok(bytes),
+            FileSource::CaCert(usage) => Ok(&certs_to_copy.authorities.get(*usage).certificate.pem),
             FileSource::MemberCert(member_index) => {
                 let stored_member = &self.stored_org.members[*member_index];
-                match stored_member.identity.certificate() {
-                    Some(certificate) => Some(certificate.pem.as_slice()),
-                    None => certs_to_copy
-                        .new_pairs
-                        .iter()
-                        .find(|new_pairs| new_pairs.incomplete_member.index == *member_index)
-                        .and_then(NewPairs::signing_cert_pem),
+                if let Some(stored_cert) = stored_member.identity.certificate() {
+                    return Ok(&stored_cert.pem);
                 }
+                certs_to_copy
+                    .new_pairs
+                    .iter()
+                    .find(|new_pairs| new_pairs.incomplete_member.index == *member_index)
+                    .and_then(NewPairs::signing_cert_pem)
+                    .ok_or_else(|| {
+                        let message = "a certificate that has to be copied was not generated";
+                        Stop::Internal(message.to_owned())
+                    })
             }
-        };
-        bytes.ok_or_else(|| {
-            Stop::Internal("a certificate that has to be copied was not generated".to_owned())
-        })
+        }
     }
 }

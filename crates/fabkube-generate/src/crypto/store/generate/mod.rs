@@ -66,6 +66,7 @@ pub(crate) fn generate_missing(
             };
             let completed_members = generator.run()?;
 
+            // The CAs and the org's MSP are read back, but the members are already in memory.
             let mut completed_org = reader::read_org_without_members(org, request.store)?.value;
             completed_org.members = stored_org.members;
             for (index, member) in completed_members {
@@ -200,8 +201,8 @@ impl OrgGenerator<'_> {
             .map(|member| self.issue_pairs(member, &authorities))
             .collect::<Result<_, _>>()?;
 
-        // Other folders can have copies of an administrator's certificate, so a killed run must
-        // have saved its key first.
+        // `Admin` is written first. Other folders can have copies of its certificate, and a killed
+        // run must not leave those without the key.
         pairs_by_member.sort_by_key(|new_pairs| {
             let member = self.members[new_pairs.incomplete_member.index];
             std::cmp::Reverse(member.is_org_admin())
@@ -228,25 +229,29 @@ impl OrgGenerator<'_> {
     /// The CA that the org has, or a new one.
     fn open_or_generate_ca(&self, usage: Usage) -> Result<IssuingCa, Stop> {
         let stored_ca = self.stored_org.ca_pair(usage);
-        if let Some(certificate) = stored_ca.certificate() {
-            let has_certs_to_issue = self
-                .missing_material
-                .incomplete_members
-                .iter()
-                .any(|member| member.missing_usages.contains(&usage));
-            let issuer = match stored_ca.key() {
-                Some(key) if has_certs_to_issue => {
-                    Some(Issuer::open(certificate, key).map_err(Stop::Internal)?)
-                }
-                _ => None,
-            };
-            return Ok(IssuingCa {
-                certificate: certificate.clone(),
-                issuer,
-            });
-        }
+        let Some(certificate) = stored_ca.certificate() else {
+            spare_keys::set_aside_unmatched_keys(self.store, stored_ca)?;
+            return self.generate_ca(usage);
+        };
 
-        spare_keys::set_aside_unmatched_keys(self.store, stored_ca)?;
+        let has_certs_to_issue = self
+            .missing_material
+            .incomplete_members
+            .iter()
+            .any(|member| member.missing_usages.contains(&usage));
+        let issuer = match stored_ca.key() {
+            Some(key) if has_certs_to_issue => {
+                Some(Issuer::open(certificate, key).map_err(Stop::Internal)?)
+            }
+            _ => None,
+        };
+        Ok(IssuingCa {
+            certificate: certificate.clone(),
+            issuer,
+        })
+    }
+
+    fn generate_ca(&self, usage: Usage) -> Result<IssuingCa, Stop> {
         let key = &signer::new_key(self.org.ca.key_algorithm)?;
         let profile = CertProfile::for_authority(self.org, usage);
         let certificate = issue::root_ca(&profile, key, self.now)?;
@@ -304,6 +309,7 @@ impl OrgGenerator<'_> {
             if has_access_to_keys {
                 return Err(Stop::Internal("the key of a CA is missing".to_owned()));
             }
+            // A review opens no private keys, so its new certificates stay unsigned.
             return issue::preview_certificate(&ca.certificate, profile, key, self.now);
         };
 

@@ -36,6 +36,7 @@ pub(crate) fn build_material(
         .zip(stored_orgs)
         .map(|(org, stored_org)| org_material(org, stored_org, request.lock))
         .collect();
+    // Errors are collected in order, so that the same one is returned in every run.
     let (org_certs, keys) = org_results.into_iter().collect::<Result<_, Stop>>()?;
 
     let has_scheduled_backups = request.network.agents.backups.schedule.is_some();
@@ -73,10 +74,13 @@ fn org_material(
         user_certs.push(certs);
         user_keys.push(keys);
     }
-    let fabric_ca_tls_pair = match org.fabric_ca {
-        Some(_) => members.next().map(server_material).transpose()?,
-        None => None,
+    let fabric_ca_member = if org.fabric_ca.is_some() {
+        members.next()
+    } else {
+        None
     };
+    let (mut fabric_ca_certs, fabric_ca_tls_key) =
+        fabric_ca_member.map(server_material).transpose()?.unzip();
     let (chaincode_certs, chaincode_keys) =
         members.map(server_material).collect::<Result<_, Stop>>()?;
 
@@ -91,9 +95,6 @@ fn org_material(
         add_org_crls(&mut node.msp.crls, &stored_org.msp.crls);
     }
 
-    let (ca, ca_key) = certificate_and_key(stored_org.ca.pair, "ca")?;
-    let (tlsca, tlsca_key) = certificate_and_key(stored_org.tlsca.pair, "tlsca")?;
-    let (mut fabric_ca_certs, fabric_ca_tls_key) = fabric_ca_tls_pair.unzip();
     let cross_certs_pem = cross_certificates_pem(&stored_org.retired_cas);
     for node in &mut node_certs {
         node.tls.chain.clone_from(&cross_certs_pem);
@@ -102,6 +103,8 @@ fn org_material(
         tls.chain = cross_certs_pem;
     }
 
+    let (ca, ca_key) = certificate_and_key(stored_org.ca.pair, "ca")?;
+    let (tlsca, tlsca_key) = certificate_and_key(stored_org.tlsca.pair, "tlsca")?;
     let revocations = Revocations::from_msp(&stored_org.msp);
     let org_lock = lock.orgs.get(&lock::folder_key(&org.dir()));
     let revoked_nodes = revoked_node_names(org, org_lock, &stored_org.revoked_certs, &revocations);
@@ -177,6 +180,7 @@ fn revoked_node_names(
 
 /// The material of a user; `None` without a signing certificate.
 fn user_material(stored_member: StoredMember) -> Option<(UserCerts, UserKeys)> {
+    // Unlike a node, a user may lack either certificate, so these errors are ignored.
     let (certificate, signing_key) =
         certificate_and_key(stored_member.identity, "identity key").ok()?;
     let (tls_cert, tls_key) = certificate_and_key(stored_member.tls, "tls key")

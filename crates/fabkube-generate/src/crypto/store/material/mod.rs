@@ -242,18 +242,20 @@ impl OrgCerts {
             let mut seen_keys = BTreeSet::new();
             for certificate in [issuing_ca].into_iter().chain(self.cas_for(usage)) {
                 let fingerprint = &certificate.key_fingerprint;
+                let is_new_key = seen_keys.insert(fingerprint);
+                if !is_new_key {
+                    continue;
+                }
                 let holder = if *fingerprint == issuing_ca.key_fingerprint {
                     usage.ca_name(org)
                 } else {
                     format!("{} ({fingerprint:.16})", certificate.common_name)
                 };
-                if seen_keys.insert(fingerprint) {
-                    certificates.push(HeldCertificate {
-                        holder,
-                        usage,
-                        certificate,
-                    });
-                }
+                certificates.push(HeldCertificate {
+                    holder,
+                    usage,
+                    certificate,
+                });
             }
         }
         certificates
@@ -288,7 +290,7 @@ impl OrgCerts {
         let user_certs = self
             .users
             .iter()
-            .flatten()
+            .filter_map(Option::as_ref)
             .filter_map(move |user| match usage {
                 Usage::Identity => Some(&user.certificate),
                 Usage::Tls => user.tls.as_ref(),
@@ -303,9 +305,8 @@ impl OrgCerts {
         let admin_tls_certs = self
             .users_with_certificates(org)
             .filter(|(user, certs)| {
-                let is_org_admin = user.is_default_admin;
-                is_org_admin
-                    || (user.has_admin_rights() && !self.revocations.is_revoked(&certs.certificate))
+                let is_revoked = || self.revocations.is_revoked(&certs.certificate);
+                user.is_default_admin || (user.has_admin_rights() && !is_revoked())
             })
             .filter_map(|(_, certs)| certs.tls.as_ref());
 
@@ -388,7 +389,8 @@ impl OrgCerts {
             .map(|(user, certs)| (&user.common_name, &certs.certificate, certs.tls.as_ref()));
 
         for (name, signing_cert, tls_cert) in nodes.chain(users) {
-            // A replaced key of a user is only a warning, and must not displace the new one.
+            // A user whose replaced key has come back only causes a warning, so the run gets here.
+            // The lock file must keep that user's newer key.
             if org_lock
                 .replaced_keys
                 .contains(&signing_cert.key_fingerprint)
@@ -493,7 +495,8 @@ impl Material {
             }
 
             let org_lock = lock.orgs.entry(lock::folder_key(&org.dir())).or_default();
-            if network.has_member(&org.msp_id) {
+            let is_channel_member = network.has_member(&org.msp_id);
+            if is_channel_member {
                 org_lock.msp_id.clone_from(&org.msp_id);
             }
             org_lock.ca_key = org_certs.ca_key_to_pin(Usage::Identity, &org_lock.ca_key);

@@ -68,14 +68,16 @@ pub(crate) fn expected_usages(
     let is_expected = |usage: &Usage| {
         let ca = stored_org.ca_pair(*usage);
         let can_generate = match &ca.state {
+            // A missing CA is generated first, and a damaged one is reported.
             PairState::WithKey(..) | PairState::Missing | PairState::Broken => true,
-            // The key of a generated CA may only be sealed, so a new user needs it like any member.
+            // If fabkube has generated the CA, its key exists somewhere, perhaps sealed.
             PairState::CertificateOnly(ca_cert) => is_new_member && is_generated_ca(org, ca_cert),
         };
         let has_certificate = !stored_member.pair(*usage).lacks_certificate();
         member.needs_certificate(*usage) || has_certificate || can_generate
     };
 
+    // A user without an identity needs no TLS certificate either.
     if matches!(member, Member::User(_)) && !is_expected(&Usage::Identity) {
         return Vec::new();
     }
@@ -89,7 +91,7 @@ pub(crate) fn expected_usages(
 
 impl MissingMaterial {
     pub(crate) fn for_org(org: &Org, stored_org: &StoredOrg) -> Self {
-        let ca_usages = Usage::BOTH
+        let usages_without_ca = Usage::BOTH
             .into_iter()
             .filter(|usage| stored_org.ca_pair(*usage).lacks_certificate())
             .collect();
@@ -117,7 +119,7 @@ impl MissingMaterial {
         }
 
         Self {
-            usages_without_ca: ca_usages,
+            usages_without_ca,
             incomplete_members,
             org_msp_files: msp_files.missing_files,
         }
@@ -144,17 +146,7 @@ impl MissingMaterial {
         };
 
         let members: Vec<Member<'_>> = Member::all(org).collect();
-        let lacks_all_keys = |incomplete_member: &&IncompleteMember| {
-            let member = members[incomplete_member.index];
-            incomplete_member.missing_usages.len() == member.usages().len()
-        };
-        let keyless_member_count = self
-            .incomplete_members
-            .iter()
-            .filter(lacks_all_keys)
-            .count();
-        let lacks_both_cas = self.usages_without_ca.len() == Usage::BOTH.len();
-        if lacks_both_cas && keyless_member_count == members.len() {
+        if self.lacks_all_pairs(&members) {
             let subject = format!("the crypto material of `{}`", org.domain);
             report_missing(&org.dir(), &subject);
             return;
@@ -184,12 +176,25 @@ impl MissingMaterial {
                     &layout::certificate_path(org, member, Usage::Tls),
                     "the TLS certificate",
                 ),
-                _ => report_missing(
+                _both_usages => report_missing(
                     &layout::member_dir(org, member),
                     &format!("the crypto material of `{name}`"),
                 ),
             }
         }
+    }
+
+    /// Whether both CAs and all pairs of the org's `members` are missing.
+    fn lacks_all_pairs(&self, members: &[Member<'_>]) -> bool {
+        let lacks_both_cas = self.usages_without_ca.len() == Usage::BOTH.len();
+        let are_all_members_incomplete = self.incomplete_members.len() == members.len();
+        let has_no_pair = |incomplete_member: &IncompleteMember| {
+            let member = members[incomplete_member.index];
+            incomplete_member.missing_usages.len() == member.usages().len()
+        };
+        lacks_both_cas
+            && are_all_members_incomplete
+            && self.incomplete_members.iter().all(has_no_pair)
     }
 
     /// Checks that everything missing can be generated: names must be valid, and CAs must be able
@@ -224,7 +229,7 @@ impl MissingMaterial {
                 continue;
             };
 
-            let order = CertificateOrder {
+            let external_ca_order = CertificateOrder {
                 store: request.store,
                 org,
                 stored_org,
@@ -232,7 +237,8 @@ impl MissingMaterial {
                 keys: KeysToCertify::New,
                 old_san_policy: SanRetention::Kept,
             };
-            let help = help.unwrap_or_else(|| order.help(uncertified_members.iter().copied()));
+            let help =
+                help.unwrap_or_else(|| external_ca_order.help(uncertified_members.iter().copied()));
             let shown_count = 1;
             let and_others = and_more(uncertified_members.len(), shown_count);
             let message = format!(
@@ -336,16 +342,15 @@ fn issuing_obstacle(
     usage: Usage,
 ) -> Option<Obstacle> {
     let stored_ca = stored_org.ca_pair(usage);
-    match &stored_ca.state {
-        PairState::WithKey(..) | PairState::CertificateOnly(_)
-            if !stored_org.msp_accepts_issuing_ca(usage) =>
-        {
-            Some(Obstacle::new(
-                "the org's MSP does not contain this CA",
-                "restore the org's own CA; or, to issue certificates with this new CA, add its \
+    if stored_ca.certificate().is_some() && !stored_org.msp_accepts_issuing_ca(usage) {
+        return Some(Obstacle::new(
+            "the org's MSP does not contain this CA",
+            "restore the org's own CA; or, to issue certificates with this new CA, add its \
              certificate to `cacerts` (TLS: `tlscacerts`) in the org's `msp` folder",
-            ))
-        }
+        ));
+    }
+
+    match &stored_ca.state {
         // This run does not read private keys, so the CA's key may well exist.
         PairState::CertificateOnly(_) if request.private_keys == PrivateKeys::Unopened => None,
         PairState::CertificateOnly(_) => Some(match &stored_ca.encrypted_key_path {
@@ -358,6 +363,7 @@ fn issuing_obstacle(
         PairState::WithKey(certificate, key) => Issuer::open(certificate, key)
             .err()
             .map(Obstacle::needs_external_ca),
+        // A missing CA is generated, and a damaged one has been reported.
         PairState::Missing | PairState::Broken => None,
     }
 }

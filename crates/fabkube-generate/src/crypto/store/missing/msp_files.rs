@@ -9,7 +9,7 @@ use crate::crypto::store::reader::{PairState, StoredCa, StoredMember, StoredOrg}
 use crate::crypto::x509::certificate::Certificate;
 use crate::crypto::x509::profile::{Member, Usage};
 use fabkube_model::network::{NodeOus, Org};
-use std::iter::zip;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The files of one folder, by name.
@@ -24,8 +24,8 @@ fn existing_files(files: &[PemFile]) -> Files {
 
 /// The public files of an org's MSPs: those of the org's own MSP, as it is or will be.
 pub(crate) struct MspFiles {
-    /// The root CAs and the intermediate CAs for each of [`Usage::BOTH`].
-    ca_files: [[Files; 2]; 2],
+    /// The files of the four CA folders, by folder name, such as `cacerts`.
+    ca_files_by_folder: BTreeMap<&'static str, Files>,
     admincerts: Files,
     config: Option<FileSource>,
     /// The content of members' `tls/ca.crt`: the TLS CA, and the CAs above it.
@@ -40,10 +40,11 @@ impl MspFiles {
     pub(crate) fn for_org(org: &Org, stored_org: &StoredOrg) -> Self {
         let msp = &stored_org.msp;
         let mut msp_files = Self {
-            ca_files: Usage::BOTH.map(|usage| {
-                msp.ca_folders(usage)
-                    .map(|(_, files)| existing_files(files))
-            }),
+            ca_files_by_folder: Usage::BOTH
+                .into_iter()
+                .flat_map(|usage| msp.ca_folders(usage))
+                .map(|(folder, files)| (folder, existing_files(files)))
+                .collect(),
             admincerts: existing_files(&msp.admincerts),
             config: msp.config.clone().map(FileSource::Bytes),
             tls_ca: FileSource::CaCert(Usage::Tls),
@@ -60,51 +61,63 @@ impl MspFiles {
                 .collect();
             msp_files.tls_ca = FileSource::Bytes(chain_pem.into_bytes());
         }
-        let can_locate_signing_ca = signing_chain.path_in_msp(msp).is_some();
-        if !can_locate_signing_ca {
+
+        // An MSP that contains only other CAs was filled by another tool, and stays as it is.
+        let has_only_other_cas = signing_chain.path_in_msp(msp).is_none();
+        if has_only_other_cas {
             return msp_files;
         }
 
-        let dir = layout::org_msp_dir(org);
-        let mut add_missing = |path: PathBuf, content: &FileSource| {
-            msp_files.missing_files.push(PublicFile {
-                path: dir.join(path),
-                content: content.clone(),
-            });
-        };
-        // `ca_files` is in the order of `Usage::BOTH`.
-        for (chain, ca_folders) in zip([&signing_chain, &tls_chain], &mut msp_files.ca_files) {
-            let has_cas = ca_folders.iter().any(|files| !files.is_empty());
-            if has_cas {
-                continue;
-            }
-            *ca_folders = chain.root_and_intermediate_files();
-            for ((folder, _), files) in zip(msp.ca_folders(chain.usage), ca_folders) {
-                for (name, content) in files {
-                    add_missing(Path::new(folder).join(name), content);
-                }
-            }
-        }
-
-        let lacks_admins = msp_files.config.is_none() && msp_files.admincerts.is_empty();
+        msp_files.add_cas_if_missing(org, msp, &signing_chain);
+        msp_files.add_cas_if_missing(org, msp, &tls_chain);
+        let lacks_admins = msp.config.is_none() && msp.admincerts.is_empty();
         if lacks_admins {
-            if org.node_ous.has_roles(org.kind) {
-                let config = node_ous_config(org, stored_org, &signing_chain);
-                let content = FileSource::Bytes(config.into_bytes());
-                add_missing(PathBuf::from("config.yaml"), &content);
-                msp_files.config = Some(content);
-            }
-            if org.node_ous.uses_admincerts()
-                && let Some(admin_index) = Member::all(org).position(Member::is_org_admin)
-                && let Some(admin) = org.admin()
-            {
-                let name = layout::certificate_file_name(&admin.common_name);
-                let content = FileSource::MemberCert(admin_index);
-                add_missing(Path::new("admincerts").join(&name), &content);
-                msp_files.admincerts.push((name, content));
-            }
+            msp_files.add_admins(org, stored_org, &signing_chain);
         }
         msp_files
+    }
+
+    fn add_cas_if_missing(&mut self, org: &Org, msp: &MspFolder, chain: &CaChain) {
+        let [
+            (root_folder, stored_roots),
+            (intermediate_folder, stored_intermediates),
+        ] = msp.ca_folders(chain.usage);
+        if !stored_roots.is_empty() || !stored_intermediates.is_empty() {
+            return;
+        }
+
+        let [roots, intermediates] = chain.root_and_intermediate_files();
+        for (folder, files) in [(root_folder, roots), (intermediate_folder, intermediates)] {
+            for (name, content) in &files {
+                self.record_missing(org, &Path::new(folder).join(name), content);
+            }
+            self.ca_files_by_folder.insert(folder, files);
+        }
+    }
+
+    fn add_admins(&mut self, org: &Org, stored_org: &StoredOrg, signing_chain: &CaChain) {
+        if org.node_ous.has_roles(org.kind) {
+            let config = node_ous_config(org, stored_org, signing_chain);
+            let content = FileSource::Bytes(config.into_bytes());
+            self.record_missing(org, Path::new("config.yaml"), &content);
+            self.config = Some(content);
+        }
+        if org.node_ous.uses_admincerts()
+            && let Some(admin_index) = Member::all(org).position(Member::is_org_admin)
+            && let Some(admin) = org.admin()
+        {
+            let name = layout::certificate_file_name(&admin.common_name);
+            let content = FileSource::MemberCert(admin_index);
+            self.record_missing(org, &Path::new("admincerts").join(&name), &content);
+            self.admincerts.push((name, content));
+        }
+    }
+
+    fn record_missing(&mut self, org: &Org, path_in_msp: &Path, content: &FileSource) {
+        self.missing_files.push(PublicFile {
+            path: layout::org_msp_dir(org).join(path_in_msp),
+            content: content.clone(),
+        });
     }
 
     /// The files that a member lacks.
@@ -139,14 +152,12 @@ impl MspFiles {
                 content: content.clone(),
             });
         };
-        // Both lists have the roots and the intermediates of the CA, and then those of the TLS CA.
         let stored_folders = Usage::BOTH
             .into_iter()
             .flat_map(|usage| msp.ca_folders(usage));
-        let expected_folders = self.ca_files.iter().flatten();
-        for ((folder, stored_files), expected_files) in zip(stored_folders, expected_folders) {
+        for (folder, stored_files) in stored_folders {
             if stored_files.is_empty() {
-                for (name, content) in expected_files {
+                for (name, content) in &self.ca_files_by_folder[folder] {
                     add_missing(Path::new(folder).join(name), content);
                 }
             }
@@ -227,6 +238,7 @@ impl CaChain {
         let [(root_folder, roots), (intermediate_folder, intermediates)] =
             msp.ca_folders(self.usage);
         if roots.is_empty() && intermediates.is_empty() {
+            // The MSP has no CAs yet, so this is where the CA will be written.
             let folder = if self.has_intermediate_ca() {
                 intermediate_folder
             } else {
@@ -247,6 +259,7 @@ impl CaChain {
             }
         }
 
+        // Otherwise, only cryptogen's file name identifies the CA.
         let root_file = roots.iter().find(|file| file.name == self.file_name)?;
         Some(format!("{root_folder}/{}", root_file.name))
     }
@@ -270,7 +283,8 @@ impl CaChain {
 
         // The chain ends with its root. It is empty if the CA is yet to be generated.
         let root = files.pop().unwrap_or_else(issuing_ca_file);
-        [vec![root], files]
+        let intermediates = files;
+        [vec![root], intermediates]
     }
 }
 

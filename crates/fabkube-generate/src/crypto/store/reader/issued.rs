@@ -72,10 +72,13 @@ impl IssuedCerts {
                 .map(|(_, cert)| cert.key_fingerprint.clone())
                 .collect();
             files.retain(|(_, cert)| {
-                cert.role().is_some() || !keys_with_role.contains(&cert.key_fingerprint)
+                let predates_node_ous =
+                    cert.role().is_none() && keys_with_role.contains(&cert.key_fingerprint);
+                !predates_node_ous
             });
         }
 
+        // The inner map is keyed by DER, to drop the many copies of an administrator's certificate.
         let mut certs_by_key = BTreeMap::<_, BTreeMap<_, &Certificate>>::new();
         for (_, cert) in &files {
             certs_by_key

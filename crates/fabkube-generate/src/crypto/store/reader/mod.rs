@@ -233,8 +233,8 @@ pub(crate) fn read_org_without_members(
     store: &Store,
 ) -> Result<WithProblems<StoredOrg>, Stop> {
     let mut reader = Reader::new(store);
-    let already_parsed_msp = MspFolder::default();
-    let msp = reader.read_msp(&layout::org_msp_dir(org), &already_parsed_msp)?;
+    let no_certs_to_reuse = MspFolder::default();
+    let msp = reader.read_msp(&layout::org_msp_dir(org), &no_certs_to_reuse)?;
     let mut stored_org = StoredOrg {
         ca: reader.read_ca(org, Usage::Identity, &msp)?,
         tlsca: reader.read_ca(org, Usage::Tls, &msp)?,
@@ -252,7 +252,8 @@ pub(crate) fn read_org_without_members(
             continue;
         }
 
-        // The key of a TLS CA must not be enough to bring in an identity CA.
+        // A successor only counts if it has the same usage. Otherwise, the key of a retired TLS CA
+        // would be enough to bring in an identity CA.
         let other_usage = match retired_ca.usage {
             Usage::Identity => Usage::Tls,
             Usage::Tls => Usage::Identity,
@@ -371,12 +372,12 @@ impl<'a> Reader<'a> {
             candidates.push((roots_dir.join(&file.name), parse_certificate(file)));
         }
         let issuing_ca = take_issuing_ca(&mut candidates, &keys, &default_cert_path);
+        let other_cas = candidates;
+
         // A folder may hold several CAs. The keys of the others must not count as mismatched.
         keys.retain(|key| {
-            let is_issuing_ca_key = issuing_ca
-                .as_ref()
-                .is_some_and(|issuing_ca| key.matches(issuing_ca));
-            let is_other_ca_key = candidates.iter().any(|candidate| key.matches(candidate));
+            let is_issuing_ca_key = issuing_ca.as_ref().is_some_and(|ca| key.matches(ca));
+            let is_other_ca_key = other_cas.iter().any(|ca| key.matches(ca));
             is_issuing_ca_key || !is_other_ca_key
         });
 
@@ -413,34 +414,8 @@ impl<'a> Reader<'a> {
             default_cert_path: layout::certificate_path(org, member, Usage::Identity),
             default_key_path: layout::key_path(org, member, Usage::Identity),
         };
-
-        let tls_cert_path = layout::certificate_path(org, member, Usage::Tls);
-        let tls_key_path = layout::key_path(org, member, Usage::Tls);
-        let tls_cert = self
-            .read_public_file(&tls_cert_path)?
-            .map(|bytes| (tls_cert_path.clone(), Certificate::parse(&bytes)));
-        let tls_key_file = match self.store.read_secret(&tls_key_path) {
-            Err(error) if error.is_permission_denied() => None,
-            result => result?.map(|bytes| KeyFile::parse(tls_key_path.clone(), &bytes)),
-        };
-        let tls_files = PairFiles {
-            certificate: tls_cert,
-            keys: tls_key_file.into_iter().collect(),
-            default_cert_path: tls_cert_path,
-            default_key_path: tls_key_path,
-        };
-
-        let tls_ca_path = layout::tls_ca_path(org, member);
-        let tls_ca_pem = self.store.read(&tls_ca_path)?;
-        // A copy of a file in the org's MSP has been checked there.
-        if let Some(bytes) = &tls_ca_pem
-            && org_msp.certificate_with_bytes(bytes).is_none()
-        {
-            folder::check_no_private_key(self.store, &tls_ca_path, bytes, &mut self.problems);
-            if let Err(reason) = Certificate::parse(bytes) {
-                self.report_unreadable(&tls_ca_path, &reason);
-            }
-        }
+        let tls_files = self.read_tls_files(org, member)?;
+        let tls_ca_pem = self.read_tls_ca(&layout::tls_ca_path(org, member), org_msp)?;
 
         Ok(StoredMember {
             msp,
@@ -448,6 +423,41 @@ impl<'a> Reader<'a> {
             tls: tls_files.into_pair(self),
             tls_ca_pem,
         })
+    }
+
+    fn read_tls_files(&mut self, org: &Org, member: Member<'_>) -> Result<PairFiles, Stop> {
+        let cert_path = layout::certificate_path(org, member, Usage::Tls);
+        let key_path = layout::key_path(org, member, Usage::Tls);
+        let certificate = self
+            .read_public_file(&cert_path)?
+            .map(|bytes| (cert_path.clone(), Certificate::parse(&bytes)));
+        let keys = match self.store.read_secret(&key_path) {
+            Ok(Some(bytes)) => vec![KeyFile::parse(key_path.clone(), &bytes)],
+            Ok(None) => Vec::new(),
+            // A key that this user may not read counts as absent.
+            Err(error) if error.is_permission_denied() => Vec::new(),
+            Err(error) => return Err(error.into()),
+        };
+        Ok(PairFiles {
+            certificate,
+            keys,
+            default_cert_path: cert_path,
+            default_key_path: key_path,
+        })
+    }
+
+    fn read_tls_ca(&mut self, path: &Path, org_msp: &MspFolder) -> Result<Option<Vec<u8>>, Stop> {
+        let Some(pem) = self.store.read(path)? else {
+            return Ok(None);
+        };
+        let was_checked_in_org_msp = org_msp.certificate_with_bytes(&pem).is_some();
+        if !was_checked_in_org_msp {
+            folder::check_no_private_key(self.store, path, &pem, &mut self.problems);
+            if let Err(reason) = Certificate::parse(&pem) {
+                self.report_unreadable(path, &reason);
+            }
+        }
+        Ok(Some(pem))
     }
 }
 

@@ -182,6 +182,7 @@ fn pair_with_matching_key(
         }
     }
 
+    // No key is proven to match, so one that cannot be compared is assumed to.
     match unverifiable_key {
         Some(key) => StoredPair::new(cert_path, PairState::WithKey(certificate, key)),
         None => StoredPair {

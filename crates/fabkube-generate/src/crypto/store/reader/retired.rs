@@ -100,19 +100,19 @@ pub(crate) fn archived_cas(store: &Store, org: &Org) -> Result<Vec<RetiredCa>, S
         for usage in Usage::BOTH {
             let ca_dir = dir.join(layout::authority_dir_name(usage));
             for file in read_secret_files(store, &ca_dir)? {
-                let Ok(root) = Certificate::parse(file.bytes.expose()) else {
+                let Ok(ca_cert) = Certificate::parse(file.bytes.expose()) else {
                     continue;
                 };
-                let is_self_signed = root.is_issued_by(&root);
+                let is_self_signed = ca_cert.is_issued_by(&ca_cert);
                 if !is_self_signed {
                     continue;
                 }
 
                 let retired_ca = RetiredCa {
                     usage,
-                    successor_cert: read_successor_cert(store, &dir, usage, &root)?,
+                    successor_cert: read_successor_cert(store, &dir, usage, &ca_cert)?,
                     // Parsing the block again drops anything else that the file contains.
-                    certificate: Certificate::parse(root.pem_block().as_bytes())
+                    certificate: Certificate::parse(ca_cert.pem_block().as_bytes())
                         .map_err(Stop::Internal)?,
                     is_in_use: false,
                     msp: match usage {
@@ -190,6 +190,7 @@ pub(crate) fn last_pair_issued_by(
     member: Member<'_>,
     retired_ca: &RetiredCa,
 ) -> Result<Option<ArchivedPair>, Stop> {
+    // Archives are listed newest first.
     for dir in archive_dirs(store, &layout::member_dir(org, member))? {
         if let Some(pair) = read_archived_pair(store, org, member, retired_ca.usage, &dir)?
             && let Some(certificate) = pair.certificate()
@@ -219,6 +220,7 @@ pub(crate) fn read_archived_pair(
     let certificate_dir = archived_parent_of(&layout::certificate_path(org, member, usage));
     let key_dir = archived_parent_of(&layout::key_path(org, member, usage));
 
+    // For TLS, this folder also holds the key, so its files are read as secrets.
     for file in read_secret_files(store, &certificate_dir)? {
         if let Ok(certificate) = Certificate::parse(file.bytes.expose()) {
             let state = match find_key(store, &key_dir, &certificate)? {

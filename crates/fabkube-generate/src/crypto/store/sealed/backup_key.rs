@@ -156,8 +156,10 @@ impl BackupPublicFile {
     /// Reads `backup.pub`; `None` if it is missing, or has no public key. Fails if it has two
     /// different keys, as after a merge conflict.
     pub(crate) fn read(store: &Store) -> Result<Option<Self>, Stop> {
-        let bytes = store.read(layout::BACKUP_PUBLIC_KEY.as_ref())?;
-        let text = String::from_utf8_lossy(bytes.as_deref().unwrap_or_default());
+        let Some(bytes) = store.read(layout::BACKUP_PUBLIC_KEY.as_ref())? else {
+            return Ok(None);
+        };
+        let text = String::from_utf8_lossy(&bytes);
         let recipients: Vec<x25519::Recipient> = encryption::non_comment_lines(&text)
             .filter_map(|line| line.parse().ok())
             .collect();
@@ -176,7 +178,7 @@ impl BackupPublicFile {
             ));
         }
 
-        let proofs = text
+        let key_digests_by_proof = text
             .lines()
             .filter_map(|line| line.trim_end().strip_prefix(PROOF_PREFIX))
             .filter_map(|entry| entry.split_once(' '))
@@ -184,7 +186,7 @@ impl BackupPublicFile {
             .collect();
         Ok(Some(Self {
             recipient: first_recipient.to_string(),
-            key_digests_by_proof: proofs,
+            key_digests_by_proof,
         }))
     }
 
@@ -337,6 +339,7 @@ fn untrusted_key_error(store: &Store) -> Stop {
 fn read_identity(network: &Network, store: &Store) -> Result<Option<x25519::Identity>, Stop> {
     let key_file = store.read_secret(layout::BACKUP_KEY.as_ref())?;
     match (key_file, BackupPublicFile::read(store)?) {
+        // A sealed key belongs to this branch, so its public file has been removed.
         (Some(key_file), None) if super::is_backup_key_sealed(store, key_file.expose())? => {
             Err(untrusted_key_error(store))
         }
@@ -492,14 +495,15 @@ pub(crate) fn with_backup_proofs_updated<T>(
     store: &Store,
     change: impl FnOnce() -> Result<T, Stop>,
 ) -> Result<T, Stop> {
-    let proven_file = match BackupPublicFile::read(store)? {
+    // This is checked first, because `change` may replace the keys that confirm the file.
+    let confirmed_file = match BackupPublicFile::read(store)? {
         Some(public_file) if public_file.is_confirmed_by_admins(network, store)? => {
             Some(public_file)
         }
         _ => None,
     };
     let outcome = change()?;
-    if let Some(public_file) = proven_file {
+    if let Some(public_file) = confirmed_file {
         public_file.write_with_proofs(network, store)?;
     }
     Ok(outcome)

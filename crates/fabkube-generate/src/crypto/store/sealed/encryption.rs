@@ -112,6 +112,8 @@ impl From<x25519::Identity> for Identities {
 }
 
 impl Identities {
+    const INVALID_KEY: &'static str = "it is not a private key of age or SSH";
+
     /// Adds the keys in a file of `age-keygen` or `ssh-keygen`. `ask_passphrase` is only called for
     /// an encrypted SSH key. Fails with the reason.
     pub fn add(
@@ -119,28 +121,42 @@ impl Identities {
         file: &[u8],
         ask_passphrase: impl FnOnce() -> Option<String>,
     ) -> Result<(), &'static str> {
-        const INVALID: &str = "it is not a private key of age or SSH";
-
-        let text = str::from_utf8(file).map_err(|_| INVALID)?.trim_start();
+        let text = str::from_utf8(file)
+            .map_err(|_| Self::INVALID_KEY)?
+            .trim_start();
         let is_ssh_key = text.starts_with("-----BEGIN");
-        if !is_ssh_key {
-            let keys: Vec<_> = non_comment_lines(text)
-                .map(x25519::Identity::from_str)
-                .collect::<Result<_, _>>()
-                .map_err(|_| INVALID)?;
-            if keys.is_empty() {
-                return Err(INVALID);
-            }
-            for key in keys {
-                self.keys.push(Box::new(key));
-            }
-            return Ok(());
+        if is_ssh_key {
+            self.add_ssh_key(text, ask_passphrase)
+        } else {
+            self.add_age_keys(text)
         }
+    }
 
+    fn add_age_keys(&mut self, text: &str) -> Result<(), &'static str> {
+        let keys: Vec<_> = non_comment_lines(text)
+            .map(x25519::Identity::from_str)
+            .collect::<Result<_, _>>()
+            .map_err(|_| Self::INVALID_KEY)?;
+        if keys.is_empty() {
+            return Err(Self::INVALID_KEY);
+        }
+        for key in keys {
+            self.keys.push(Box::new(key));
+        }
+        Ok(())
+    }
+
+    fn add_ssh_key(
+        &mut self,
+        text: &str,
+        ask_passphrase: impl FnOnce() -> Option<String>,
+    ) -> Result<(), &'static str> {
         // CI systems strip the last line break of a variable.
         let pem_reader = text.trim_end().as_bytes().chain(b"\n".as_slice());
         let file_name = None;
-        let key = match ssh::Identity::from_buffer(pem_reader, file_name).map_err(|_| INVALID)? {
+        let identity =
+            ssh::Identity::from_buffer(pem_reader, file_name).map_err(|_| Self::INVALID_KEY)?;
+        let key = match identity {
             ssh::Identity::Unencrypted(key) => key,
             ssh::Identity::Encrypted(key) => {
                 let passphrase = ask_passphrase().ok_or("it needs a passphrase, and a terminal")?;

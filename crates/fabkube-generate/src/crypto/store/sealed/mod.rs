@@ -219,6 +219,7 @@ fn read_stored_keys(store: &Store) -> Result<Vec<StoredKey>, Stop> {
         .into_par_iter()
         .map(|path| read_key(store, path))
         .collect();
+    // Errors are collected in order, so that the same one is returned in every run.
     read_results
         .into_iter()
         .filter_map(Result::transpose)
@@ -295,10 +296,7 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
         .iter()
         .filter(|old_name| !new_names.contains(old_name))
     {
-        let is_key_in_store = keys.iter().any(|key| key.id == old_name.key_id);
-        let has_moved = is_key_in_store && !old_name.seals_current_key(store)?;
-        let is_resealed = keys.iter().any(|key| old_name.seals_key(key));
-        if has_moved || is_resealed {
+        if is_superseded(store, old_name, &keys)? {
             store.remove(&old_name.sealed_path())?;
         } else {
             counts.absent_keys += 1;
@@ -308,6 +306,14 @@ pub(crate) fn seal(store: &Store, audience: Audience<'_>) -> Result<SealCounts, 
 
     layout::gitignore_keys(store)?;
     Ok(counts)
+}
+
+/// Whether the key of an old sealed file has just been sealed under another name.
+fn is_superseded(store: &Store, old_name: &SealedName, keys: &[StoredKey]) -> Result<bool, Stop> {
+    let is_key_in_store = keys.iter().any(|key| key.id == old_name.key_id);
+    let has_moved = is_key_in_store && !old_name.seals_current_key(store)?;
+    let is_resealed = keys.iter().any(|key| old_name.seals_key(key));
+    Ok(has_moved || is_resealed)
 }
 
 fn encrypt_key(store: &Store, key: &StoredKey, recipients: &[Recipient]) -> Result<Vec<u8>, Stop> {
@@ -343,15 +349,16 @@ fn warn_of_unreadable_keys(
     problems: &mut Problems,
 ) -> Result<(), Stop> {
     let store_root = Path::new("");
+    let needs_sealing = |path: &PathBuf| {
+        fs::is_key_file(path) && !sealed_key_paths.contains(path) && !layout::is_replaced(path)
+    };
+    let is_access_denied = |path: &Path| {
+        store
+            .read_secret(path)
+            .is_err_and(|error| error.is_permission_denied())
+    };
     let mut unreadable_paths = store.dir().walk(store_root)?;
-    unreadable_paths.retain(|path| {
-        fs::is_key_file(path)
-            && !sealed_key_paths.contains(path)
-            && !layout::is_replaced(path)
-            && store
-                .read_secret(path)
-                .is_err_and(|error| error.is_permission_denied())
-    });
+    unreadable_paths.retain(|path| needs_sealing(path) && is_access_denied(path));
 
     if !unreadable_paths.is_empty() {
         let message = format!(
@@ -378,6 +385,7 @@ pub fn warn_of_unsealed_keys(store: &Store, problems: &mut Problems) -> Result<(
     let sealed_key_paths = sealed_names.iter().map(|name| &name.key_path).collect();
     warn_of_unreadable_keys(store, &sealed_key_paths, problems)?;
 
+    // A key file can have any name, so its folder and the key's ID identify it.
     let mut sealed_dirs_and_ids = BTreeSet::new();
     for name in &sealed_names {
         if name.has_usable_file(store)? {

@@ -42,16 +42,14 @@ pub(crate) fn warn_if_undeployable(
 
     let current_names = filter_current_names(store, &sealed_names)?;
     let mut unsealed_paths = BTreeSet::new();
-    let mut sealed_dirs_and_ids = BTreeSet::new();
     for name in &current_names {
-        sealed_dirs_and_ids.insert((fs::parent(&name.key_path), &name.key_id));
         if !name.has_usable_file(store)? {
             unsealed_paths.insert(name.key_path.clone());
         }
     }
 
     let backup_file = BackupPublicFile::read(store)?;
-    let mut required_public_keys = BTreeMap::new();
+    let mut required_public_keys: BTreeMap<PathBuf, String> = BTreeMap::new();
     if let Some(backup_file) = &backup_file {
         required_public_keys.insert(layout::BACKUP_KEY.into(), backup_file.recipient.clone());
     }
@@ -67,12 +65,10 @@ pub(crate) fn warn_if_undeployable(
         }
     }
 
-    for (path, public_key) in &required_public_keys {
-        let id = short_digest(public_key);
-        if !sealed_dirs_and_ids.contains(&(fs::parent(path), &id)) {
-            unsealed_paths.insert(path.clone());
-        }
-    }
+    unsealed_paths.extend(paths_without_sealed_file(
+        required_public_keys,
+        &current_names,
+    ));
 
     if let Some(problem) = unsealed_keys_problem(store, &unsealed_paths) {
         problems.push(problem);
@@ -81,6 +77,26 @@ pub(crate) fn warn_if_undeployable(
         problems.push(problem);
     }
     Ok(())
+}
+
+/// The paths of the keys for which none of `sealed_names` has the same folder and key ID.
+fn paths_without_sealed_file(
+    public_keys_by_path: BTreeMap<PathBuf, String>,
+    sealed_names: &[&SealedName],
+) -> Vec<PathBuf> {
+    let sealed_dirs_and_ids: BTreeSet<_> = sealed_names
+        .iter()
+        .map(|name| (fs::parent(&name.key_path), &name.key_id))
+        .collect();
+    let mut paths = Vec::new();
+    for (path, public_key) in public_keys_by_path {
+        let key_id = short_digest(&public_key);
+        let is_sealed = sealed_dirs_and_ids.contains(&(fs::parent(&path), &key_id));
+        if !is_sealed {
+            paths.push(path);
+        }
+    }
+    paths
 }
 
 /// The sealed files whose keys still belong at their paths. `unseal` opens only these.
@@ -136,7 +152,9 @@ fn fabric_ca_audience_problem(org: &Org, current_names: &[&SealedName]) -> Optio
     };
     let ca_audience = audience_of(&layout::authority_dir(org, Usage::Identity))?;
     let admin_audience = audience_of(&layout::admin_msp(&org.dir()))?;
-    if ca_audience == admin_audience {
+    // Deployers can open the administrator's key, so its audience includes them all.
+    let can_deployers_open_ca_key = ca_audience == admin_audience;
+    if can_deployers_open_ca_key {
         return None;
     }
 

@@ -37,15 +37,17 @@ pub(crate) fn unseal(
     let mut decrypted_keys = Vec::<StoredKey>::new();
     let mut undecryptable_paths = BTreeSet::new();
     for name in &sealed_names {
-        // Keys that are here are opened too, to test whether a clone could restore them.
-        if name.seals_current_key(store)? && !has_key_at(&decrypted_keys, &name.key_path) {
-            match decrypt_key(store, name, identities)? {
-                Ok(key) => decrypted_keys.push(key),
-                Err(DecryptFailure::ForOtherRecipients) => {
-                    undecryptable_paths.insert(&name.key_path);
-                }
-                Err(DecryptFailure::Damaged) => problems.push(damaged_file_problem(store, name)),
+        let is_already_decrypted = || has_key_at(&decrypted_keys, &name.key_path);
+        if !name.seals_current_key(store)? || is_already_decrypted() {
+            continue;
+        }
+        // Keys that are on disk are decrypted too, to test whether a clone could restore them.
+        match decrypt_key(store, name, identities)? {
+            Ok(key) => decrypted_keys.push(key),
+            Err(DecryptFailure::ForOtherRecipients) => {
+                undecryptable_paths.insert(&name.key_path);
             }
+            Err(DecryptFailure::Damaged) => problems.push(damaged_file_problem(store, name)),
         }
     }
     // A key can have several sealed files, and one that opens is enough.
@@ -60,7 +62,7 @@ pub(crate) fn unseal(
             stored_key.path.parent() == key.path.parent() && stored_key.id == key.id
         })
     };
-    let (present_keys, missing_keys): (Vec<&StoredKey>, Vec<&StoredKey>) =
+    let (existing_keys, missing_keys): (Vec<&StoredKey>, Vec<&StoredKey>) =
         decrypted_keys.iter().partition(|key| is_stored(key));
     for key in &missing_keys {
         check_destination(store, &key.path, problems)?;
@@ -70,7 +72,7 @@ pub(crate) fn unseal(
     restore_keys(network, store, &missing_keys)?;
     Ok(UnsealCounts {
         restored_keys: missing_keys.len(),
-        existing_keys: present_keys.len(),
+        existing_keys: existing_keys.len(),
         skipped_keys: undecryptable_paths.len(),
     })
 }
@@ -122,11 +124,9 @@ fn decrypt_key(
     };
 
     let header = header_line(store, &name.key_path);
-    // A wrong header leaves no key, so the file counts as damaged.
-    let key_bytes = plaintext
-        .expose()
-        .strip_prefix(header.as_bytes())
-        .unwrap_or_default();
+    let Some(key_bytes) = plaintext.expose().strip_prefix(header.as_bytes()) else {
+        return Ok(Err(DecryptFailure::Damaged));
+    };
     match key_id(store, &name.key_path, key_bytes)? {
         Some(id) if id == name.key_id => Ok(Ok(StoredKey {
             path: name.key_path.clone(),

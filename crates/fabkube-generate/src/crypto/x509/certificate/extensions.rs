@@ -58,9 +58,10 @@ pub(crate) fn is_valid(extension: &X509Extension<'_>) -> bool {
                 .iter()
                 .map(|policy| policy.policy_id.as_bytes())
                 .collect();
+            let has_duplicate = distinct_ids.len() < policies.len();
             is_canonical_policy_list(value)
                 && is_list_of(value, |tags| tags.starts_with(&[OID]))
-                && distinct_ids.len() == policies.len()
+                && !has_duplicate
         }
         ParsedExtension::SubjectAlternativeName(names) => {
             are_canonical_names(value) && names.general_names.iter().all(is_valid_name)
@@ -115,7 +116,8 @@ pub(super) fn read_into(
     match extension.parsed_extension() {
         ParsedExtension::KeyUsage(usage) => fields.may_sign_certificates = usage.key_cert_sign(),
         ParsedExtension::ExtendedKeyUsage(usage) => {
-            let allows_any_usage = usage.any || der::child_tags(value).is_empty();
+            let is_empty_list = der::child_tags(value).is_empty();
+            let allows_any_usage = usage.any || is_empty_list;
             fields.extended_usage = Some(ExtendedUsage {
                 has_server_auth: allows_any_usage || usage.server_auth,
                 has_client_auth: allows_any_usage || usage.client_auth,
@@ -134,7 +136,8 @@ pub(super) fn read_into(
         ParsedExtension::AuthorityKeyIdentifier(_) => fields.authority_key_id = key_id(extension),
         // fabkube marks the certificates that it renews with this extension.
         _ if extension.oid == OID_X509_EXT_PRIVATE_KEY_USAGE_PERIOD => {
-            fields.is_renewal = der::child_tags(value) == [PRIMITIVE_0];
+            const NOT_BEFORE: u8 = PRIMITIVE_0;
+            fields.is_renewal = der::child_tags(value) == [NOT_BEFORE];
         }
         _ if has_attributes_oid(extension) => {
             // Unlike Go, serde also reads a struct from an array.
@@ -189,45 +192,56 @@ fn is_valid_uri(uri: &str) -> bool {
         return false;
     };
 
-    let after_slashes = after_scheme.strip_prefix("//").unwrap_or_default();
-    let authority = after_slashes
-        .split(['/', '?', '#'])
-        .next()
-        .unwrap_or_default();
-    let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
-    let has_valid_escapes = after_scheme.split('%').skip(1).all(|after_percent| {
+    let is_valid_scheme =
+        scheme.starts_with(|c: char| c.is_ascii_alphabetic()) && is_alphanumeric_or(scheme, "+-.");
+    let authority = after_scheme
+        .strip_prefix("//")
+        .and_then(|rest| rest.split(['/', '?', '#']).next());
+    is_valid_scheme
+        && authority.is_none_or(is_valid_uri_authority)
+        && after_scheme.bytes().all(|byte| byte.is_ascii_graphic())
+        && has_valid_percent_escapes(after_scheme)
+}
+
+fn is_valid_uri_authority(authority: &str) -> bool {
+    match authority.split_once(':') {
+        Some((host, port)) => {
+            is_dotted_name(host) && port.bytes().all(|byte| byte.is_ascii_digit())
+        }
+        None => authority.is_empty() || is_dotted_name(authority),
+    }
+}
+
+fn has_valid_percent_escapes(text: &str) -> bool {
+    text.split('%').skip(1).all(|after_percent| {
         after_percent
             .get(..2)
             .is_some_and(|hex_digits| hex::decode(hex_digits).is_ok())
-    });
-
-    scheme.starts_with(|c: char| c.is_ascii_alphabetic())
-        && is_alphanumeric_or(scheme, "+-.")
-        && (authority.is_empty() || is_dotted_name(host))
-        && port.bytes().all(|byte| byte.is_ascii_digit())
-        && after_scheme.bytes().all(|byte| byte.is_ascii_graphic())
-        && has_valid_escapes
+    })
 }
 
 fn are_valid_constraints(constraints: &NameConstraints<'_>, raw_constraints: &[u8]) -> bool {
-    let subtree_lists = [
-        &constraints.permitted_subtrees,
-        &constraints.excluded_subtrees,
-    ];
+    const PERMITTED: u8 = CONSTRUCTED_0;
+    const EXCLUDED: u8 = CONSTRUCTED_1;
 
+    let permitted = &constraints.permitted_subtrees;
+    let excluded = &constraints.excluded_subtrees;
+    let parsed_tags: &[u8] = match (permitted, excluded) {
+        (Some(_), Some(_)) => &[PERMITTED, EXCLUDED],
+        (Some(_), None) => &[PERMITTED],
+        (None, Some(_)) => &[EXCLUDED],
+        (None, None) => return false,
+    };
     // x509-parser silently drops a damaged list.
-    let were_all_lists_parsed = matches!(
-        (der::child_tags(raw_constraints).as_slice(), subtree_lists),
-        ([CONSTRUCTED_0], [Some(_), None])
-            | ([CONSTRUCTED_1], [None, Some(_)])
-            | ([CONSTRUCTED_0, CONSTRUCTED_1], [Some(_), Some(_)])
-    );
-    were_all_lists_parsed
-        && subtree_lists.into_iter().flatten().all(|subtrees| {
-            subtrees
-                .iter()
-                .all(|subtree| is_valid_constraint(&subtree.base))
-        })
+    if der::child_tags(raw_constraints) != parsed_tags {
+        return false;
+    }
+
+    permitted
+        .iter()
+        .chain(excluded)
+        .flatten()
+        .all(|subtree| is_valid_constraint(&subtree.base))
 }
 
 fn is_valid_constraint(name: &GeneralName<'_>) -> bool {

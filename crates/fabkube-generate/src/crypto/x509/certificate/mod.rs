@@ -83,10 +83,10 @@ pub struct CertificateFields {
 /// The state of a certificate: signed by its CA, or only planned.
 pub(crate) enum Issuance {
     Signed(Signature),
-    /// The CA whose key has the fingerprint `ca_key` will sign the certificate, in a run that opens
+    /// The CA whose key has this fingerprint will sign the certificate, in a run that opens
     /// private keys. Its PEM has an empty signature, so a copy that is parsed again has no issuer.
     Planned {
-        ca_key: String,
+        ca_key_fingerprint: String,
     },
 }
 
@@ -174,9 +174,9 @@ impl Certificate {
 
     /// A certificate that `ca` has yet to sign.
     pub(crate) fn planned(unsigned: &[u8], ca: &Certificate) -> Result<Self, String> {
-        let ca_key = ca.key_fingerprint.clone();
+        let ca_key_fingerprint = ca.key_fingerprint.clone();
         Ok(Self(Arc::new(CertificateFields {
-            issuance: Issuance::Planned { ca_key },
+            issuance: Issuance::Planned { ca_key_fingerprint },
             ..Self::parse_fields(unsigned)?
         })))
     }
@@ -309,8 +309,8 @@ impl Certificate {
         if authority.subject != self.issuer {
             return false;
         }
-        if let Issuance::Planned { ca_key } = &self.issuance {
-            return authority.key_fingerprint == *ca_key;
+        if let Issuance::Planned { ca_key_fingerprint } = &self.issuance {
+            return authority.key_fingerprint == *ca_key_fingerprint;
         }
 
         // A CA without `CA:TRUE` is reported elsewhere. As in Go, the signature counts, whatever

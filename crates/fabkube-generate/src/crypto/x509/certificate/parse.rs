@@ -24,24 +24,24 @@ const UNCOMPRESSED_POINT_PREFIX: u8 = 4;
 
 /// Parses the DER of a certificate, or returns the reason why it is refused. `pem` is only stored
 /// in the result.
-pub(super) fn fields(bytes: &[u8], pem: &[u8]) -> Result<CertificateFields, String> {
+pub(super) fn fields(der: &[u8], pem: &[u8]) -> Result<CertificateFields, String> {
     const DAMAGED: &str = "its X.509 structure is damaged";
 
-    let certificate = parse_canonical(bytes).ok_or(DAMAGED)?;
+    let certificate = parse_canonical(der).ok_or(DAMAGED)?;
     let subject = Name::read(certificate.subject()).ok_or("its subject is invalid")?;
     let issuer = Name::read(certificate.issuer()).ok_or("its issuer is invalid")?;
     let serial = unsigned_bytes(certificate.raw_serial()).ok_or("its serial number is negative")?;
     let key_info = certificate.public_key();
     let key_kind = key_kind(key_info)
         .ok_or("its public key is invalid, or of a type that Fabric does not support")?;
-    let signature = Signature::parse(bytes).ok_or(DAMAGED)?;
+    let signature = Signature::parse(der).ok_or(DAMAGED)?;
     if certificate.extensions_map().is_err() {
         return Err("it has a duplicate extension".to_owned());
     }
 
     let mut fields = CertificateFields {
         pem: pem.to_vec(),
-        der: bytes.to_vec(),
+        der: der.to_vec(),
         key_fingerprint: fingerprint(key_info.raw),
         common_name: subject.common_name,
         not_before: certificate.validity().not_before.to_datetime(),

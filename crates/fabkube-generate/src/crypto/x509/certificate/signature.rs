@@ -49,11 +49,10 @@ impl Signature {
     /// Reads the signature from the canonical DER of a certificate or a revocation list; `None` if
     /// Go would refuse it.
     pub(crate) fn parse(signed_der: &[u8]) -> Option<Self> {
-        let [message, algorithm, signature_bits @ [BIT_STRING, ..]] =
-            der::children_array::<3>(signed_der)?
-        else {
+        let [message, algorithm, signature_bits] = der::children_array(signed_der)?;
+        if !signature_bits.starts_with(&[BIT_STRING]) {
             return None;
-        };
+        }
 
         // The signed part names the algorithm too, and Go requires the same bytes.
         let inner_algorithm = der::children(message)?

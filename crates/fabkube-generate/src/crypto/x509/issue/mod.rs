@@ -46,6 +46,7 @@ pub(crate) fn root_ca(
         .ok_or_else(|| Stop::Internal("a CA was planned with a key that cannot sign".to_owned()))?;
     let params =
         certificate_params(profile, public_key, backdated_start(now)).map_err(Stop::Internal)?;
+    // Given only a public key, rcgen leaves the signature empty.
     let unsigned = params.self_signed(public_key).map_err(issuance_error)?;
     let issuer_override = None;
     let pem = finish_certificate(Some(&signer), unsigned.der(), issuer_override)?;
@@ -80,8 +81,10 @@ impl Issuer {
             .clone()
             .unwrap_or_else(|| key_id(public_key));
         params.key_identifier_method = KeyIdMethod::PreSpecified(subject_key_id);
+        // Given only a public key, rcgen leaves signatures empty; `signer` adds them afterwards.
+        let rcgen_issuer = rcgen::Issuer::new(params, public_key.clone());
         Ok(Self {
-            rcgen_issuer: rcgen::Issuer::new(params, public_key.clone()),
+            rcgen_issuer,
             signer,
             certificate: certificate.clone(),
         })
@@ -132,17 +135,16 @@ impl Issuer {
             ),
         };
 
+        // rcgen leaves the signature empty, and writes a placeholder for the issuer's name.
         let unsigned = params
             .signed_by(&self.rcgen_issuer)
             .map_err(issuance_error)?;
         let parse_error = || Stop::Internal("a new revocation list cannot be parsed".to_owned());
         let [to_be_signed, algorithm, _signature] =
             der::children_array(unsigned.der()).ok_or_else(parse_error)?;
-        let mut fields = der::children(to_be_signed).ok_or_else(parse_error)?;
-        // rcgen's issuer has a placeholder name, and the list needs the exact bytes of the CA's.
-        let issuer_field = fields.get_mut(CRL_ISSUER_INDEX).ok_or_else(parse_error)?;
-        *issuer_field = &ca.subject;
-        sign_to_pem("X509 CRL", &self.signer, &der::sequence(&fields), algorithm)
+        let to_be_signed =
+            replace_field(to_be_signed, CRL_ISSUER_INDEX, &ca.subject).ok_or_else(parse_error)?;
+        sign_to_pem("X509 CRL", &self.signer, &to_be_signed, algorithm)
     }
 }
 
@@ -199,14 +201,8 @@ fn finish_certificate(
         der::children_array(unsigned_der).ok_or_else(parse_error)?;
     let to_be_signed = match issuer_override {
         None => to_be_signed.to_vec(),
-        Some(issuer_name) => {
-            let mut fields = der::children(to_be_signed).ok_or_else(parse_error)?;
-            let issuer_field = fields
-                .get_mut(CERTIFICATE_ISSUER_INDEX)
-                .ok_or_else(parse_error)?;
-            *issuer_field = issuer_name;
-            der::sequence(&fields)
-        }
+        Some(issuer_name) => replace_field(to_be_signed, CERTIFICATE_ISSUER_INDEX, issuer_name)
+            .ok_or_else(parse_error)?,
     };
 
     let Some(signer) = signer else {
@@ -214,6 +210,13 @@ fn finish_certificate(
         return Ok(pem::write("CERTIFICATE", &der));
     };
     sign_to_pem("CERTIFICATE", signer, &to_be_signed, algorithm)
+}
+
+/// A copy of a DER sequence with `value` as one of its fields; `None` if it has no such field.
+fn replace_field(sequence: &[u8], index: usize, value: &[u8]) -> Option<Vec<u8>> {
+    let mut fields = der::children(sequence)?;
+    *fields.get_mut(index)? = value;
+    Some(der::sequence(&fields))
 }
 
 /// Signs the DER of a certificate's or a revocation list's contents, and returns the result as a
@@ -253,16 +256,15 @@ fn certificate_params(
     params.distinguished_name = distinguished_name(profile)?;
     params.subject_alt_names = subject_alt_names(profile)?;
     params.key_identifier_method = KeyIdMethod::PreSpecified(key_id(key));
-    (params.key_usages, params.extended_key_usages) = match profile.purpose {
-        Purpose::Authority => (
-            vec![DigitalSignature, KeyEncipherment, KeyCertSign, CrlSign],
-            vec![ClientAuth, ServerAuth],
-        ),
-        Purpose::Identity => (vec![DigitalSignature], vec![]),
-        Purpose::Tls => (
-            vec![DigitalSignature, KeyEncipherment],
-            vec![ServerAuth, ClientAuth],
-        ),
+    params.key_usages = match profile.purpose {
+        Purpose::Authority => vec![DigitalSignature, KeyEncipherment, KeyCertSign, CrlSign],
+        Purpose::Identity => vec![DigitalSignature],
+        Purpose::Tls => vec![DigitalSignature, KeyEncipherment],
+    };
+    params.extended_key_usages = match profile.purpose {
+        Purpose::Authority => vec![ClientAuth, ServerAuth],
+        Purpose::Identity => vec![],
+        Purpose::Tls => vec![ServerAuth, ClientAuth],
     };
 
     if profile.purpose == Purpose::Authority {

@@ -175,6 +175,9 @@ impl MessageSigner {
 /// The signature with the smaller of the two valid S; `None` if the message has to be signed again
 /// for that.
 fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
+    const HEADER_LEN: usize = 2;
+    const FULL_LEN: usize = HEADER_LEN + 48;
+
     if algorithm == Algorithm::EcdsaP256 {
         let signature = Signature::from_der(der).ok()?;
         let signature = signature.normalize_s().unwrap_or(signature);
@@ -183,7 +186,7 @@ fn with_low_s(algorithm: Algorithm, der: &[u8]) -> Option<Vec<u8>> {
     // Half the order of P-384 begins with 7f ff. An S that is shorter, or that begins with a lower
     // byte, is below it.
     let [_, s] = der::children_array(der)?;
-    let is_low = s.len() < 2 + 48 || (s.len() == 2 + 48 && s[2] < 0x7f);
+    let is_low = s.len() < FULL_LEN || (s.len() == FULL_LEN && s[HEADER_LEN] < 0x7f);
     is_low.then(|| der.to_vec())
 }
 
@@ -194,34 +197,45 @@ pub(crate) fn public_key(der: &[u8], encoding: Encoding) -> Option<PublicKey> {
 
 /// Generates a key, in cryptogen's format.
 pub(crate) fn new_key(algorithm: KeyAlgorithm) -> Result<PrivateKey, Stop> {
-    let (der, public_key) = match algorithm {
-        KeyAlgorithm::Ecdsa => {
-            const POINT_LEN: usize = 65;
-            // PKCS#8 without curve parameters inside, with the public key.
-            let pkcs8 =
-                EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new())
-                    .map_err(|_| rng_error("ring"))?;
-            let der = Zeroizing::new(pkcs8.as_ref().to_vec());
-            // The key ends with its public point, so that need not be computed.
-            let public_key = der.last_chunk::<POINT_LEN>().map(|point| PublicKey {
-                algorithm: Algorithm::EcdsaP256,
-                bytes: point.to_vec(),
-            });
-            (der, public_key)
-        }
-        KeyAlgorithm::Ed25519 => {
-            const SEED_LEN: usize = 32;
-            let mut der = Zeroizing::new(vec![0; ED25519_PKCS8_PREFIX.len() + SEED_LEN]);
-            let (prefix, seed) = der.split_at_mut(ED25519_PKCS8_PREFIX.len());
-            prefix.copy_from_slice(&ED25519_PKCS8_PREFIX);
-            fill_random(seed)?;
-            let public_key = public_key(&der, Encoding::Pkcs8);
-            (der, public_key)
-        }
+    match algorithm {
+        KeyAlgorithm::Ecdsa => new_p256_key(),
+        KeyAlgorithm::Ed25519 => new_ed25519_key(),
+    }
+}
+
+fn new_p256_key() -> Result<PrivateKey, Stop> {
+    const POINT_LEN: usize = 65;
+
+    // PKCS#8 without curve parameters inside, with the public key.
+    let pkcs8 = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_ASN1_SIGNING, &SystemRandom::new())
+        .map_err(|_| rng_error("ring"))?;
+    let der = Zeroizing::new(pkcs8.as_ref().to_vec());
+
+    // The key ends with its public point, so that need not be computed.
+    let point = der
+        .last_chunk::<POINT_LEN>()
+        .ok_or_else(unreadable_key_error)?;
+    let public_key = PublicKey {
+        algorithm: Algorithm::EcdsaP256,
+        bytes: point.to_vec(),
     };
-    let public_key =
-        public_key.ok_or_else(|| Stop::Internal("a new key cannot be read".to_owned()))?;
     Ok(PrivateKey::new(der, public_key))
+}
+
+fn new_ed25519_key() -> Result<PrivateKey, Stop> {
+    const SEED_LEN: usize = 32;
+
+    let mut der = Zeroizing::new(vec![0; ED25519_PKCS8_PREFIX.len() + SEED_LEN]);
+    let (prefix, seed) = der.split_at_mut(ED25519_PKCS8_PREFIX.len());
+    prefix.copy_from_slice(&ED25519_PKCS8_PREFIX);
+    fill_random(seed)?;
+
+    let public_key = public_key(&der, Encoding::Pkcs8).ok_or_else(unreadable_key_error)?;
+    Ok(PrivateKey::new(der, public_key))
+}
+
+fn unreadable_key_error() -> Stop {
+    Stop::Internal("a new key cannot be read".to_owned())
 }
 
 /// Fills `bytes` with random bytes from the operating system.

@@ -68,13 +68,13 @@ impl Issuer {
         let name = &old.common_name;
         let parse_error =
             || Stop::Internal(format!("the certificate of `{name}` cannot be parsed"));
-        // Issued for the CA's own key, which is then replaced by that of the old certificate,
-        // because that can be of any type.
+        // The old key can be of any type, so the template has the CA's key as a placeholder.
         let template = self.issue(profile, self.rcgen_issuer.key(), now)?;
         let (mut fields, algorithm) =
             tbs_fields_and_algorithm(&template).ok_or_else(parse_error)?;
         let (old_fields, _) = tbs_fields_and_algorithm(old).ok_or_else(parse_error)?;
 
+        // Fabric revokes by serial number, so one revocation covers all certificates of the key.
         let keeps_serial = profile.purpose == Purpose::Identity
             && old.verify_signed_by(&self.certificate) == SignatureStatus::Valid;
         let copied_indexes: &[usize] = if keeps_serial {
@@ -91,8 +91,9 @@ impl Issuer {
 
         let mut extensions =
             merged_extensions(&old_fields, &fields, san_retention).ok_or_else(parse_error)?;
-        // Once an org has NodeOUs, the older certificates without a role are invalid.
-        if keeps_serial && added_role.is_none() {
+        // An added role means that the org now has NodeOUs, which reject the old certificate.
+        let old_stays_valid = keeps_serial && added_role.is_none();
+        if old_stays_valid {
             extensions.extend(renewal_extension(old));
         }
         let extensions_field =
@@ -132,24 +133,26 @@ pub(crate) fn renew_root_ca(
     let template = issue::root_ca(profile, key, now).map_err(|stop| stop.to_string())?;
     let (template_fields, algorithm) =
         tbs_fields_and_algorithm(&template).ok_or_else(parse_error)?;
-    let (mut fields, _) = tbs_fields_and_algorithm(old).ok_or_else(parse_error)?;
-    let has_version = fields
+
+    let (mut renewed_fields, _) = tbs_fields_and_algorithm(old).ok_or_else(parse_error)?;
+    let has_version = renewed_fields
         .first()
         .is_some_and(|field| field.starts_with(&[VERSION_TAG]));
-    let has_required_fields = fields.get(PUBLIC_KEY).is_some();
+    let has_required_fields = renewed_fields.get(PUBLIC_KEY).is_some();
     if !has_version || !has_required_fields {
         return Err("its X.509 version does not support extensions".to_owned());
     }
 
-    let [old_start, _] = validity(&fields).ok_or_else(parse_error)?;
+    let [old_start, _] = validity(&renewed_fields).ok_or_else(parse_error)?;
     let [_, new_end] = validity(&template_fields).ok_or_else(parse_error)?;
     let extended_validity = der::sequence(&[old_start, new_end]);
     for index in [SERIAL, ALGORITHM] {
-        fields[index] = template_fields.get(index).ok_or_else(parse_error)?;
+        renewed_fields[index] = template_fields.get(index).ok_or_else(parse_error)?;
     }
-    fields[VALIDITY] = &extended_validity;
+    renewed_fields[VALIDITY] = &extended_validity;
 
-    let renewed = sign_fields(&fields, algorithm, &signer).map_err(|stop| stop.to_string())?;
+    let renewed =
+        sign_fields(&renewed_fields, algorithm, &signer).map_err(|stop| stop.to_string())?;
     let is_same_ca = renewed.key_fingerprint == old.key_fingerprint
         && renewed.subject == old.subject
         && renewed.is_issued_by(&renewed);
@@ -269,10 +272,9 @@ fn merged_extensions(
 ) -> Option<Vec<u8>> {
     let old_extensions = extension_list(old_fields).unwrap_or_default();
     let mut extensions = extension_list(new_fields)?;
-    let merged_san = match (
-        find_san_extension(&extensions),
-        find_san_extension(&old_extensions),
-    ) {
+    let new_san = find_san_extension(&extensions);
+    let old_san = find_san_extension(&old_extensions);
+    let merged_san = match (new_san, old_san) {
         (Some(new_san), Some(old_san)) => {
             Some(merge_san_extensions(old_san, new_san, san_retention)?)
         }
@@ -308,9 +310,10 @@ fn merge_san_extensions(
 ) -> Option<Vec<u8>> {
     let old_names = general_names(old_extension)?;
     let new_names = general_names(new_extension)?;
-    let kept_names = old_names.iter().filter(|name| {
-        let is_host = name.first().is_some_and(|tag| HOST_NAME_TAGS.contains(tag));
-        san_retention == SanRetention::Kept || !is_host || new_names.contains(name)
+    let is_host = |name: &[u8]| name.first().is_some_and(|tag| HOST_NAME_TAGS.contains(tag));
+    let kept_names = old_names.iter().filter(|name| match san_retention {
+        SanRetention::Kept => true,
+        SanRetention::Dropped => !is_host(name) || new_names.contains(name),
     });
     let added_names = new_names.iter().filter(|name| !old_names.contains(name));
     let names: Vec<&[u8]> = kept_names.chain(added_names).copied().collect();

@@ -108,12 +108,13 @@ fn job_chaincode<'a>(
     let application = channel.config.application.as_ref()?;
 
     let running_orgs: Vec<_> = orgs_with_nodes(network, &channel_settings.orgs).collect();
-    let (approving_orgs, sequence) = match chaincode.lifecycle {
-        Lifecycle::Definition => (
-            orgs_with_nodes(network, &channel.members).collect(),
-            chaincode.sequence,
-        ),
-        Lifecycle::Instantiation => (running_orgs.clone(), None),
+    let approving_orgs: Vec<_> = match chaincode.lifecycle {
+        Lifecycle::Definition => orgs_with_nodes(network, &channel.members).collect(),
+        Lifecycle::Instantiation => running_orgs.clone(),
+    };
+    let min_sequence = match chaincode.lifecycle {
+        Lifecycle::Definition => chaincode.sequence.unwrap_or(0),
+        Lifecycle::Instantiation => 0,
     };
     let is_in_namespace = |org: &&Org| org.namespace == namespace;
     let local_approving_orgs: Vec<_> = approving_orgs
@@ -122,7 +123,7 @@ fn job_chaincode<'a>(
         .filter(is_in_namespace)
         .collect();
 
-    // The files do not have the policies of a followed channel.
+    // The files do not have the policies of another company's channel.
     let knows_policies = channel.followed.is_none();
     let commit_endorsers = if knows_policies {
         endorser_groups(&application.commit_rule(), &approving_orgs, application)
@@ -148,7 +149,7 @@ fn job_chaincode<'a>(
     Some(JobChaincode {
         name: &chaincode.name,
         definition: definition_json(&desired_chaincode.definition, chaincode.lifecycle),
-        min_sequence: sequence.unwrap_or(0),
+        min_sequence,
         version_subject: version_subject(&chaincode.name, &chaincode.version),
         refusal_reason: is_shared.then_some(SHARED_CHANNEL_REASON),
         needs_new_version: !network.fabric_version.features().can_query_approved,
@@ -180,12 +181,11 @@ fn args_json(arguments: &[String]) -> String {
 }
 
 fn peer_cli_options(
-    ChaincodeInChannel {
-        chaincode,
-        channel_settings: channel,
-    }: ChaincodeInChannel<'_>,
+    chaincode_in_channel: ChaincodeInChannel<'_>,
     desired_chaincode: &desired::DesiredChaincode,
 ) -> Vec<String> {
+    let chaincode = chaincode_in_channel.chaincode;
+    let endorsement = &chaincode_in_channel.channel_settings.endorsement;
     let definition = &desired_chaincode.definition;
     let mut options = vec![
         format!("--name={}", chaincode.name),
@@ -193,22 +193,25 @@ fn peer_cli_options(
         format!("-E={}", definition.endorsement_plugin),
         format!("-V={}", definition.validation_plugin),
     ];
-    if chaincode.lifecycle == Lifecycle::Instantiation {
-        if let Some(language) = desired_chaincode.language {
-            options.push(format!("--lang={}", language.as_str()));
-        }
-        if let Some(Endorsement::Signature(policy)) = &channel.endorsement {
-            options.push(format!("--policy={policy}"));
-        }
-        return options;
-    }
 
-    options.push(format!("--init-required={}", chaincode.init_required));
-    if let Some(endorsement) = &channel.endorsement {
-        options.push(match endorsement {
-            Endorsement::Signature(policy) => format!("--signature-policy={policy}"),
-            Endorsement::Channel(path) => format!("--channel-config-policy={path}"),
-        });
+    match chaincode.lifecycle {
+        Lifecycle::Instantiation => {
+            if let Some(language) = desired_chaincode.language {
+                options.push(format!("--lang={}", language.as_str()));
+            }
+            if let Some(Endorsement::Signature(policy)) = endorsement {
+                options.push(format!("--policy={policy}"));
+            }
+        }
+        Lifecycle::Definition => {
+            options.push(format!("--init-required={}", chaincode.init_required));
+            if let Some(endorsement) = endorsement {
+                options.push(match endorsement {
+                    Endorsement::Signature(policy) => format!("--signature-policy={policy}"),
+                    Endorsement::Channel(path) => format!("--channel-config-policy={path}"),
+                });
+            }
+        }
     }
     options
 }

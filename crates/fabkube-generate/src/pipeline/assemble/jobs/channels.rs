@@ -86,6 +86,16 @@ struct OrdererEntry {
     is_joined_by_other_job: bool,
 }
 
+impl OrdererEntry {
+    fn external(endpoint: JobEndpoint) -> Self {
+        Self {
+            endpoint,
+            node: None,
+            is_joined_by_other_job: false,
+        }
+    }
+}
+
 /// An [`EditablePart`] in network.json: a value, a policy or a member that the scripts can set.
 #[derive(Serialize)]
 struct PartEntry<'a> {
@@ -194,8 +204,8 @@ impl<'a> PreparedChannel<'a> {
             ChannelStart::from_block(&config, &configs[name])
         };
 
-        let members = own_members(network, channel);
-        for org in members.iter().filter(|org| org.has_peers()) {
+        let own_orgs = own_members(network, channel);
+        for org in own_orgs.iter().filter(|org| org.has_peers()) {
             if let Some(transaction) = initial_state.anchor_transactions.get(&org.msp_id) {
                 files.insert(anchors_file(org, channel), transaction.clone());
             }
@@ -219,12 +229,12 @@ impl<'a> PreparedChannel<'a> {
             signing_namespaces: signing_namespaces(
                 network,
                 channel,
-                &members,
+                &own_orgs,
                 &initial_state.editable_parts,
             ),
             initial_state,
             own_org_definitions: configs[name].own_org_definitions(),
-            own_orgs: members,
+            own_orgs,
         })
     }
 
@@ -236,18 +246,25 @@ impl<'a> PreparedChannel<'a> {
             desired,
             ..
         } = *self;
-        let local_orgs_where = |predicate: &dyn Fn(&Org) -> bool| -> Vec<&str> {
+        let local_orgs = || {
             self.own_orgs
                 .iter()
-                .filter(|org| org.namespace == namespace && predicate(org))
-                .map(|org| &*org.name)
-                .collect()
+                .copied()
+                .filter(|org| org.namespace == namespace)
         };
-        let has_ledger = |org: &Org| has_ledger(network, org, channel);
-        let orgs_with_ledger = local_orgs_where(&has_ledger);
+        let orgs_with_ledger: Vec<&Org> = local_orgs()
+            .filter(|org| has_ledger(network, org, channel))
+            .collect();
         if orgs_with_ledger.is_empty() {
             return None;
         }
+        let org_names_of_kind = |kind: OrgKind| -> Vec<&str> {
+            orgs_with_ledger
+                .iter()
+                .filter(|org| org.kind == kind)
+                .map(|org| &*org.name)
+                .collect()
+        };
 
         let needs_creator = channel.created_by == CreatedBy::Transaction;
         let first_member = orgs_with_nodes(network, &channel.members).next();
@@ -270,18 +287,19 @@ impl<'a> PreparedChannel<'a> {
             is_shared: !desired.external_msp_ids.is_empty(),
             is_followed: channel.followed.is_some(),
             definitions: &self.own_org_definitions,
-            orgs: orgs_with_ledger,
-            ordering_orgs: local_orgs_where(&|org| {
-                has_ledger(org)
-                    && org.kind == OrgKind::Orderer
-                    && channel.created_by == CreatedBy::Block
-            }),
-            peer_orgs: local_orgs_where(&|org| has_ledger(org) && org.kind == OrgKind::Peer),
-            signers: local_orgs_where(&|_| true),
+            orgs: orgs_with_ledger.iter().map(|org| &*org.name).collect(),
+            ordering_orgs: if channel.created_by == CreatedBy::Block {
+                org_names_of_kind(OrgKind::Orderer)
+            } else {
+                Vec::new()
+            },
+            peer_orgs: org_names_of_kind(OrgKind::Peer),
+            signers: local_orgs().map(|org| &*org.name).collect(),
             creator: creator.map(|org| &*org.name),
-            orgs_with_anchor_tx: local_orgs_where(&|org| {
-                self.files.contains_key(&anchors_file(org, channel))
-            }),
+            orgs_with_anchor_tx: local_orgs()
+                .filter(|org| self.files.contains_key(&anchors_file(org, channel)))
+                .map(|org| &*org.name)
+                .collect(),
             orderers,
             consenters: quorum.consenter_count,
             quorum: quorum.required_votes,
@@ -316,7 +334,8 @@ impl<'a> PreparedChannel<'a> {
             {
                 editable_subjects.insert(sanitize_subject(&part.key.to_string()));
             }
-            if part.key.part == SettingPart::Group {
+            let is_new_org = part.key.part == SettingPart::Group;
+            if is_new_org {
                 new_org_prefixes.push(format!("{} ", part.key));
             }
         }
@@ -327,11 +346,11 @@ impl<'a> PreparedChannel<'a> {
             let genesis_identity = self.initial_state.consenter_identities.get(subject);
             let is_only_renewed = genesis_identity
                 .is_some_and(|identity| self.digests.has_value(&identity_subject, Some(identity)));
-            let is_deployable = is_only_renewed
-                || editable_subjects.contains(&sanitize_subject(subject))
-                || new_org_prefixes
-                    .iter()
-                    .any(|prefix| subject.starts_with(prefix));
+            let is_editable = editable_subjects.contains(&sanitize_subject(subject));
+            let is_in_new_org = new_org_prefixes
+                .iter()
+                .any(|prefix| subject.starts_with(prefix));
+            let is_deployable = is_only_renewed || is_editable || is_in_new_org;
             let is_auxiliary_subject = subject.starts_with("value of ");
             if !is_deployable && !is_auxiliary_subject {
                 // The renewal of a consenter that was added later is not another edit.
@@ -403,6 +422,7 @@ impl<'a> PreparedChannel<'a> {
     /// The number of consenters and their quorum; `None` for Solo and Kafka, and for a followed
     /// channel.
     fn quorum(&self) -> Option<Quorum> {
+        // The files do not list the consenters of another company's channel.
         if self.channel.followed.is_some() {
             return None;
         }
@@ -429,11 +449,8 @@ impl<'a> PreparedChannel<'a> {
             return self
                 .imported_orderers
                 .iter()
-                .map(|endpoint| OrdererEntry {
-                    endpoint: endpoint.clone(),
-                    node: None,
-                    is_joined_by_other_job: false,
-                })
+                .cloned()
+                .map(OrdererEntry::external)
                 .collect();
         }
 
@@ -488,11 +505,7 @@ impl<'a> PreparedChannel<'a> {
                     address: external_endpoint.deployed().to_string(),
                     tls_root_file: tls_root_file.clone(),
                 };
-                orderers.push(OrdererEntry {
-                    endpoint,
-                    node: None,
-                    is_joined_by_other_job: false,
-                });
+                orderers.push(OrdererEntry::external(endpoint));
             }
         }
         orderers

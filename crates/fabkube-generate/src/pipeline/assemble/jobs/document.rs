@@ -120,6 +120,7 @@ impl<'a> Document<'a> {
         certificates_checksum: String,
     ) -> Self {
         let network = &generated.network;
+        let desired = &content.public_bundle.desired;
         let namespace = &*job.workload.namespace;
         let namespaces = network.org_namespaces();
         let first_namespace = namespaces.first().copied().unwrap_or(namespace);
@@ -141,12 +142,9 @@ impl<'a> Document<'a> {
             metrics: metrics_urls(network),
             msp_ids: network.orgs.iter().map(|org| &*org.msp_id).collect(),
             nodes: node_entries(network, namespace, objects),
-            genesis_fingerprints: &content.public_bundle.desired.genesis_fingerprints,
-            authorities_by_claim: ca_fingerprints_by_claim(
-                &content.public_bundle.desired,
-                namespace,
-            ),
-            consenter_keys: consenter_keys(&content.public_bundle.desired, namespace),
+            genesis_fingerprints: &desired.genesis_fingerprints,
+            authorities_by_claim: ca_fingerprints_by_claim(desired, namespace),
+            consenter_keys: consenter_keys(desired, namespace),
             orgs: job
                 .admin_orgs
                 .iter()
@@ -253,7 +251,12 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
     let folder = admin_folder(org);
     let has_tls = generated.network.tls == Tls::On;
     let admin = generated.material.public().org(org.id).admin(org);
+    // Nodes without mutual TLS ignore the client's certificate.
     let has_client_tls = has_tls && admin.is_some_and(|admin| admin.tls.is_some());
+    let default_address = org
+        .nodes
+        .first()
+        .map_or(PLACEHOLDER_ADDRESS, |node| &node.address);
     let peers = org.nodes.iter().filter(|node| node.role == Role::Peer);
     let packages = content
         .packages
@@ -263,14 +266,8 @@ fn org_entry<'a>(generated: &Generated, org: &'a Org, content: &'a BundleContent
     OrgEntry {
         msp_id: &org.msp_id,
         tls_root_file: OrgRoot::for_org(org).file,
-        // Nodes without mutual TLS ignore the client's certificate.
         environment: vec![
-            format!(
-                "CORE_PEER_ADDRESS={}",
-                org.nodes
-                    .first()
-                    .map_or(PLACEHOLDER_ADDRESS, |node| &node.address)
-            ),
+            format!("CORE_PEER_ADDRESS={default_address}"),
             format!("CORE_PEER_LOCALMSPID={}", org.msp_id),
             format!("CORE_PEER_MSPCONFIGPATH={folder}/msp"),
             format!("CORE_PEER_TLS_ENABLED={has_tls}"),

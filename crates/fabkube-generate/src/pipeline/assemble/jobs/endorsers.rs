@@ -92,15 +92,16 @@ pub(super) fn endorser_groups(
             .extend(anchors);
     }
 
-    let mut endorser_sets = rule.endorser_sets(&msp_id_per_peer(&peers_by_org));
-    // Sets that need fewer peers of other companies come first. Each is tried with two choices
-    // of peers, in case one is down.
-    endorser_sets.sort_by_key(|msp_ids| {
+    let external_peer_count = |msp_ids: &[&str]| {
         msp_ids
             .iter()
             .filter(|id| !own_msp_ids.contains(id))
             .count()
-    });
+    };
+    let mut endorser_sets = rule.endorser_sets(&msp_id_per_peer(&peers_by_org));
+    endorser_sets.sort_by_key(|msp_ids| external_peer_count(msp_ids));
+
+    // Each set is tried with two choices of peers, in case one is down.
     let mut peer_groups: Vec<_> = endorser_sets
         .iter()
         .take(MAX_ENDORSER_SETS)

@@ -42,8 +42,6 @@ impl<'a> ScriptFiles<'a> {
         let mut common_files = tls_root_files(generated)?;
         common_files.extend(collection_files(network));
 
-        // Packages are not checked here: their files are checked when they are read, and can be
-        // test keys.
         let configs: Files = content
             .public_bundle
             .payload
@@ -51,6 +49,7 @@ impl<'a> ScriptFiles<'a> {
             .iter()
             .map(|(name, config)| (name.clone(), config.to_bytes()))
             .collect();
+        // Packages are left out: their files were checked when read, and can be test keys.
         let public_files = channels
             .iter()
             .flat_map(|channel| &channel.files)
@@ -78,7 +77,8 @@ impl<'a> ScriptFiles<'a> {
     pub(super) fn for_job(&self, job: &Agent, objects: &[Object]) -> Scripts {
         let network = &self.generated.network;
         let namespace = &job.workload.namespace;
-        let (certificates, certificates_checksum) =
+        let name_prefix = &job.account;
+        let (certificate_secrets, certificates_checksum) =
             self.certificate_secrets_and_checksum(namespace);
         let mut document = document::Document::new(
             self.generated,
@@ -93,11 +93,8 @@ impl<'a> ScriptFiles<'a> {
             if let Some(entry) = prepared_channel.for_namespace(namespace) {
                 document.channels.push(entry);
                 // Channels whose names differ only in a dot share a ConfigMap.
-                let name = format!(
-                    "{}-channel-{}",
-                    job.account,
-                    names::slug(&prepared_channel.channel.name)
-                );
+                let channel_slug = names::slug(&prepared_channel.channel.name);
+                let name = format!("{name_prefix}-channel-{channel_slug}");
                 config_maps
                     .entry(name)
                     .or_default()
@@ -106,13 +103,10 @@ impl<'a> ScriptFiles<'a> {
         }
 
         config_maps.extend(self.package_config_maps(job));
-        config_maps.insert(
-            format!("{}-network", job.account),
-            self.common_files.clone(),
-        );
+        config_maps.insert(format!("{name_prefix}-network"), self.common_files.clone());
         let document_json = serde_json::to_vec(&document).unwrap_or_default();
-        let file = ("network.json".to_owned(), document_json);
-        config_maps.insert(format!("{}-document", job.account), [file].into());
+        let document_files = Files::from([("network.json".to_owned(), document_json)]);
+        config_maps.insert(format!("{name_prefix}-document"), document_files);
         let config_maps: BTreeMap<_, _> = config_maps
             .into_iter()
             .flat_map(|(name, files)| split_into_config_maps(&name, files))
@@ -131,7 +125,7 @@ impl<'a> ScriptFiles<'a> {
                 .into_iter()
                 .map(|(name, files)| (name, config_map_data(files)))
                 .collect(),
-            certificates,
+            certificates: certificate_secrets,
         }
     }
 
@@ -232,11 +226,10 @@ fn collection_files(network: &Network) -> Files {
 }
 
 /// The TLS root certificates of all orgs, including those of other companies.
-fn tls_root_files(
-    Generated {
+fn tls_root_files(generated: &Generated) -> Result<Files, Stop> {
+    let Generated {
         network, material, ..
-    }: &Generated,
-) -> Result<Files, Stop> {
+    } = generated;
     let mut roots = Files::new();
     for org in &network.orgs {
         roots.insert(
@@ -247,8 +240,13 @@ fn tls_root_files(
 
     for kind in [OrgKind::Orderer, OrgKind::Peer] {
         for (member, dir) in network.external_members(kind) {
-            let files = MspFolder::read_external(dir, &mut Problems::new())?.tlscacerts;
-            let bytes = files.into_iter().flat_map(|file| file.bytes).collect();
+            let mut ignored_problems = Problems::new();
+            let msp = MspFolder::read_external(dir, &mut ignored_problems)?;
+            let bytes = msp
+                .tlscacerts
+                .into_iter()
+                .flat_map(|file| file.bytes)
+                .collect();
             roots.insert(external_root_file(member), bytes);
         }
     }

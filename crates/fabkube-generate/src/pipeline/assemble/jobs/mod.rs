@@ -42,6 +42,7 @@ impl JobRenderer<'_> {
         problems: &mut Problems,
     ) -> Result<Vec<Object>, Stop> {
         let network = &self.generated.network;
+        // Without an image of fabkube, Jobs run shell scripts.
         let runs_scripts = network.agents.image.is_none();
         let script_files = if runs_scripts {
             Some(ScriptFiles::new(self, content, problems)?)
@@ -50,7 +51,7 @@ impl JobRenderer<'_> {
         };
 
         let bundle_checksum = digest(bundle_text.as_bytes());
-        let mut objects = Vec::new();
+        let mut job_objects = Vec::new();
         for job in network.job_agents() {
             let scripts = script_files
                 .as_ref()
@@ -59,13 +60,13 @@ impl JobRenderer<'_> {
                 self.renderer
                     .scope_builder
                     .agent_scope(&job, bundle_text, &bundle_checksum);
-            objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
+            job_objects.extend(self.render(job, &scope, &scripts.unwrap_or_default(), problems));
         }
 
-        for object in &mut objects {
+        for object in &mut job_objects {
             object.is_for_jobs = true;
         }
-        Ok(objects)
+        Ok(job_objects)
     }
 
     /// Renders one Job and the objects that it needs. A Job cannot change, so its name ends with a
@@ -80,7 +81,7 @@ impl JobRenderer<'_> {
     ) -> Vec<Object> {
         let renderer = self.renderer;
         let network = &self.generated.network;
-        let mut objects = renderer.render_scope(agent_scope, problems);
+        let mut job_objects = renderer.render_scope(agent_scope, problems);
 
         // The Job's name contains a digest of its own manifests, so a draft is rendered first. Its
         // name has the same form, so that the same patches match it. Its problems are ignored,
@@ -93,21 +94,21 @@ impl JobRenderer<'_> {
                 .job_scope(&job, agent_scope, &scripts.with_contents_cleared());
         let draft_objects = renderer.render_scope(&draft_scope, &mut Problems::new());
 
-        // Pods have checksums of their Secrets. Other namespaces count, because a mistake there can
-        // fail this Job, which has to run again after the correction.
-        let network_objects = self
+        // Secrets are left out, because pods have their checksums. Other namespaces count: a
+        // mistake there can fail this Job, which has to run again after the correction.
+        let non_secret_objects = self
             .objects
             .iter()
             .filter(|object| !object.manifest.is_secret());
         let mut hasher = Sha256::new_with_prefix(&scripts.checksum);
-        for object in network_objects.chain(&objects).chain(&draft_objects) {
+        for object in non_secret_objects.chain(&job_objects).chain(&draft_objects) {
             hasher.update(&object.checksum);
         }
         let digest = hex::encode(hasher.finalize());
         job.workload.name = names::job(&network.name, "job", &digest[..NAME_DIGEST_LENGTH]);
 
         let job_scope = renderer.scope_builder.job_scope(&job, agent_scope, scripts);
-        objects.extend(renderer.render_scope(&job_scope, problems));
-        objects
+        job_objects.extend(renderer.render_scope(&job_scope, problems));
+        job_objects
     }
 }

@@ -16,19 +16,20 @@ impl<P> Rule<P> {
         signers: &[S],
         fits: impl Fn(&S, &P) -> bool,
     ) -> Option<Vec<&P>> {
-        self.find_missing_principals(&mut Vec::new(), &|principal, used_signers| {
+        self.evaluate(&mut Vec::new(), &|principal, used_signers| {
             (0..signers.len())
                 .find(|index| fits(&signers[*index], principal) && !used_signers.contains(index))
         })
+        .err()
     }
 
     /// Whether the rule can be satisfied by only the principals that `signs` accepts, given enough
     /// signers for each.
     pub fn is_satisfiable_by(&self, signs: impl Fn(&P) -> bool) -> bool {
-        self.find_missing_principals(&mut Vec::new(), &|principal, _| {
+        self.evaluate(&mut Vec::new(), &|principal, _| {
             signs(principal).then_some(0)
         })
-        .is_none()
+        .is_ok()
     }
 
     /// Whether a second signer of the same kind can help to satisfy the rule. `matches_signer`
@@ -46,21 +47,21 @@ impl<P> Rule<P> {
         }
     }
 
-    /// The principals whose signatures are missing; `None` if the rule holds. Each signature counts
+    /// Fails with the principals whose signatures are missing. Each signature counts
     /// once, for the first principal that it fits, even if the gate of that principal already
     /// holds. `find_signer` returns the first signer who fits and is not in `used_signers`.
-    fn find_missing_principals(
+    fn evaluate(
         &self,
         used_signers: &mut Vec<usize>,
         find_signer: &impl Fn(&P, &[usize]) -> Option<usize>,
-    ) -> Option<Vec<&P>> {
+    ) -> Result<(), Vec<&P>> {
         let (threshold, rules) = match self {
             Rule::SignedBy(principal) => {
                 let Some(signer) = find_signer(principal, used_signers) else {
-                    return Some(vec![principal]);
+                    return Err(vec![principal]);
                 };
                 used_signers.push(signer);
-                return None;
+                return Ok(());
             }
             Rule::OutOf { n, rules } | Rule::Policies { n, rules } => (*n as usize, rules),
         };
@@ -70,21 +71,21 @@ impl<P> Rule<P> {
         let mut missing_principals = Vec::new();
         for rule in rules {
             let used_count_before = used_signers.len();
-            let missing_for_rule = rule.find_missing_principals(used_signers, find_signer);
-            let is_satisfied = missing_for_rule.is_none();
-            if !is_satisfied || rules_share_signers {
+            let outcome = rule.evaluate(used_signers, find_signer);
+            let releases_signers = outcome.is_err() || rules_share_signers;
+            if releases_signers {
                 used_signers.truncate(used_count_before);
             }
-            match missing_for_rule {
-                Some(principals) => missing_principals.extend(principals),
-                None => satisfied_count += 1,
+            match outcome {
+                Ok(()) => satisfied_count += 1,
+                Err(principals) => missing_principals.extend(principals),
             }
         }
-        let is_threshold_met = satisfied_count >= threshold;
-        if is_threshold_met {
-            None
+
+        if satisfied_count >= threshold {
+            Ok(())
         } else {
-            Some(missing_principals)
+            Err(missing_principals)
         }
     }
 }
@@ -117,6 +118,7 @@ impl Rule {
         let mut peer_msp_ids = peer_msp_ids.to_vec();
         peer_msp_ids.sort_unstable();
 
+        // Peers of one org are interchangeable, so the sets differ only in how many each org has.
         let mut sets: Vec<Vec<&str>> = vec![Vec::new()];
         for org_peers in peer_msp_ids.chunk_by(PartialEq::eq) {
             let msp_id = org_peers[0];

@@ -9,21 +9,16 @@ use crate::words::list_names_or_fallback;
 use crate::yaml::Spanned;
 
 impl ChaincodeReader<'_> {
-    /// Reads the chaincode's definition in one channel. `installing_orgs` is the chaincode's own
-    /// `orgs`, if it lists any. Returns `None` if the channel is listed twice, unknown or invalid,
-    /// which is reported.
+    /// Reads the chaincode's definition in one channel. `explicit_installing_orgs` is the
+    /// chaincode's own `orgs`, if it lists any. Returns `None` if the channel is listed twice,
+    /// unknown or invalid, which is reported.
     pub(super) fn read_channel(
         &self,
         channel_entry: &Spanned<ChaincodeChannelEntry>,
-        installing_orgs: Option<&[OrgId]>,
+        explicit_installing_orgs: Option<&[OrgId]>,
     ) -> Option<ChaincodeChannel> {
         let ChaincodeChannelEntry { name, orgs, policy } = &channel_entry.value;
-        let earlier_entry = self
-            .channel_entries
-            .iter()
-            .take_while(|earlier| earlier.place != channel_entry.place)
-            .find(|earlier| earlier.name.value == name.value);
-        if let Some(earlier_entry) = earlier_entry {
+        if let Some(earlier_entry) = self.earlier_entry_for_same_channel(channel_entry) {
             let message = format!(
                 "the chaincode `{}` lists the channel `{}` twice",
                 self.entry.name.value, name.value
@@ -43,17 +38,25 @@ impl ChaincodeReader<'_> {
             return None;
         };
 
+        let installs_chaincode = |org_id: &OrgId| {
+            explicit_installing_orgs.is_none_or(|org_ids| org_ids.contains(org_id))
+        };
         let defining_orgs = match orgs {
             Some(org_names) => {
                 let defining_orgs = self.resolve_peer_orgs(org_names);
-                self.check_defining_orgs(&defining_orgs, installing_orgs, channel, org_names);
+                self.check_defining_orgs(
+                    &defining_orgs,
+                    explicit_installing_orgs,
+                    channel,
+                    org_names,
+                );
                 defining_orgs
             }
             None => channel
                 .members
                 .iter()
                 .copied()
-                .filter(|org| installing_orgs.is_none_or(|org_ids| org_ids.contains(org)))
+                .filter(installs_chaincode)
                 .collect(),
         };
 
@@ -71,6 +74,16 @@ impl ChaincodeReader<'_> {
             orgs: defining_orgs,
             endorsement,
         })
+    }
+
+    fn earlier_entry_for_same_channel(
+        &self,
+        entry: &Spanned<ChaincodeChannelEntry>,
+    ) -> Option<&Spanned<ChaincodeChannelEntry>> {
+        self.channel_entries
+            .iter()
+            .take_while(|earlier| earlier.place != entry.place)
+            .find(|earlier| earlier.name.value == entry.name.value)
     }
 
     fn check_lifecycle_supports(&self, endorsement: &Endorsement, policy: &Spanned<String>) {
@@ -154,7 +167,7 @@ impl ChaincodeReader<'_> {
     fn check_defining_orgs(
         &self,
         defining_orgs: &[OrgId],
-        installing_orgs: Option<&[OrgId]>,
+        explicit_installing_orgs: Option<&[OrgId]>,
         channel: &Channel,
         org_names: &[Spanned<String>],
     ) {
@@ -165,31 +178,28 @@ impl ChaincodeReader<'_> {
 
         for org_id in defining_orgs {
             let org = &self.orgs[org_id.index()];
-            let installs_chaincode = installing_orgs.is_none_or(|org_ids| org_ids.contains(org_id));
-            let (message, help) = if !channel.members.contains(org_id) {
-                (
-                    format!(
-                        "`{}` defines the chaincode `{chaincode}` in `{}`, but its peers do not \
-                         join that channel",
-                        org.short_name, channel.name
-                    ),
-                    "remove the org here; or add it to `orgs` of the channel, in \
-                     `network.channels`, so that its peers join",
-                )
+            let installs_chaincode =
+                explicit_installing_orgs.is_none_or(|org_ids| org_ids.contains(org_id));
+            if !channel.members.contains(org_id) {
+                let message = format!(
+                    "`{}` defines the chaincode `{chaincode}` in `{}`, but its peers do not join \
+                     that channel",
+                    org.short_name, channel.name
+                );
+                let help = "remove the org here; or add it to `orgs` of the channel, in \
+                            `network.channels`, so that its peers join";
+                self.cx
+                    .report_at(Code::InvalidChaincodeOrg, place, message, help);
             } else if !installs_chaincode {
-                (
-                    format!(
-                        "`{}` defines the chaincode `{chaincode}` in `{}` but does not install it",
-                        org.short_name, channel.name
-                    ),
-                    "add the org to `orgs` of the chaincode itself, or remove it from `orgs` of \
-                     this channel",
-                )
-            } else {
-                continue;
-            };
-            self.cx
-                .report_at(Code::InvalidChaincodeOrg, place, message, help);
+                let message = format!(
+                    "`{}` defines the chaincode `{chaincode}` in `{}` but does not install it",
+                    org.short_name, channel.name
+                );
+                let help = "add the org to `orgs` of the chaincode itself, or remove it from \
+                            `orgs` of this channel";
+                self.cx
+                    .report_at(Code::InvalidChaincodeOrg, place, message, help);
+            }
         }
     }
 
@@ -200,7 +210,7 @@ impl ChaincodeReader<'_> {
         let resolved_channels = channels
             .iter()
             .filter_map(|definition| self.find_channel(&definition.name));
-        // The configuration of a followed channel has only this network's orgs.
+        // The configuration of an imported channel has only this network's orgs.
         let has_unknown_members = resolved_channels
             .clone()
             .any(|channel| channel.followed.is_some());

@@ -66,7 +66,8 @@ fn read_collection(
     let (required_peers, max_peers) = read_peer_counts(cx, entry);
     let member_policy = read_member_policy(cx, entry, member_msp_ids)?;
     let block_to_live = block_to_live.as_ref().map_or(0, |blocks| blocks.value);
-    let member_only_read = member_only_read.as_ref().map(|flag| flag.value);
+    let explicit_member_only_read = member_only_read.as_ref().map(|flag| flag.value);
+    let member_only_read = explicit_member_only_read.unwrap_or(false);
     let member_only_write = member_only_write.as_ref().is_some_and(|flag| flag.value);
 
     let mut fields = vec![
@@ -75,10 +76,7 @@ fn read_collection(
         ("requiredPeerCount", Value::from(required_peers)),
         ("maxPeerCount", Value::from(max_peers)),
         ("blockToLive", Value::from(block_to_live)),
-        (
-            "memberOnlyRead",
-            Value::from(member_only_read.unwrap_or(false)),
-        ),
+        ("memberOnlyRead", Value::from(member_only_read)),
         ("memberOnlyWrite", Value::from(member_only_write)),
     ];
     let mut endorsement = None;
@@ -97,6 +95,7 @@ fn read_collection(
     let required_peers_place = required_peer_count
         .as_ref()
         .map_or(&entry.place, |count| &count.place);
+    // `read_peer_counts` has reported the counts that do not fit their types.
     Some(Collection {
         name: name.value.clone(),
         definition: Value::Mapping(definition),
@@ -105,7 +104,7 @@ fn read_collection(
             usize::try_from(required_peers).unwrap_or(0),
             required_peers_place.clone(),
         ),
-        member_only_read,
+        member_only_read: explicit_member_only_read,
         member_only_write,
         max_peers: i32::try_from(max_peers).unwrap_or(0),
         block_to_live,
@@ -188,30 +187,29 @@ fn read_endorsement_policy(
         signature_policy,
         channel_config_policy,
     } = &entry.value;
-    let (policy, field_name, field_value) = match (signature_policy, channel_config_policy) {
+    let definition_with = |key: &str, text: &str| {
+        Value::Mapping(Mapping::from_iter([(Value::from(key), Value::from(text))]))
+    };
+
+    match (signature_policy, channel_config_policy) {
         (Some(signature), None) => {
             let policy = endorsement::read_signature_policy(cx, signature, member_msp_ids)?;
-            (Endorsement::Signature(policy), "signaturePolicy", signature)
+            let definition = definition_with("signaturePolicy", signature.as_str());
+            Some((Endorsement::Signature(policy), definition))
         }
-        (None, Some(policy_path)) => (
-            Endorsement::Channel(policy_path.value.clone()),
-            "channelConfigPolicy",
-            policy_path,
-        ),
-        (None, None) => return None,
+        (None, Some(policy_path)) => {
+            let definition = definition_with("channelConfigPolicy", policy_path.as_str());
+            Some((Endorsement::Channel(policy_path.value.clone()), definition))
+        }
+        (None, None) => None,
         (Some(signature), Some(policy_path)) => {
             let message = "a collection has two endorsement policies";
             let help = "keep either `signaturePolicy` or `channelConfigPolicy`";
             let places = [&signature.place, &policy_path.place];
             cx.report_at_both(Code::InvalidCollection, places, message, help);
-            return None;
+            None
         }
-    };
-
-    let definition: Mapping = [(field_name.into(), field_value.as_str().into())]
-        .into_iter()
-        .collect();
-    Some((policy, definition.into()))
+    }
 }
 
 /// Whether one signature of any principal in the rule is enough.

@@ -69,7 +69,7 @@ pub(crate) fn shared_docker_server(
     }
 
     let labels = names::labels(&cx.network_name, "docker", names::DOCKER, Some(&org.name));
-    let base = pod::ManagedParts {
+    let managed_parts = pod::ManagedParts {
         security_level: PodSecurity::Privileged,
         ..pod::ManagedParts::new(
             labels,
@@ -81,7 +81,7 @@ pub(crate) fn shared_docker_server(
         ..cx.inputs.values.org_pod_settings(&org.domain, "chaincode")
     };
     Some(DockerServer {
-        workload: pod::workload(cx, &name, &org.namespace, &pod_settings, base),
+        workload: pod::workload(cx, &name, &org.namespace, &pod_settings, managed_parts),
         port: port::DOCKER,
         storage: settings::storage(cx, &storage_settings),
     })

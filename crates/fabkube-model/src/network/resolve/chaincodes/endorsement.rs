@@ -20,36 +20,34 @@ pub(super) fn read_policy(
         return None;
     }
 
-    // The policies and members of a followed channel are not in the files, so they are unknown.
-    let is_followed = channel.followed.is_some();
+    // The policies and members of an imported channel are not in the files.
+    let is_imported = channel.followed.is_some();
     let is_policy_path = text.starts_with('/');
     if is_policy_path {
-        if !is_followed {
+        if !is_imported {
             check_channel_policy_exists(cx, text, channel);
         }
         return Some(Endorsement::Channel(text.value.clone()));
     }
 
-    let member_msp_ids: Vec<&str> = if is_followed {
-        Vec::new()
+    let policy = parse_signature_policy(cx, text)?;
+    if is_imported {
+        check_msp_ids_in_imported_block(cx, text, &policy, channel);
     } else {
-        channel
+        let member_msp_ids: Vec<&str> = channel
             .config
             .application_orgs()
             .iter()
             .map(|org| org.msp_id.as_str())
-            .collect()
-    };
-    let policy = read_signature_policy(cx, text, &member_msp_ids)?;
-    if is_followed {
-        report_unknown_member(cx, text, &policy, channel);
+            .collect();
+        check_msp_ids_are_members(cx, text, &policy, &member_msp_ids);
     }
     Some(Endorsement::Signature(policy))
 }
 
 /// Reports an MSP ID in a policy that the imported block of a followed channel lacks. This is not
 /// an error: Fabric accepts any MSP ID in a definition, and the channel may have newer members.
-fn report_unknown_member(
+fn check_msp_ids_in_imported_block(
     cx: &Context<'_>,
     text: &Spanned<String>,
     policy: &Policy,
@@ -84,20 +82,33 @@ pub(super) fn read_signature_policy(
     text: &Spanned<String>,
     member_msp_ids: &[&str],
 ) -> Option<Policy> {
-    let policy = match Policy::parse("Signature", text) {
-        Ok(policy) => policy,
+    let policy = parse_signature_policy(cx, text)?;
+    check_msp_ids_are_members(cx, text, &policy, member_msp_ids);
+    Some(policy)
+}
+
+fn parse_signature_policy(cx: &Context<'_>, text: &Spanned<String>) -> Option<Policy> {
+    match Policy::parse("Signature", text) {
+        Ok(policy) => Some(policy),
         Err(reason) => {
             let message = format!("invalid policy `{text}`: {reason}");
             let help = "write a rule such as `AND('Org1MSP.peer', 'Org2MSP.peer')`, or the path of \
                         a channel policy such as `/Channel/Application/Endorsement`";
             cx.report_at(Code::InvalidEndorsement, &text.place, message, help);
-            return None;
+            None
         }
-    };
+    }
+}
 
+fn check_msp_ids_are_members(
+    cx: &Context<'_>,
+    text: &Spanned<String>,
+    policy: &Policy,
+    member_msp_ids: &[&str],
+) {
     let are_members_known = !member_msp_ids.is_empty();
     if !are_members_known {
-        return Some(policy);
+        return;
     }
 
     let unknown_ids: Vec<&str> = policy
@@ -113,7 +124,6 @@ pub(super) fn read_signature_policy(
         );
         cx.report_at(Code::EndorserOutsideChannel, &text.place, message, help);
     }
-    Some(policy)
 }
 
 /// Reports a path to a policy that the channel does not have. Skips channels whose organizations
@@ -135,6 +145,7 @@ fn check_channel_policy_exists(cx: &Context<'_>, path: &Spanned<String>, channel
                 let has_unknown_policies = org.is_foreign();
                 has_unknown_policies || has_policy(&org.policies, name)
             }),
+        // The orderer's policies are not checked.
         ["", "Channel", "Orderer", ..] => return,
         _ => false,
     };

@@ -69,20 +69,23 @@ impl ChaincodeReader<'_> {
         }
 
         let requested_kind = settings::parse_choice(self.cx, runtime_setting, "chaincode runtime")?;
-        match (requested_kind, org_runtime) {
-            (RuntimeKind::None, _) => None,
-            _ if requested_kind == org_runtime.kind() => org_method,
-            // Peers with these runtimes support chaincodes as services, too.
-            (RuntimeKind::Ccaas, ChaincodeRuntime::K8s(_) | ChaincodeRuntime::Docker(_))
-                if self.cx.version.features().has_ccaas_builder =>
-            {
-                Some(LaunchMethod::Service)
-            }
-            _ => {
-                self.report_missing_runtime(org, org_runtime.kind(), requested_kind);
-                None
-            }
+        if requested_kind == RuntimeKind::None {
+            return None;
         }
+        if requested_kind == org_runtime.kind() {
+            return org_method;
+        }
+
+        let also_supports_services = matches!(
+            org_runtime,
+            ChaincodeRuntime::K8s(_) | ChaincodeRuntime::Docker(_)
+        ) && self.cx.version.features().has_ccaas_builder;
+        if requested_kind == RuntimeKind::Ccaas && also_supports_services {
+            return Some(LaunchMethod::Service);
+        }
+
+        self.report_missing_runtime(org, org_runtime.kind(), requested_kind);
+        None
     }
 
     fn report_missing_runtime(
@@ -117,7 +120,8 @@ impl ChaincodeReader<'_> {
 
     fn service_package(&self, org: &OrgDraft, name: &str, version: &str) -> PackageContent {
         let chaincode_settings = self.cx.inputs.values.chaincode(&org.domain);
-        let org_or_peer_name = if chaincode_settings.servers.is(Sharing::Peer) {
+        let has_server_per_peer = chaincode_settings.servers.is(Sharing::Peer);
+        let org_or_peer_name = if has_server_per_peer {
             // Each peer's builder fills in the peer's own name from its environment.
             "{{.peername}}"
         } else {
@@ -160,7 +164,9 @@ impl ChaincodeReader<'_> {
         // If an override sets `image`, `path` still has the sources, which need not have indexes.
         let is_image_from_override =
             image.is_some_and(|image| image.place.source_name() != path.place.source_name());
-        if is_image_from_override && folder.exists() && matches!(folder.has_indexes(), Ok(false)) {
+        let is_known_to_lack_indexes =
+            || folder.exists() && matches!(folder.has_indexes(), Ok(false));
+        if is_image_from_override && is_known_to_lack_indexes() {
             return None;
         }
         Some(folder)

@@ -93,21 +93,22 @@ fn channel_entries(
     entry: &Spanned<ChaincodeEntry>,
     channels: &[Channel],
 ) -> Vec<Spanned<ChaincodeChannelEntry>> {
+    if let Some(listed_channels) = &entry.channels {
+        return listed_channels.clone();
+    }
+
     let application_channels: Vec<_> = channels
         .iter()
         .filter(|channel| channel.created_by != CreatedBy::SystemBlock)
         .collect();
-    match (&entry.channels, &application_channels[..]) {
-        (Some(entries), _) => entries.clone(),
-        (None, [only_channel]) => {
-            let channel = ChaincodeChannelEntry {
-                name: Spanned::new(only_channel.name.clone(), entry.place.clone()),
-                ..ChaincodeChannelEntry::default()
-            };
-            vec![Spanned::new(channel, entry.place.clone())]
-        }
-        (None, _) => Vec::new(),
-    }
+    let [only_channel] = application_channels[..] else {
+        return Vec::new();
+    };
+    let implied_entry = ChaincodeChannelEntry {
+        name: Spanned::new(only_channel.name.clone(), entry.place.clone()),
+        ..ChaincodeChannelEntry::default()
+    };
+    vec![Spanned::new(implied_entry, entry.place.clone())]
 }
 
 /// The arguments of `Init` after an upgrade. `None` if the entry only sets those of the first
@@ -169,20 +170,14 @@ impl ChaincodeReader<'_> {
         self.check_default_policy_is_used();
 
         let installing_orgs = listed_orgs.unwrap_or_else(|| self.orgs_in_channels(&channels));
-        // An earlier error may have removed its channels or their members.
-        if installing_orgs.is_empty() && !self.cx.has_errors() {
-            let message = format!("no org installs the chaincode `{name}`");
-            let help = "add a channel or an org with peers to the chaincode: `channels: \
-                        [mychannel]` or `orgs: [Org1]`";
-            self.cx
-                .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
-        }
+        self.check_some_org_installs(&installing_orgs);
 
         let member_msp_ids: Vec<&str> = self.member_msp_ids(&channels);
         let installs: Vec<Install> = installing_orgs
             .into_iter()
             .filter_map(|org| self.install_for_org(org, name, version))
             .collect();
+        // An org without a package, as with `runtime: none`, does not define the chaincode.
         for channel in &mut channels {
             channel
                 .orgs
@@ -204,15 +199,30 @@ impl ChaincodeReader<'_> {
                 &member_msp_ids,
             ),
             channels,
-            plugins: ChaincodePlugins {
-                endorsement: non_empty_text(&entry.endorsement_plugin)
-                    .map(|plugin| self.read_plugin_name(plugin)),
-                validation: non_empty_text(&entry.validation_plugin)
-                    .map(|plugin| self.read_plugin_name(plugin)),
-            },
+            plugins: self.read_plugins(),
             installs,
             place: name.place.clone(),
         })
+    }
+
+    fn check_some_org_installs(&self, installing_orgs: &[OrgId]) {
+        // An earlier error may have removed the chaincode's channels or their members.
+        if installing_orgs.is_empty() && !self.cx.has_errors() {
+            let message = format!("no org installs the chaincode `{}`", self.entry.name);
+            let help = "add a channel or an org with peers to the chaincode: `channels: \
+                        [mychannel]` or `orgs: [Org1]`";
+            self.cx
+                .report_at(Code::UnusedChaincode, &self.entry.place, message, help);
+        }
+    }
+
+    fn read_plugins(&self) -> ChaincodePlugins {
+        ChaincodePlugins {
+            endorsement: non_empty_text(&self.entry.endorsement_plugin)
+                .map(|plugin| self.read_plugin_name(plugin)),
+            validation: non_empty_text(&self.entry.validation_plugin)
+                .map(|plugin| self.read_plugin_name(plugin)),
+        }
     }
 
     fn read_sequence(&self) -> Option<u64> {
@@ -265,32 +275,41 @@ impl ChaincodeReader<'_> {
 
     /// The IDs of the peer orgs with these names, each once. Reports unknown names.
     fn resolve_peer_orgs(&self, names: &[Spanned<String>]) -> Vec<OrgId> {
-        let peer_orgs = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
+        let peer_orgs: Vec<&OrgDraft> = self
+            .orgs
+            .iter()
+            .filter(|org| org.kind == OrgKind::Peer)
+            .collect();
+
         let mut org_ids = Vec::new();
         for name in names {
-            match peer_orgs.clone().find(|org| org.matches_name(name)) {
-                Some(org) if org_ids.contains(&org.id) => {}
-                Some(org) => org_ids.push(org.id),
-                None => {
-                    let peer_org_names: Vec<&str> = peer_orgs
-                        .clone()
-                        .map(|org| org.short_name.as_str())
-                        .collect();
-                    let message = format!(
-                        "the chaincode `{}` lists the unknown peer org `{}`",
-                        self.entry.name.value, name.value
-                    );
-                    let help = list_names_or_fallback(
-                        "the peer orgs are",
-                        &peer_org_names,
-                        "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, \
-                         another message says why it is ignored",
-                    );
-                    self.cx
-                        .report_at(Code::InvalidChaincodeOrg, &name.place, message, help);
-                }
+            let Some(org) = peer_orgs.iter().find(|org| org.matches_name(name)) else {
+                self.report_unknown_peer_org(name, &peer_orgs);
+                continue;
+            };
+            if !org_ids.contains(&org.id) {
+                org_ids.push(org.id);
             }
         }
         org_ids
+    }
+
+    fn report_unknown_peer_org(&self, name: &Spanned<String>, peer_orgs: &[&OrgDraft]) {
+        let peer_org_names: Vec<&str> = peer_orgs
+            .iter()
+            .map(|org| org.short_name.as_str())
+            .collect();
+        let message = format!(
+            "the chaincode `{}` lists the unknown peer org `{}`",
+            self.entry.name.value, name.value
+        );
+        let help = list_names_or_fallback(
+            "the peer orgs are",
+            &peer_org_names,
+            "add the org to `PeerOrgs` in crypto-config.yaml; if it is already there, another \
+             message says why it is ignored",
+        );
+        self.cx
+            .report_at(Code::InvalidChaincodeOrg, &name.place, message, help);
     }
 }

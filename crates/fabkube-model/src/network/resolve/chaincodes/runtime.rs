@@ -12,35 +12,11 @@ use crate::network::{ChaincodeRuntime, DockerHost, OrgId, PodSecurity};
 /// Warns of the consequences that Docker has for the namespaces and machines of an org's peers.
 pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) {
     let runtime_setting = &cx.inputs.values.chaincode(domain).runtime;
-    let privileged_level = "the Pod Security level `privileged`";
-    let (code, message) = match host {
-        DockerHost::Pod(_) => (
-            Code::DockerInPeers,
-            format!(
-                "peers run chaincodes with a privileged Docker container, which needs {privileged_level}"
-            ),
-        ),
-        DockerHost::Org => (
-            Code::DockerInPeers,
-            format!(
-                "peers run chaincodes with a shared Docker, which needs {privileged_level} and accepts \
-                 commands from everyone who can connect"
-            ),
-        ),
-        DockerHost::Machine(_) => (
-            Code::MayLackDocker,
-            format!(
-                "peers run chaincodes with the Docker of their machines, which needs {privileged_level}; \
-                 machines with only containerd or CRI-O do not work"
-            ),
-        ),
-    };
-
     let mut problem = if cx.inputs.values.settings.openshift.enabled {
         let message = "peers run chaincodes with Docker, which OpenShift refuses";
         Problem::new(Code::DockerOnOpenShift, message)
     } else {
-        Problem::new(code, message)
+        privileged_docker_problem(host)
     };
     if runtime_setting.is_set() {
         problem = problem.at(&runtime_setting.place);
@@ -61,6 +37,26 @@ pub(crate) fn warn_of_docker(cx: &Context<'_>, domain: &str, host: &DockerHost) 
         )
     };
     cx.report(problem.help(help));
+}
+
+fn privileged_docker_problem(host: &DockerHost) -> Problem {
+    match host {
+        DockerHost::Pod(_) => Problem::new(
+            Code::DockerInPeers,
+            "peers run chaincodes with a privileged Docker container, which needs the Pod Security \
+             level `privileged`",
+        ),
+        DockerHost::Org => Problem::new(
+            Code::DockerInPeers,
+            "peers run chaincodes with a shared Docker, which needs the Pod Security level \
+             `privileged` and accepts commands from everyone who can connect",
+        ),
+        DockerHost::Machine(_) => Problem::new(
+            Code::MayLackDocker,
+            "peers run chaincodes with the Docker of their machines, which needs the Pod Security \
+             level `privileged`; machines with only containerd or CRI-O do not work",
+        ),
+    }
 }
 
 /// The chaincode runtime of each org's peers, indexed by org; `None` for an org without peers.
@@ -98,6 +94,7 @@ fn resolve_runtime(cx: &Context<'_>, org: &OrgDraft) -> ChaincodeRuntime {
     let runtime_setting = &chaincode_settings.runtime;
     let supports_ccaas = cx.version.features().has_ccaas_builder;
     let kind = if runtime_setting.is_set() {
+        // An unknown runtime is reported here, and its stand-in must cause no second problem.
         settings::parse_choice(cx, runtime_setting, "chaincode runtime")
             .unwrap_or(RuntimeKind::Ccaas)
     } else if supports_ccaas {

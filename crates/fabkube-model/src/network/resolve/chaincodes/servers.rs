@@ -52,14 +52,14 @@ impl ChaincodeReader<'_> {
             }
             return Vec::new();
         };
-        let Some(origin) = self.image_origin(chaincode, first_org) else {
+        let Some(image_origin) = self.image_origin(chaincode, first_org) else {
             return Vec::new();
         };
 
         let builder = ServerBuilder {
             chaincode,
             entry: self.entry,
-            image_origin: origin,
+            image_origin,
             cx: self.cx,
         };
         let mut servers = Vec::new();
@@ -98,21 +98,20 @@ impl ChaincodeReader<'_> {
         };
 
         let network_file = self.cx.inputs.network.as_ref()?;
-        let error = match network_file.sources.get(&path.value)? {
-            Ok(sources) => return Some(ImageOrigin::Sources(sources.clone())),
-            Err(error) => error,
-        };
-
-        // Commands about keys and channels work without the sources.
-        if self.cx.stage == Stage::Deployment {
-            self.cx.report(unbuildable_sources_problem(error, path));
+        match network_file.sources.get(&path.value)? {
+            Ok(sources) => Some(ImageOrigin::Sources(sources.clone())),
+            Err(error) => {
+                // Commands about keys and channels work without the sources.
+                if self.cx.stage == Stage::Deployment {
+                    self.cx.report(unbuildable_sources_problem(error, path));
+                }
+                let placeholder = Image {
+                    reference: String::new(),
+                    pull_policy: PullPolicy::Never,
+                };
+                Some(ImageOrigin::Prebuilt(placeholder))
+            }
         }
-
-        let placeholder = Image {
-            reference: String::new(),
-            pull_policy: PullPolicy::Never,
-        };
-        Some(ImageOrigin::Prebuilt(placeholder))
     }
 
     /// Reports settings for servers in a chaincode that has none.
@@ -177,14 +176,18 @@ impl ServerBuilder<'_> {
         let Chaincode { name, version, .. } = self.chaincode;
         let revision = locked_revision(self.cx, org, name, version);
         let suffix = name_suffix(self.cx, org, name, version);
-        server_name_prefixes(org, &settings)
-            .into_iter()
-            .map(|prefix| format!("{prefix}{suffix}"))
-            .filter(|server_name| self.check_server_name(server_name, org, &settings))
-            .map(|server_name| {
-                self.build_server(&server_name, revision, org, &settings, &pod_settings)
-            })
-            .collect()
+
+        let mut servers = Vec::new();
+        for prefix in server_name_prefixes(org, &settings) {
+            let server_name = format!("{prefix}{suffix}");
+            let is_name_valid = self.check_server_name(&server_name, org, &settings);
+            if is_name_valid {
+                let server =
+                    self.build_server(&server_name, revision, org, &settings, &pod_settings);
+                servers.push(server);
+            }
+        }
+        servers
     }
 
     fn build_server(
@@ -199,14 +202,16 @@ impl ServerBuilder<'_> {
         let env = self.server_env(org, settings, tls.as_ref());
         let (image, build) = self.image_and_build(settings);
         let labels = names::chaincode_labels(&self.cx.network_name, Some(&org.name));
-        let base = pod::ManagedParts {
+        let managed_parts = pod::ManagedParts {
             siblings: Some(pod::Siblings {
                 selector: names::node_selector(name),
                 namespaces: AffinityNamespaces::Namespace,
             }),
             ..pod::ManagedParts::new(labels, image)
         };
-        let mut workload = pod::workload(self.cx, name, &org.namespace, pod_settings, base);
+        let mut workload =
+            pod::workload(self.cx, name, &org.namespace, pod_settings, managed_parts);
+
         if let Some(anti_affinity) = &mut workload.template.pod.anti_affinity {
             // A new pod starts before an old one stops, so it may have to share a machine with it.
             // `matchLabelKeys` could tell the two apart, but only from Kubernetes 1.31 on.
@@ -261,8 +266,8 @@ impl ServerBuilder<'_> {
             Some(platform) => format!("-{}", names::slug(platform)),
             None => String::new(),
         };
-        let arguments = build_arguments(self.cx, chaincode_settings);
-        let tag = sources.image_tag(&arguments);
+        let build_args = build_arguments(self.cx, chaincode_settings);
+        let tag = sources.image_tag(&build_args);
         let reference = format!("{registry}/{name}:{tag}{platform_suffix}");
 
         let image = Image {
@@ -270,13 +275,13 @@ impl ServerBuilder<'_> {
             // The tag changes with the sources.
             pull_policy: PullPolicy::IfNotPresent,
         };
-        let registry_prefix = settings::with_registry(self.cx, "");
+        let base_image_prefix = settings::with_registry(self.cx, "");
         let build = ImageBuild {
             sources,
             platform,
             pushes_to_registry: !configured_registry.is_empty(),
-            arguments,
-            base_image_prefix: registry_prefix,
+            arguments: build_args,
+            base_image_prefix,
         };
         (image, Some(build))
     }

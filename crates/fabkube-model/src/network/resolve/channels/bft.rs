@@ -35,12 +35,12 @@ impl ProfileReader<'_> {
             return None;
         };
 
-        let mut consenters: Vec<BftConsenter> = Vec::new();
+        let mut bft_consenters: Vec<BftConsenter> = Vec::new();
         for entry in mapping.iter() {
             let Some(bft_consenter) = self.read_bft_consenter(entry) else {
                 continue;
             };
-            let consenter_with_same_id = consenters
+            let consenter_with_same_id = bft_consenters
                 .iter()
                 .find(|earlier| earlier.id == bft_consenter.id);
             if let Some(duplicate) = consenter_with_same_id {
@@ -50,9 +50,9 @@ impl ProfileReader<'_> {
                 self.cx
                     .report_at_both(Code::DuplicateConsenter, places, message, help);
             }
-            let earlier_consenters = consenters.iter().map(|earlier| &earlier.consenter);
+            let earlier_consenters = bft_consenters.iter().map(|earlier| &earlier.consenter);
             check_duplicate_consenter(self.cx, &bft_consenter.consenter, earlier_consenters);
-            consenters.push(bft_consenter);
+            bft_consenters.push(bft_consenter);
         }
 
         // Without a section, SmartBFT's defaults apply; with one, only what it contains (fabric
@@ -62,7 +62,7 @@ impl ProfileReader<'_> {
             Some(smart_bft) => read_options(self.cx, smart_bft),
         };
         Some(Consensus::Bft {
-            consenters,
+            consenters: bft_consenters,
             options: Box::new(options),
         })
     }
@@ -190,7 +190,7 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
         cx,
         missing_keys: Vec::new(),
     };
-    let is_enabled = |flag: Option<&bool>| flag.copied().unwrap_or(false);
+    let is_enabled = |flag: Option<&Spanned<bool>>| flag.is_some_and(|flag| flag.value);
     let options = BftOptions {
         request_batch_max_count: read_number(cx, section.request_batch_max_count.as_ref()),
         request_batch_max_bytes: read_number(cx, section.request_batch_max_bytes.as_ref()),
@@ -233,8 +233,8 @@ fn read_options(cx: &Context<'_>, section: &Spanned<SmartBft>) -> BftOptions {
         ),
         collect_timeout: required_options
             .read_duration("CollectTimeout", section.collect_timeout.as_ref()),
-        sync_on_start: is_enabled(section.sync_on_start.as_deref()),
-        speed_up_view_change: is_enabled(section.speed_up_view_change.as_deref()),
+        sync_on_start: is_enabled(section.sync_on_start.as_ref()),
+        speed_up_view_change: is_enabled(section.speed_up_view_change.as_ref()),
         leader_rotation: read_leader_rotation(cx, section.leader_rotation.as_ref()),
         decisions_per_leader: read_number(cx, section.decisions_per_leader.as_ref()),
     };

@@ -32,8 +32,9 @@ pub(super) fn assign_cluster_ports(
     for consenter in consenters {
         let address = &mut consenter.address;
         let Some(node) = address.node else { continue };
-        let port = address.in_cluster.port;
-        let is_client_port = port == port::ORDERER_GRPC || client_ports.contains(&(node, port));
+        let listed_port = address.in_cluster.port;
+        let is_client_port =
+            listed_port == port::ORDERER_GRPC || client_ports.contains(&(node, listed_port));
         if is_client_port {
             address.in_cluster.port = port::ORDERER_CLUSTER;
         }

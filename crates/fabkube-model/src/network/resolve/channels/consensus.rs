@@ -27,7 +27,20 @@ impl ProfileReader<'_> {
             }
             _ => ("solo", &section.place),
         };
+        self.check_orderer_type(orderer_type, place);
 
+        match orderer_type {
+            "etcdraft" => self.read_raft(section),
+            "BFT" => self.read_bft(section),
+            "kafka" => Some(Consensus::Kafka {
+                brokers: self.kafka_brokers(section),
+            }),
+            "solo" => Some(Consensus::Solo),
+            _ => None,
+        }
+    }
+
+    fn check_orderer_type(&self, orderer_type: &str, place: &Place) {
         let version = self.cx.version;
         match versions::releases_with_orderer_type(orderer_type) {
             Some(releases) if releases.contains(version) => {}
@@ -45,16 +58,6 @@ impl ProfileReader<'_> {
                     .report_at(Code::UnknownOrdererType, place, message, help);
             }
         }
-
-        match orderer_type {
-            "etcdraft" => self.read_raft(section),
-            "BFT" => self.read_bft(section),
-            "kafka" => Some(Consensus::Kafka {
-                brokers: self.kafka_brokers(section),
-            }),
-            "solo" => Some(Consensus::Solo),
-            _ => None,
-        }
     }
 
     fn kafka_brokers(&self, section: &Spanned<configtx::OrdererSection>) -> Vec<Spanned<String>> {
@@ -63,7 +66,10 @@ impl ProfileReader<'_> {
             .as_ref()
             .and_then(|kafka| self.list_if_set(kafka.brokers.as_deref()));
         match listed_brokers {
-            Some(brokers) => self.replace_org_brokers(brokers),
+            Some(brokers) => match self.service_replacing_brokers(brokers) {
+                Some(service_address) => vec![service_address],
+                None => brokers.to_vec(),
+            },
             None => self
                 .configtxgen_defaults()
                 .kafka_brokers
@@ -73,28 +79,24 @@ impl ProfileReader<'_> {
         }
     }
 
-    /// The Kafka brokers to use. If all listed brokers are in the Domains of our orgs, as is usual
-    /// in a docker-compose network, the Service of a Kafka that fabkube runs replaces them.
-    fn replace_org_brokers(&self, brokers: &[Spanned<String>]) -> Vec<Spanned<String>> {
+    /// The Service of a Kafka that fabkube runs, if all listed brokers are in the Domains of our
+    /// orgs, as is usual in a docker-compose network.
+    fn service_replacing_brokers(&self, brokers: &[Spanned<String>]) -> Option<Spanned<String>> {
         let keeps_brokers =
             self.cx.mimics_configtxgen() || !self.cx.inputs.values.settings.kafka.create;
         if keeps_brokers {
-            return brokers.to_vec();
+            return None;
         }
 
         let are_all_in_local_orgs = brokers
             .iter()
             .all(|broker| self.org_of_broker(broker).is_some());
         if !are_all_in_local_orgs {
-            return brokers.to_vec();
+            return None;
         }
-        let Some(first_broker) = brokers.first() else {
-            return Vec::new();
-        };
-        let Some(org) = self.org_of_broker(first_broker) else {
-            return brokers.to_vec();
-        };
 
+        let first_broker = brokers.first()?;
+        let org = self.org_of_broker(first_broker)?;
         let service_address = format!("kafka.{}:9092", org.namespace);
         let message = format!(
             "`{first_broker}` is in the Domain of an org of this network, so fabkube runs Kafka, \
@@ -104,7 +106,7 @@ impl ProfileReader<'_> {
             "if someone else runs the brokers, write `kafka: {create: false}` in values.yaml";
         self.cx
             .report_at(Code::AmbiguousBrokers, &first_broker.place, message, help);
-        vec![Spanned::new(service_address, first_broker.place.clone())]
+        Some(Spanned::new(service_address, first_broker.place.clone()))
     }
 
     /// The org whose Domain follows the first label of a broker's host.

@@ -6,7 +6,6 @@ use crate::diag::{Code, Place, Problem};
 use crate::input::{configtx, is_non_empty};
 use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::ResolvedHost;
-use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::{CertificateSource, Consenter, HostPort, NodeId, OrdererConfig, Role};
 use crate::yaml::Spanned;
 
@@ -52,6 +51,7 @@ impl ProfileReader<'_> {
             self.tls_certificate_source(client_tls_cert)
         };
 
+        // Failing only now reports the problems of both certificates.
         let server_cert_source = server_cert_source?;
         let client_cert_source = client_cert_source?;
 
@@ -186,30 +186,31 @@ impl ProfileReader<'_> {
         node: NodeId,
         place: &Place,
     ) {
-        let owner = match source {
-            CertificateSource::NodeTls(owner) | CertificateSource::NodeSigning(owner) => *owner,
+        match source {
+            CertificateSource::NodeTls(owner) | CertificateSource::NodeSigning(owner) => {
+                if *owner != node {
+                    let node_name = self.common_name(node);
+                    let owner_name = self.common_name(*owner);
+                    let message =
+                        format!("the consenter `{node_name}` has the {key} of `{owner_name}`");
+                    let help = format!("{key} and ServerTLSCert must belong to the same node");
+                    self.cx
+                        .report_at(Code::MixedConsenter, place, message, help);
+                }
+            }
             CertificateSource::File(path) => {
+                // In the store, the right path would have been recognized as a node's.
                 let is_in_crypto_store = self
                     .parse_crypto_store_path(&path.to_string_lossy())
                     .is_some();
                 if is_in_crypto_store {
-                    let name = self.common_name(node);
-                    let message = format!("this {key} is not the one of `{name}`");
+                    let node_name = self.common_name(node);
+                    let message = format!("this {key} is not the one of `{node_name}`");
                     let help = self.certificate_path_help(node, key);
                     self.cx
                         .report_at(Code::WrongConsenterPath, place, message, help);
                 }
-                return;
             }
-        };
-
-        if owner != node {
-            let node_name = self.common_name(node);
-            let owner_name = self.common_name(owner);
-            let message = format!("the consenter `{node_name}` has the {key} of `{owner_name}`");
-            let help = format!("{key} and ServerTLSCert must belong to the same node");
-            self.cx
-                .report_at(Code::MixedConsenter, place, message, help);
         }
     }
 
@@ -260,9 +261,7 @@ impl ProfileReader<'_> {
     fn file_certificate_source(&self, path: &Spanned<String>) -> Option<CertificateSource> {
         if let Some(StorePath { subpath, .. }) = self.parse_crypto_store_path(path) {
             // The orderer may have been dropped because of an error that is already reported.
-            if subpath.starts_with("orderers/")
-                && self.roster_completeness == RosterCompleteness::Incomplete
-            {
+            if subpath.starts_with("orderers/") && self.has_dropped_orgs_or_nodes() {
                 return None;
             }
             // The subpath has the form `orderers/NAME/…` or `peers/NAME/…`.

@@ -6,7 +6,6 @@ use crate::diag::{Code, Place, Problem, Severity};
 use crate::input::configtx::OrganizationEntry;
 use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::{NodeDraft, OrgDraft};
-use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::resolve::wanted::WantedChannel;
 use crate::network::{HostPort, Role, Stage, addresses};
 use crate::yaml::Spanned;
@@ -25,9 +24,7 @@ impl ProfileReader<'_> {
         orgs: &[Spanned<OrganizationEntry>],
         place: &Place,
     ) -> bool {
-        if self.cx.mimics_configtxgen()
-            || self.roster_completeness == RosterCompleteness::Incomplete
-        {
+        if self.cx.mimics_configtxgen() || self.has_dropped_orgs_or_nodes() {
             return false;
         }
         let resolved_host = self.hosts.resolve_host(host, role);
@@ -63,7 +60,7 @@ impl ProfileReader<'_> {
         let is_local_msp_dir = self
             .parse_crypto_store_path(dir)
             .is_some_and(|store_path| store_path.is_msp());
-        if is_local_msp_dir || self.roster_completeness == RosterCompleteness::Incomplete {
+        if is_local_msp_dir || self.has_dropped_orgs_or_nodes() {
             return false;
         }
 
@@ -115,8 +112,8 @@ impl ProfileReader<'_> {
         else {
             return false;
         };
-        let has_orderers = nodes().any(|node| node.role == Role::Orderer);
-        if has_orderers {
+        let are_all_nodes_peers = nodes().all(|node| node.role == Role::Peer);
+        if !are_all_nodes_peers {
             return false;
         }
 
@@ -182,13 +179,15 @@ impl ProfileReader<'_> {
         let Some(section) = &channel.profile.orderer else {
             return;
         };
-        let deploys_solo =
-            self.cx.stage == Stage::Deployment && channel.orderer_type() == Some("solo");
-        if self.cx.mimics_configtxgen()
-            || self.roster_completeness == RosterCompleteness::Incomplete
-        {
+        if self.cx.mimics_configtxgen() || self.has_dropped_orgs_or_nodes() {
             return;
         }
+        let Some(nodes) = self.nodes_if_all_orgs_local(&section.organizations, Role::Orderer)
+        else {
+            return;
+        };
+        let deploys_solo =
+            self.cx.stage == Stage::Deployment && channel.orderer_type() == Some("solo");
 
         let org_endpoints = section
             .organizations
@@ -200,17 +199,13 @@ impl ProfileReader<'_> {
                 continue;
             };
             let resolved_host = self.hosts.resolve(&address, Role::Orderer);
-            if !matches!(
+            let needs_guess = matches!(
                 resolved_host,
                 ResolvedHost::Loopback | ResolvedHost::Unknown
-            ) {
+            );
+            if !needs_guess {
                 continue;
             }
-
-            let Some(nodes) = self.nodes_if_all_orgs_local(&section.organizations, Role::Orderer)
-            else {
-                continue;
-            };
             if deploys_solo && nodes.len() > 1 {
                 // Whichever is meant, a later check reports that Solo cannot have several orderers.
                 guesses.push((address, nodes[0].id));

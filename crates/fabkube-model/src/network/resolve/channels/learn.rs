@@ -110,30 +110,21 @@ impl ProfileReader<'_> {
         };
 
         let orgs = &section.organizations;
-        let mut endpoints_with_org = Vec::new();
-        // Channel-wide addresses name no org, so they count only if all orgs are local.
         let are_all_orgs_local = orgs
             .iter()
             .all(|org| self.parse_crypto_store_path(&org.msp_dir).is_some());
-        if are_all_orgs_local {
-            endpoints_with_org.extend(
-                section
-                    .addresses
-                    .iter()
-                    .flatten()
-                    .map(|endpoint| (endpoint, None)),
-            );
-        }
-        for org in orgs {
-            endpoints_with_org.extend(
-                org.orderer_endpoints
-                    .iter()
-                    .map(|endpoint| (endpoint, Some(org))),
-            );
-        }
+        let channel_endpoints = section.addresses.iter().flatten().map(|endpoint| {
+            let declaring_org = None;
+            (endpoint, declaring_org)
+        });
+        let org_endpoints = orgs.iter().flat_map(|org| {
+            org.orderer_endpoints
+                .iter()
+                .map(move |endpoint| (endpoint, Some(org)))
+        });
 
         let mut local_endpoints: Vec<(HostPort, NodeId, &Place)> = Vec::new();
-        for (endpoint, declaring_org) in endpoints_with_org {
+        for (endpoint, declaring_org) in channel_endpoints.chain(org_endpoints) {
             let Ok(address) = endpoint.parse::<HostPort>() else {
                 continue;
             };
@@ -141,8 +132,11 @@ impl ProfileReader<'_> {
             else {
                 continue;
             };
-            let may_be_local =
-                declaring_org.is_none_or(|declaring_org| self.owns_node(declaring_org, node));
+            let may_be_local = match declaring_org {
+                Some(org) => self.owns_node(org, node),
+                // A channel-wide address could belong to any of the orgs.
+                None => are_all_orgs_local,
+            };
             let is_duplicate = local_endpoints
                 .iter()
                 .any(|(earlier_address, ..)| *earlier_address == address);

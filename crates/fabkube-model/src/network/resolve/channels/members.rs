@@ -10,8 +10,8 @@ use crate::network::resolve::context::Context;
 use crate::network::resolve::reach::hosts::ResolvedHost;
 use crate::network::resolve::roster::drafts::NodeDraft;
 use crate::network::{
-    AnchorPeer, ChannelConfig, CreatedBy, HostPort, MemberOrg, MspSource, NodeId, OrgKind, Policy,
-    PrincipalRole, Role,
+    Address, AnchorPeer, ChannelConfig, CreatedBy, HostPort, MemberOrg, MspSource, NodeId, OrgKind,
+    Policy, PrincipalRole, Role,
 };
 use crate::yaml::Spanned;
 
@@ -68,16 +68,7 @@ impl ProfileReader<'_> {
         let foreign_flag_place = Self::skip_as_foreign_place(org);
         let is_foreign = foreign_flag_place.is_some();
 
-        let required_keys = [
-            ("Name", is_non_empty(&org.name)),
-            ("ID", is_foreign || is_non_empty(&org.id)),
-            ("MSPDir", is_foreign || is_non_empty(&org.msp_dir)),
-        ];
-        let missing_keys: Vec<&str> = required_keys
-            .into_iter()
-            .filter(|(_, is_set)| !is_set)
-            .map(|(key, _)| key)
-            .collect();
+        let missing_keys = Self::missing_org_keys(org);
         if !missing_keys.is_empty() {
             let message = format!("an organization lacks {}", join_with_and(&missing_keys));
             let help = "every organization needs Name, ID and MSPDir";
@@ -118,6 +109,20 @@ impl ProfileReader<'_> {
             skip_as_foreign: foreign_flag_place,
             place: place.clone(),
         })
+    }
+
+    fn missing_org_keys(org: &Spanned<OrganizationEntry>) -> Vec<&'static str> {
+        let mut required_keys = vec![("Name", &org.name)];
+        let is_foreign = Self::skip_as_foreign_place(org).is_some();
+        if !is_foreign {
+            required_keys.extend([("ID", &org.id), ("MSPDir", &org.msp_dir)]);
+        }
+
+        required_keys
+            .into_iter()
+            .filter(|(_, text)| !is_non_empty(text))
+            .map(|(key, _)| key)
+            .collect()
     }
 
     fn read_org_policies(&self, org: &OrganizationEntry, place: &Place) -> Vec<(String, Policy)> {
@@ -224,49 +229,56 @@ impl ProfileReader<'_> {
             let Some(written_address) = self.read_anchor_address(org, entry, place) else {
                 continue;
             };
-
-            let resolved_host = self.hosts.resolve(&written_address, Role::Peer);
-            let is_bare_name = !written_address.host.contains('.');
-            let is_pivt_service = written_address.host.starts_with("hlf-");
-            let guessed_peer = match resolved_host {
-                // The files were written for a single machine, so a peer of this org is meant.
-                ResolvedHost::Loopback => self.bootstrap_peer(org),
-                // Such a host is usually the name of another deployment's Service. The names of
-                // PIVT's Services are excluded, because they say which node they mean.
-                ResolvedHost::Unknown
-                    if is_bare_name && !is_pivt_service && !self.cx.mimics_configtxgen() =>
-                {
-                    self.first_non_anchor_peer(org, &anchors)
-                }
-                _ => None,
-            };
-            if let Some(peer) = guessed_peer {
-                let message = "unknown anchor peers are treated as peers of their orgs";
-                let problem = Problem::new(Code::GuessedAnchorPeer, message)
-                    .at(place)
-                    .help("write the names of these peers as `Host`");
-                let list_item = format!("`{written_address}` as `{}`", peer.common_name);
-                self.cx.report_grouped(problem, &list_item);
-                let address = self.address_for_node(written_address, Some(peer.id));
-                anchors.push(AnchorPeer { address });
-                continue;
-            }
-
-            let address = match resolved_host {
-                ResolvedHost::OtherNamespace(peer) if self.owns_node(org, peer) => {
-                    self.warn_of_other_namespace(
-                        &written_address.host,
-                        peer,
-                        HostFallback::LocalNode,
-                        place,
-                    );
-                    self.address_for_node(written_address, Some(peer))
-                }
-                _ => self.resolve_address(written_address, Role::Peer, place),
-            };
+            let address = self.resolve_anchor_address(org, written_address, &anchors, place);
             anchors.push(AnchorPeer { address });
         }
         anchors
+    }
+
+    fn resolve_anchor_address(
+        &self,
+        org: &Spanned<OrganizationEntry>,
+        written_address: HostPort,
+        earlier_anchors: &[AnchorPeer],
+        place: &Place,
+    ) -> Address {
+        let resolved_host = self.hosts.resolve(&written_address, Role::Peer);
+        let is_bare_name = !written_address.host.contains('.');
+        let is_pivt_service = written_address.host.starts_with("hlf-");
+        let guessed_peer = match resolved_host {
+            // The files were written for a single machine, so a peer of this org is meant.
+            ResolvedHost::Loopback => self.bootstrap_peer(org),
+            // Such a host is usually the name of another deployment's Service. The names of
+            // PIVT's Services are excluded, because they say which node they mean.
+            ResolvedHost::Unknown
+                if is_bare_name && !is_pivt_service && !self.cx.mimics_configtxgen() =>
+            {
+                self.first_non_anchor_peer(org, earlier_anchors)
+            }
+            _ => None,
+        };
+        if let Some(peer) = guessed_peer {
+            let message = "unknown anchor peers are treated as peers of their orgs";
+            let problem = Problem::new(Code::GuessedAnchorPeer, message)
+                .at(place)
+                .help("write the names of these peers as `Host`");
+            let list_item = format!("`{written_address}` as `{}`", peer.common_name);
+            self.cx.report_grouped(problem, &list_item);
+            return self.address_for_node(written_address, Some(peer.id));
+        }
+
+        match resolved_host {
+            ResolvedHost::OtherNamespace(peer) if self.owns_node(org, peer) => {
+                self.warn_of_other_namespace(
+                    &written_address.host,
+                    peer,
+                    HostFallback::LocalNode,
+                    place,
+                );
+                self.address_for_node(written_address, Some(peer))
+            }
+            _ => self.resolve_address(written_address, Role::Peer, place),
+        }
     }
 
     /// The address of an anchor peer as written; `None` if a problem was reported.
@@ -277,8 +289,8 @@ impl ProfileReader<'_> {
         place: &Place,
     ) -> Option<HostPort> {
         let port = u16::try_from(entry.port.value).unwrap_or(0);
-        let is_port_valid = port != 0;
-        if !is_non_empty(&entry.host) || !is_port_valid {
+        let is_complete = is_non_empty(&entry.host) && port != 0;
+        if !is_complete {
             let example_host = self
                 .bootstrap_peer(org)
                 .map_or("peer0.org1.example.com", |peer| &peer.common_name);
@@ -292,14 +304,11 @@ impl ProfileReader<'_> {
             return None;
         }
 
-        if !self.check_host(&entry.host, Role::Peer, place)
-            || self.report_if_misspelt_host(
-                &entry.host,
-                Role::Peer,
-                std::slice::from_ref(org),
-                place,
-            )
-        {
+        let is_host_valid = self.check_host(&entry.host, Role::Peer, place);
+        if !is_host_valid {
+            return None;
+        }
+        if self.report_if_misspelt_host(&entry.host, Role::Peer, std::slice::from_ref(org), place) {
             return None;
         }
         Some(HostPort::new(entry.host.value.clone(), port))

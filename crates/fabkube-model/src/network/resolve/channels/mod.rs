@@ -64,13 +64,16 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
         return Vec::new();
     };
 
-    let wanted_channels = &cx.wanted_channels.with_profile;
+    let channels_with_profile = &cx.wanted_channels.with_profile;
     for problem in cx.wanted_channels.problems.iter() {
         cx.report(problem.clone());
     }
 
-    let required_features =
-        RequiredFeatures::new(&configtx.content, wanted_channels, cx.inputs.address_form);
+    let required_features = RequiredFeatures::new(
+        &configtx.content,
+        channels_with_profile,
+        cx.inputs.address_form,
+    );
     let mut reader = ProfileReader::new(cx, roster, exposures, configtx, required_features);
     reader.check_keys_are_supported(&configtx.content);
     for (_, profile) in configtx.content.profiles.iter() {
@@ -78,17 +81,17 @@ pub(super) fn build(cx: &Context<'_>, roster: &Roster<'_>, exposures: &Exposures
     }
     // Consenters of all profiles come first: the address of a consenter means its node in every
     // profile.
-    for channel in wanted_channels {
+    for channel in channels_with_profile {
         reader.record_consenter_addresses(channel.profile);
     }
-    for channel in wanted_channels {
+    for channel in channels_with_profile {
         reader.record_endpoints_in_other_namespaces(channel.profile);
         reader.guess_orderer_endpoints(channel);
         reader.assign_loopback_endpoints(channel.profile);
     }
 
     let mut channels: Vec<Channel> = Vec::new();
-    for wanted_channel in wanted_channels {
+    for wanted_channel in channels_with_profile {
         // A genesis block fixes the addresses of its channel.
         reader.has_genesis_block = cx.lock.channels.contains_key(&wanted_channel.name);
         if let Some(channel) = reader.read_channel(wanted_channel) {
@@ -229,6 +232,7 @@ impl ProfileReader<'_> {
             .filter(|part| !part.is_empty() && *part != ".")
             .collect();
 
+        // The store can be anywhere, so the last `ORGS_FOLDER/DOMAIN` of a local org counts.
         (0..parts.len()).rev().find_map(|start| {
             let [orgs_folder, domain, subpath_parts @ ..] = &parts[start..] else {
                 return None;
@@ -296,19 +300,11 @@ impl ProfileReader<'_> {
                 None
             }
             ResolvedHost::Ambiguous(node_names) => {
-                let message = format!(
-                    "the host `{}` is ambiguous: it can mean `{}`",
-                    written_address.host,
-                    node_names.join("`, `")
-                );
-                let help = "write one of these names";
-                self.cx.report_at(Code::AmbiguousHost, place, message, help);
+                self.report_ambiguous_host(&written_address.host, &node_names, place);
                 None
             }
             // The host may be one of the nodes that were left out after a reported problem.
-            ResolvedHost::Unknown if self.roster_completeness == RosterCompleteness::Incomplete => {
-                None
-            }
+            ResolvedHost::Unknown if self.has_dropped_orgs_or_nodes() => None,
             ResolvedHost::Unknown => {
                 let is_reported =
                     role == Role::Orderer && self.report_if_orderer_is_peer(&written_address.host);
@@ -319,6 +315,21 @@ impl ProfileReader<'_> {
             }
         };
         self.address_for_node(written_address, node)
+    }
+
+    /// Whether orgs or nodes were left out after a reported problem, so that a reference to them
+    /// would seem unknown.
+    fn has_dropped_orgs_or_nodes(&self) -> bool {
+        matches!(self.roster_completeness, RosterCompleteness::Incomplete)
+    }
+
+    fn report_ambiguous_host(&self, host: &str, node_names: &[String], place: &Place) {
+        let message = format!(
+            "the host `{host}` is ambiguous: it can mean `{}`",
+            node_names.join("`, `")
+        );
+        let help = "write one of these names";
+        self.cx.report_at(Code::AmbiguousHost, place, message, help);
     }
 
     fn report_loopback(&self, address: &HostPort, role: Role, place: &Place) {

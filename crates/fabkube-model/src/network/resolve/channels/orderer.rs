@@ -62,13 +62,13 @@ impl ProfileReader<'_> {
     ) -> Vec<Spanned<String>> {
         match self.list_if_set(section.addresses.as_deref()) {
             Some(addresses) => addresses.to_vec(),
-            None if !self.cx.mimics_configtxgen() => Vec::new(),
-            None => self
+            None if self.cx.mimics_configtxgen() => self
                 .configtxgen_defaults()
                 .orderer_addresses
                 .iter()
                 .map(|address| Spanned::new((*address).to_owned(), section.place.clone()))
                 .collect(),
+            None => Vec::new(),
         }
     }
 
@@ -99,9 +99,11 @@ impl ProfileReader<'_> {
             }
         };
 
-        if !self.check_host(&address.host, Role::Orderer, &text.place)
-            || self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place)
-        {
+        let is_host_valid = self.check_host(&address.host, Role::Orderer, &text.place);
+        if !is_host_valid {
+            return None;
+        }
+        if self.report_if_misspelt_host(&address.host, Role::Orderer, orgs, &text.place) {
             return None;
         }
         Some(self.resolve_address(address, Role::Orderer, &text.place))
@@ -120,12 +122,11 @@ impl ProfileReader<'_> {
             .organizations
             .iter()
             .find_map(|org| org.orderer_endpoints.first());
+        let capability_names = channel_capabilities.as_deref().unwrap_or_default();
+
         // fabric `common/capabilities/channel.go`: OrgSpecificOrdererEndpoints.
         let is_v1_4_2_or_later = |name: &String| name != "V1_1" && name != "V1_3";
-        let allows_org_endpoints = channel_capabilities
-            .iter()
-            .flatten()
-            .any(is_v1_4_2_or_later);
+        let allows_org_endpoints = capability_names.iter().any(is_v1_4_2_or_later);
         if !allows_org_endpoints && let Some(endpoint) = first_org_endpoint {
             let message = "`OrdererEndpoints` need the channel capability `V1_4_2` or later";
             let help = "add `Capabilities: {V2_0: true}` to the channel's profile, or list the \
@@ -135,14 +136,11 @@ impl ProfileReader<'_> {
                 .report(self.as_warning_in_configtxgen_mode(problem.help(help)));
         }
 
-        let has_v3_capability = channel_capabilities
-            .iter()
-            .flatten()
-            .any(|name| name == "V3_0");
+        let has_v3_capability = capability_names.iter().any(|name| name == "V3_0");
         let has_addresses =
             !self.channel_wide_addresses(section).is_empty() || first_org_endpoint.is_some();
-        let is_checked_per_org = has_v3_capability && !config.orgs.is_empty();
-        if !has_addresses && !is_checked_per_org {
+        let is_covered_by_v3_check = has_v3_capability && !config.orgs.is_empty();
+        if !has_addresses && !is_covered_by_v3_check {
             let message = "the channel has no orderer addresses";
             let help = "add `OrdererEndpoints: [HOST:PORT]` to every ordering org, or `Addresses: \
                         [HOST:PORT]` to the Orderer section";
@@ -234,8 +232,9 @@ pub(super) fn read_size_or_count(
         return default;
     };
     match units::parse_size(text) {
+        // As in configtxgen, zero means unset.
         Ok(0) => default,
-        Ok(bytes) => bytes,
+        Ok(number) => number,
         Err(reason) => {
             cx.report(Problem::new(Code::InvalidNumber, reason).at(&text.place));
             default

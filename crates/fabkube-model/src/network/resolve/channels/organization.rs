@@ -33,6 +33,7 @@ impl ProfileReader<'_> {
             vec![configtx.organizations.iter().collect(), profile_orgs]
         };
 
+        // The org's endpoints are resolved as in a channel, where consenters identify the orderers.
         for (_, profile) in configtx.profiles.iter() {
             self.record_consenter_addresses(profile);
         }
@@ -41,18 +42,15 @@ impl ProfileReader<'_> {
             .iter()
             .find_map(|orgs| self.find_organization(org_name, orgs))
         else {
-            let mut names: Vec<&str> = org_lists_by_priority
+            let mut org_names: Vec<&str> = org_lists_by_priority
                 .iter()
                 .flatten()
                 .map(|org| org.name.value.as_str())
                 .collect();
-            names.sort_unstable();
-            names.dedup();
-            let message = format!("configtx.yaml has no organization `{org_name}`");
-            let help =
-                list_names_or_fallback("its organizations are", &names, "it has no organizations");
+            org_names.sort_unstable();
+            org_names.dedup();
             self.cx
-                .report(Problem::new(Code::UnknownName, message).help(help));
+                .report(unknown_organization_problem(org_name, &org_names));
             return None;
         };
 
@@ -101,7 +99,6 @@ impl ProfileReader<'_> {
             return Some(StandaloneOrg::Foreign);
         }
 
-        // Each release of configtxgen prints an org in a different form.
         if version.major >= 3 && org.orderer_endpoints.is_empty() {
             return self
                 .read_member(org, Section::Application(CreatedBy::Block))
@@ -120,16 +117,25 @@ fn unknown_profile_problem(name: &str, configtx: &ConfigTx) -> Problem {
     let profile_names: Vec<&str> = configtx
         .profiles
         .iter()
-        .map(|(name, _)| name.value.as_str())
+        .map(|(profile_name, _)| profile_name.value.as_str())
         .collect();
-    Problem::new(
-        Code::UnknownProfile,
-        format!("configtx.yaml has no profile `{name}`"),
-    )
-    .at(&Place::cli_option(&format!("--profile {name}")))
-    .help(list_names_or_fallback(
+    let message = format!("configtx.yaml has no profile `{name}`");
+    let help = list_names_or_fallback(
         "use one of its profiles:",
         &profile_names,
         "it has no profiles",
-    ))
+    );
+    Problem::new(Code::UnknownProfile, message)
+        .at(&Place::cli_option(&format!("--profile {name}")))
+        .help(help)
+}
+
+fn unknown_organization_problem(name: &str, org_names: &[&str]) -> Problem {
+    let message = format!("configtx.yaml has no organization `{name}`");
+    let help = list_names_or_fallback(
+        "its organizations are",
+        org_names,
+        "it has no organizations",
+    );
+    Problem::new(Code::UnknownName, message).help(help)
 }

@@ -117,17 +117,7 @@ impl ProfileReader<'_> {
         let mut policies = Vec::new();
         for (name, spec) in specs {
             super::keys::check_config_name(self.cx, name, "policy");
-            // Fabric 3 reads `and` and `or` as operators of its expression library.
-            let has_lower_case_operator = self.cx.version.is_at_least(3, 0)
-                && spec.kind.value == "Signature"
-                && Policy::has_lower_case_gate(&spec.rule);
-            let parse_result = match Policy::parse(&spec.kind, &spec.rule) {
-                Ok(_) if has_lower_case_operator => {
-                    Err("Fabric 3 does not accept `and` and `or` in lower case".to_owned())
-                }
-                parse_result => parse_result,
-            };
-            match parse_result {
+            match self.parse_policy_spec(spec) {
                 Ok(policy) => policies.push((name.value.clone(), policy)),
                 Err(reason) => {
                     let message =
@@ -147,6 +137,18 @@ impl ProfileReader<'_> {
             self.check_required_policies(specs, group_description, group, place);
         }
         policies
+    }
+
+    fn parse_policy_spec(&self, spec: &PolicySpec) -> Result<Policy, String> {
+        let policy = Policy::parse(&spec.kind, &spec.rule)?;
+
+        // Fabric 3 reads `and` and `or` as operators of its expression library.
+        let has_lower_case_gate =
+            spec.kind.value == "Signature" && Policy::has_lower_case_gate(&spec.rule);
+        if has_lower_case_gate && self.cx.version.is_at_least(3, 0) {
+            return Err("Fabric 3 does not accept `and` and `or` in lower case".to_owned());
+        }
+        Ok(policy)
     }
 
     fn check_required_policies(

@@ -7,7 +7,6 @@ use super::{ProfileReader, keys};
 use crate::diag::{Code, Place, Problem};
 use crate::input::{configtx, non_empty_text};
 use crate::network::fabric::versions::{self, CapabilityLevel};
-use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::resolve::wanted::WantedChannel;
 use crate::network::{
     Acl, ApplicationConfig, Capabilities, Channel, ChannelConfig, Consortium, CreatedBy, MemberOrg,
@@ -28,7 +27,10 @@ impl ProfileReader<'_> {
         } = wanted_channel;
         let created_by = wanted_channel.created_by;
         let group_description = format!("the profile `{profile_name}`");
-        self.require_sections(wanted_channel)?;
+        let has_required_sections = self.check_required_sections(wanted_channel);
+        if !has_required_sections {
+            return None;
+        }
 
         let checkpoint = self.cx.problem_checkpoint();
         self.check_orderer_support(wanted_channel);
@@ -55,25 +57,22 @@ impl ProfileReader<'_> {
             _ => None,
         };
 
-        // Give up on an unreadable Orderer section only now, so that all sections are checked.
-        let is_orderer_unreadable = profile.orderer.is_some() && orderer.is_none();
-        if is_orderer_unreadable {
-            return None;
-        }
-        if let (Some(section), Some(config)) = (&profile.orderer, &orderer) {
+        if let Some(section) = &profile.orderer {
+            // Give up on an unreadable Orderer section only now, so that all sections are checked.
+            let orderer = orderer.as_ref()?;
             self.check_orderer_has_capabilities(
                 &capabilities,
-                &config.capabilities,
+                &orderer.capabilities,
                 &profile.place,
             );
-            self.check_endpoints(section, &capabilities, config);
+            self.check_endpoints(section, &capabilities, orderer);
         }
 
         let application_orgs = application
             .as_ref()
-            .map(|config| config.orgs.as_slice())
+            .map(|application| application.orgs.as_slice())
             .unwrap_or_default();
-        let members = self.joining_orgs(wanted_channel, application_orgs);
+        let joining_orgs = self.joining_orgs(wanted_channel, application_orgs);
         let config = ChannelConfig {
             consortium: non_empty_text(&profile.consortium).map(|name| name.value.clone()),
             capabilities,
@@ -84,8 +83,8 @@ impl ProfileReader<'_> {
         };
         members::check_unique_msp_ids(self.cx, &config);
         // Parts that could not be read would seem to be missing.
-        let is_fully_read = !self.cx.has_errors_since(checkpoint)
-            && self.roster_completeness == RosterCompleteness::Complete;
+        let is_fully_read =
+            !self.cx.has_errors_since(checkpoint) && !self.has_dropped_orgs_or_nodes();
         if is_fully_read {
             self.check_policies_and_consenters(&config, profile);
         }
@@ -94,16 +93,16 @@ impl ProfileReader<'_> {
             name: name.clone(),
             profile: profile_name.clone(),
             created_by,
-            members,
+            members: joining_orgs,
             config,
             followed: None,
             place: wanted_channel.place.clone(),
         })
     }
 
-    /// Checks that the profile has the sections that the channel's genesis block or transaction
-    /// needs (fabric `cmd/configtxgen/main.go`, `encoder.go`).
-    fn require_sections(&self, wanted_channel: &WantedChannel) -> Option<()> {
+    /// Whether the profile has the sections that the channel's genesis block or transaction needs
+    /// (fabric `cmd/configtxgen/main.go`, `encoder.go`). Reports missing ones.
+    fn check_required_sections(&self, wanted_channel: &WantedChannel) -> bool {
         let WantedChannel {
             name,
             profile_name,
@@ -114,30 +113,33 @@ impl ProfileReader<'_> {
         // Only orderers with a system channel create a channel from a transaction.
         let lacks_system_channel =
             self.cx.stage == Stage::Deployment && !self.cx.wanted_channels.has_system_channel;
-        let created_by = if lacks_system_channel {
+        let will_be_created_by = if lacks_system_channel {
             CreatedBy::Block
         } else {
             wanted_channel.created_by
         };
+        let needs_orderer = will_be_created_by != CreatedBy::Transaction;
+        let needs_consortium = will_be_created_by == CreatedBy::Transaction;
+        let needs_application = will_be_created_by != CreatedBy::SystemBlock;
 
         let mut missing_keys = Vec::new();
         let mut remedies = Vec::new();
-        if created_by != CreatedBy::Transaction && profile.orderer.is_none() {
+        if needs_orderer && profile.orderer.is_none() {
             missing_keys.push("Orderer");
             remedies.push("`Orderer: {<<: *OrdererDefaults, Organizations: […]}`");
         }
-        if created_by == CreatedBy::Transaction && non_empty_text(&profile.consortium).is_none() {
+        if needs_consortium && non_empty_text(&profile.consortium).is_none() {
             missing_keys.push("Consortium");
             remedies.push(
                 "`Consortium: NAME` (a name from `Consortiums` in the system channel's profile)",
             );
         }
-        if created_by != CreatedBy::SystemBlock && profile.application.is_none() {
+        if needs_application && profile.application.is_none() {
             missing_keys.push("Application");
             remedies.push("`Application: {<<: *ApplicationDefaults, Organizations: […]}`");
         }
         if missing_keys.is_empty() {
-            return Some(());
+            return true;
         }
 
         let lacks_only_consortium = missing_keys == ["Consortium"];
@@ -159,7 +161,7 @@ impl ProfileReader<'_> {
         let places = [&profile.place, place];
         self.cx
             .report_at_both(Code::UnusableProfile, places, message, help);
-        None
+        false
     }
 
     /// Reports what configtxgen 3 still encodes but orderers of Fabric 3 refuse. For channels as
@@ -228,8 +230,10 @@ impl ProfileReader<'_> {
 
         let needs_endorsement_policy =
             enables_v2_lifecycle(&capabilities) && created_by != CreatedBy::SystemBlock;
-        let has_endorsement_policy = policies.iter().any(|(name, _)| name == "Endorsement");
-        if needs_endorsement_policy && !has_endorsement_policy && !policies.is_empty() {
+        // A section without any policies has already been reported.
+        let lacks_endorsement_policy =
+            !policies.is_empty() && policies.iter().all(|(name, _)| name != "Endorsement");
+        if needs_endorsement_policy && lacks_endorsement_policy {
             let message = format!(
                 "{section_description} has no policy `Endorsement`, so chaincodes cannot be \
                  committed"
@@ -290,30 +294,33 @@ impl ProfileReader<'_> {
         flags: Option<&OrderedMap<bool>>,
     ) -> Capabilities {
         let flags = flags.filter(|map| !map.is_empty())?;
-        let version = self.cx.version;
-        let suggestion = if version.major < 2 { "V1_4_2" } else { "V2_0" };
+        let mut enabled_names = Vec::new();
         for (name, is_enabled) in flags.iter() {
-            let releases = versions::releases_with_capability(level, name);
-            let is_supported = releases.is_some_and(|releases| releases.contains(version));
-            if !is_enabled || is_supported {
-                continue;
+            if *is_enabled {
+                self.check_capability_is_supported(level, name);
+                enabled_names.push(name.value.clone());
             }
-            let message = format!("Fabric {version} has no {level:?} capability `{name}`");
-            let help = match releases {
-                Some(_) => self.required_features.version_help(),
-                None => format!("write `{suggestion}` instead: nodes refuse unknown capabilities"),
-            };
-            self.cx
-                .report_at(Code::UnsupportedCapability, &name.place, message, help);
+        }
+        Some(enabled_names)
+    }
+
+    fn check_capability_is_supported(&self, level: CapabilityLevel, name: &Spanned<String>) {
+        let version = self.cx.version;
+        let releases = versions::releases_with_capability(level, name);
+        if releases.is_some_and(|releases| releases.contains(version)) {
+            return;
         }
 
-        Some(
-            flags
-                .iter()
-                .filter(|(_, is_enabled)| *is_enabled)
-                .map(|(name, _)| name.value.clone())
-                .collect(),
-        )
+        let message = format!("Fabric {version} has no {level:?} capability `{name}`");
+        let exists_in_other_releases = releases.is_some();
+        let help = if exists_in_other_releases {
+            self.required_features.version_help()
+        } else {
+            let suggestion = if version.major < 2 { "V1_4_2" } else { "V2_0" };
+            format!("write `{suggestion}` instead: nodes refuse unknown capabilities")
+        };
+        self.cx
+            .report_at(Code::UnsupportedCapability, &name.place, message, help);
     }
 
     /// Reports a channel that has capabilities while its Orderer group has none. Orderers refuse it
@@ -344,9 +351,11 @@ impl ProfileReader<'_> {
         wanted_channel: &WantedChannel,
         application_orgs: &[MemberOrg],
     ) -> Vec<OrgId> {
-        if wanted_channel.created_by == CreatedBy::SystemBlock
-            || self.report_if_orderer_msp_used_for_peers(application_orgs)
-        {
+        let is_system_channel = wanted_channel.created_by == CreatedBy::SystemBlock;
+        if is_system_channel {
+            return Vec::new();
+        }
+        if self.report_if_orderer_msp_used_for_peers(application_orgs) {
             return Vec::new();
         }
 
@@ -390,31 +399,46 @@ impl ProfileReader<'_> {
             }
         }
 
-        let unlisted_names: Vec<&str> = peer_orgs_in_profile
+        if let Some(first_name) = listed_names.first() {
+            self.check_all_members_join(
+                channel,
+                &peer_orgs_in_profile,
+                &joining_orgs,
+                &first_name.place,
+            );
+        }
+        joining_orgs
+    }
+
+    fn check_all_members_join(
+        &self,
+        channel: &str,
+        member_orgs: &[OrgId],
+        joining_orgs: &[OrgId],
+        place: &Place,
+    ) {
+        let unlisted_names: Vec<&str> = member_orgs
             .iter()
             .map(|id| &self.orgs[id.index()])
             .filter(|org| org.has_peers() && !joining_orgs.contains(&org.id))
             .map(|org| org.short_name.as_str())
             .collect();
-        if let Some(first_name) = listed_names.first()
-            && !unlisted_names.is_empty()
-        {
+        if !unlisted_names.is_empty() {
             let message = format!(
                 "the channel `{channel}` has members whose peers will not join it: `{}`",
                 unlisted_names.join("`, `")
             );
             let help = "to let them join, add them to `orgs`";
             self.cx
-                .report_at(Code::PeersDoNotJoin, &first_name.place, message, help);
+                .report_at(Code::PeersDoNotJoin, place, message, help);
         }
-        joining_orgs
     }
 
     /// The peer org that an entry in a channel's `orgs` names. Reports an unknown one.
     pub(super) fn resolve_peer_org(&self, channel: &str, name: &Spanned<String>) -> Option<OrgId> {
         let peer_orgs = self.orgs.iter().filter(|org| org.kind == OrgKind::Peer);
         let named_org = peer_orgs.clone().find(|org| org.matches_name(name));
-        if named_org.is_none() && self.roster_completeness == RosterCompleteness::Complete {
+        if named_org.is_none() && !self.has_dropped_orgs_or_nodes() {
             let peer_org_names: Vec<&str> = peer_orgs.map(|org| org.short_name.as_str()).collect();
             let message = format!("the channel `{channel}` lists the unknown peer org `{name}`");
             let help = list_names_or_fallback(

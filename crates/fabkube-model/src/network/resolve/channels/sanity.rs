@@ -59,27 +59,26 @@ impl ProfileReader<'_> {
                     .find(|org| org.local_org_id() == Some(node.org()))
             });
 
-            let message_start = format!(
-                "the consenter `{}` has the MSPID `{msp_id}`",
+            let expected_ids = match owner_org {
+                Some(org) => vec![org.msp_id.as_str()],
+                None => orderer_msp_ids.clone(),
+            };
+            if expected_ids.contains(&msp_id.as_str()) {
+                continue;
+            }
+
+            let mismatch = match owner_org {
+                Some(org) => format!("but its org has `{}`", org.msp_id),
+                None => "which belongs to no ordering org".to_owned(),
+            };
+            let message = format!(
+                "the consenter `{}` has the MSPID `{msp_id}`, {mismatch}",
                 consenter.address.written
             );
-            let suggested_ids = owner_org.map_or_else(
-                || orderer_msp_ids.join("` or `"),
-                |owner_org| owner_org.msp_id.clone(),
-            );
-            let message = match owner_org {
-                Some(owner_org) if owner_org.msp_id != *msp_id => {
-                    format!("{message_start}, but its org has `{}`", owner_org.msp_id)
-                }
-                None if !orderer_msp_ids.contains(&msp_id.as_str()) => {
-                    format!("{message_start}, which belongs to no ordering org")
-                }
-                _ => continue,
-            };
-            let problem = Problem::new(Code::ConsenterOutsideOrgs, message).at(&consenter.place);
-            self.cx.report(self.as_warning_in_configtxgen_mode(
-                problem.help(format!("use the MSPID `{suggested_ids}`")),
-            ));
+            let problem = Problem::new(Code::ConsenterOutsideOrgs, message)
+                .at(&consenter.place)
+                .help(format!("use the MSPID `{}`", expected_ids.join("` or `")));
+            self.cx.report(self.as_warning_in_configtxgen_mode(problem));
         }
     }
 }
@@ -118,7 +117,8 @@ fn warn_of_unknown_msps(
             let are_all_defined = policy.msp_ids().is_subset(&defined_msp_ids);
             let can_be_met =
                 rule.is_satisfiable_by(|signer| channel_msp_ids.contains(signer.msp_id.as_str()));
-            if are_all_defined && (can_be_met || !is_policy_used(config, name)) {
+            let is_harmless = can_be_met || !is_policy_used(config, name);
+            if are_all_defined && is_harmless {
                 continue;
             }
 
@@ -165,8 +165,7 @@ fn is_policy_used(config: &ChannelConfig, name: &str) -> bool {
 /// A group whose policies can refer to those of its sub-groups.
 struct ParentGroup<'a> {
     description: &'a str,
-    /// The word for the group's sub-groups in messages.
-    subgroup_noun: &'static str,
+    subgroup_kind: SubgroupKind,
     policies: &'a [(String, Policy)],
     specs: &'a Option<OrderedMap<PolicySpec>>,
     /// The names of the policies of each sub-group.
@@ -186,56 +185,96 @@ fn warn_of_missing_sub_policies(
     let is_system_channel = config.consortiums.is_some();
     let uses_endorsement = !is_system_channel
         && application.is_some_and(|application| enables_v2_lifecycle(&application.capabilities));
+    let unused_policies: &[&str] = if uses_endorsement {
+        &[]
+    } else {
+        &["Endorsement"]
+    };
 
+    for parent in parent_groups(config, profile) {
+        parent.check_sub_policies(cx, unused_policies);
+    }
+}
+
+/// The groups of a channel's configuration whose subgroups are all known.
+fn parent_groups<'a>(
+    config: &'a ChannelConfig,
+    profile: &'a Spanned<Profile>,
+) -> Vec<ParentGroup<'a>> {
     let mut parents = Vec::new();
     if let Some(orderer) = &config.orderer {
         let mut policy_names_by_subgroup = vec![policy_names(&orderer.policies)];
-        if let Some(application) = application {
+        if let Some(application) = &config.application {
             policy_names_by_subgroup.push(policy_names(&application.policies));
         }
         // Consortiums only have the policy Admins.
-        if is_system_channel {
+        if config.consortiums.is_some() {
             policy_names_by_subgroup.push(BTreeSet::from(["Admins"]));
         }
         parents.push(ParentGroup {
             description: "the channel",
-            subgroup_noun: "sections",
+            subgroup_kind: SubgroupKind::Section,
             policies: &config.policies,
             specs: &profile.policies,
             policy_names_by_subgroup,
             place: &profile.place,
         });
     }
+
     if let (Some(orderer), Some(section)) = (&config.orderer, &profile.orderer) {
         parents.push(ParentGroup {
             description: "the Orderer section",
-            subgroup_noun: "organizations",
+            subgroup_kind: SubgroupKind::Org,
             policies: &orderer.policies,
             specs: &section.policies,
             policy_names_by_subgroup: policy_names_per_org(&orderer.orgs),
             place: &section.place,
         });
     }
+
+    // The policies of an org with `SkipAsForeign` are not in the files.
     if let (Some(application), Some(section)) = (&config.application, &profile.application)
         && !application.orgs.iter().any(MemberOrg::is_foreign)
     {
         parents.push(ParentGroup {
             description: "the Application section",
-            subgroup_noun: "organizations",
+            subgroup_kind: SubgroupKind::Org,
             policies: &application.policies,
             specs: &section.policies,
             policy_names_by_subgroup: policy_names_per_org(&application.orgs),
             place: &section.place,
         });
     }
+    parents
+}
 
-    let unused_policies: &[&str] = if uses_endorsement {
-        &[]
-    } else {
-        &["Endorsement"]
-    };
-    for parent in parents {
-        parent.check_sub_policies(cx, unused_policies);
+#[derive(Clone, Copy)]
+enum SubgroupKind {
+    Section,
+    Org,
+}
+
+impl SubgroupKind {
+    fn plural_noun(self) -> &'static str {
+        match self {
+            Self::Section => "sections",
+            Self::Org => "organizations",
+        }
+    }
+
+    fn missing_policy_help(self, name: &str) -> String {
+        match self {
+            Self::Section => format!(
+                "add `{name}: {{Type: ImplicitMeta, Rule: \"MAJORITY {name}\"}}` to each section"
+            ),
+            Self::Org => {
+                let role = example_role(name);
+                format!(
+                    "add `{name}: {{Type: Signature, Rule: \"OR('<ID>.{role}')\"}}` to the \
+                     `Policies` of each organization (`<ID>` is its MSP ID)"
+                )
+            }
+        }
     }
 }
 
@@ -253,13 +292,14 @@ impl ParentGroup<'_> {
     fn check_sub_policies(self, cx: &Context<'_>, unused_policies: &[&str]) {
         let ParentGroup {
             description,
-            subgroup_noun,
+            subgroup_kind,
             policies,
             specs,
             policy_names_by_subgroup,
             place,
         } = self;
         let subgroup_count = policy_names_by_subgroup.len();
+        let subgroup_noun = subgroup_kind.plural_noun();
 
         // One report for each missing policy, even if several others need it.
         let mut reported_policies = BTreeSet::new();
@@ -288,19 +328,7 @@ impl ParentGroup<'_> {
                  {subgroup_count} {subgroup_noun} have no policy `{sub_policy}`"
             );
             let rule_place = spec.map_or(place, |spec| &spec.rule.place);
-            let is_channel_group = subgroup_noun == "sections";
-            let help = if is_channel_group {
-                format!(
-                    "add `{sub_policy}: {{Type: ImplicitMeta, Rule: \"MAJORITY {sub_policy}\"}}` \
-                     to each section"
-                )
-            } else {
-                let role = example_role(sub_policy);
-                format!(
-                    "add `{sub_policy}: {{Type: Signature, Rule: \"OR('<ID>.{role}')\"}}` to the \
-                     `Policies` of each organization (`<ID>` is its MSP ID)"
-                )
-            };
+            let help = subgroup_kind.missing_policy_help(sub_policy);
             cx.report_at(Code::MissingSubPolicies, rule_place, message, help);
         }
     }

@@ -3,7 +3,6 @@
 
 use super::ProfileReader;
 use crate::diag::{Code, Place};
-use crate::network::resolve::roster::orgs::RosterCompleteness;
 use crate::network::{HostPort, NodeId, Role, addresses};
 
 /// How the host of a Service that does not exist is treated.
@@ -53,7 +52,7 @@ impl ProfileReader<'_> {
             .iter()
             .find(|org| org.role() == role && addresses::is_in_domain(host, &org.domain));
         if let Some(org) = domain_owner
-            && self.roster_completeness == RosterCompleteness::Complete
+            && !self.has_dropped_orgs_or_nodes()
         {
             let message = format!(
                 "`{host}` is not a node of `{}`, so it is treated as an external node",
@@ -68,6 +67,7 @@ impl ProfileReader<'_> {
     /// Warns of an external node whose organization exported no address for it, as long as its
     /// channel can still begin with another address.
     pub(super) fn warn_of_missing_address(&self, address: &HostPort, role: Role, place: &Place) {
+        // A genesis block has already fixed the channel's addresses.
         if self.has_genesis_block {
             return;
         }

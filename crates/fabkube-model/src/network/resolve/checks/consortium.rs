@@ -35,12 +35,14 @@ fn blocked_partner_warning(
         return None;
     }
 
-    let first_client = settings.clients.first()?;
+    let first_client_source = settings.clients.first()?;
     let mut allowed_sources: Vec<_> = settings.clients.iter().collect();
     let has_local_peers = !channel.members.is_empty();
     if !has_local_peers {
         allowed_sources.extend(&settings.consenters);
     }
+
+    // Labels and addresses are only known in the cluster, so any source that could match counts.
     let source_texts: Vec<String> = allowed_sources
         .iter()
         .map(|source| yaml::to_text(&source.to_value()))
@@ -74,7 +76,7 @@ fn blocked_partner_warning(
     );
     Some(
         Problem::new(Code::PartnerShutOut, message)
-            .at(&first_client.place)
+            .at(&first_client_source.place)
             .help(help),
     )
 }
@@ -169,19 +171,21 @@ fn bft_halt_warning(channel: &Channel) -> Option<Problem> {
     let total = consenters.len();
     let tolerated_faults = total.saturating_sub(1) / 3;
     let quorum = (total + tolerated_faults + 1).div_ceil(2);
-    let (largest_company, &max_count) = counts_by_company.iter().max_by_key(|&(_, count)| count)?;
-    let others_have_quorum = total - max_count >= quorum;
+    let (largest_company, &largest_share) =
+        counts_by_company.iter().max_by_key(|&(_, count)| count)?;
+    let others_have_quorum = total - largest_share >= quorum;
     let is_only_company = counts_by_company.len() == 1;
     if is_only_company || others_have_quorum {
         return None;
     }
 
-    let company = match largest_company {
+    let company_label = match largest_company {
         Company::Local => "your company".to_owned(),
         Company::Partner { msp_id } => format!("`{msp_id}`"),
     };
     let message = format!(
-        "{company} can halt `{}` alone, because it has {max_count} of its {total} consenters",
+        "{company_label} can halt `{}` alone, because it has {largest_share} of its {total} \
+         consenters",
         channel.name
     );
     let help =

@@ -30,8 +30,10 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
         match node.role {
             Role::Orderer => check_topic_replication(cx, network, overrides),
             Role::Peer => {
-                check_timeouts(cx, overrides);
-                check_disabled_services(cx, overrides);
+                check_endorsement_timeout(cx, overrides);
+                check_pull_interval(cx, overrides);
+                check_discovery_enabled(cx, overrides);
+                check_system_chaincodes_enabled(cx, overrides);
                 check_implicit_collection(cx, network.org(node.id.org()), overrides);
             }
         }
@@ -66,17 +68,27 @@ fn help_to_set(role: Role, key: &str, value: &str) -> String {
     )
 }
 
+/// The value of a timer on one node. Values are ordered by duration first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct TimerValue {
+    nanos: i64,
+    places: Vec<Place>,
+}
+
+impl TimerValue {
+    fn is_default(&self) -> bool {
+        self.places.is_empty()
+    }
+}
+
 /// The value of a timer for each node of its role, with the place that sets it.
-fn timer_values(network: &Network, timer: Timer) -> impl Iterator<Item = (i64, Vec<Place>)> {
+fn timer_values(network: &Network, timer: Timer) -> impl Iterator<Item = TimerValue> {
     network
         .nodes()
         .filter(move |node| node.role == timer.role)
-        .map(|node| &node.overrides)
-        .map(move |overrides| {
-            (
-                timer.effective_nanos(overrides),
-                overrides.places(&[timer.key]),
-            )
+        .map(move |node| TimerValue {
+            nanos: timer.effective_nanos(&node.overrides),
+            places: node.overrides.places(&[timer.key]),
         })
 }
 
@@ -88,43 +100,48 @@ fn check_timer_pair(cx: &Context<'_>, network: &Network, pair: &TimerPair) {
     } = *pair;
 
     // Nodes can differ, so the worst combination is checked.
-    let Some((shorter_nanos, shorter_places)) = timer_values(network, shorter).max() else {
+    let Some(shorter_value) = timer_values(network, shorter).max() else {
         return;
     };
-    let Some((longer_nanos, longer_places)) = timer_values(network, longer).min() else {
+    let Some(longer_value) = timer_values(network, longer).min() else {
         return;
     };
-    if pair.allows(shorter_nanos, longer_nanos) {
+    if pair.allows(shorter_value.nanos, longer_value.nanos) {
         return;
     }
 
     let message = format!(
         "`{}` ({}) is too short for `{}` ({}), so {effect}",
         longer.key,
-        format_go_duration(longer_nanos),
+        format_go_duration(longer_value.nanos),
         shorter.key,
-        format_go_duration(shorter_nanos)
+        format_go_duration(shorter_value.nanos)
     );
-    let suggested_shorter = || shorter.scaled_to_match(longer, longer_nanos);
-    let suggested_longer = || longer.scaled_to_match(shorter, shorter_nanos);
-    let is_shorter_default = shorter_places.is_empty();
-    let is_longer_default = longer_places.is_empty();
-    let help = if is_shorter_default {
-        help_to_set(shorter.role, shorter.key, &suggested_shorter())
-    } else if is_longer_default {
-        help_to_set(longer.role, longer.key, &suggested_longer())
+    let help = if shorter_value.is_default() {
+        let suggestion = shorter.scaled_to_match(longer, longer_value.nanos);
+        help_to_set(shorter.role, shorter.key, &suggestion)
     } else {
-        format!("raise `{}` to {}", longer.key, suggested_longer())
+        let suggestion = longer.scaled_to_match(shorter, shorter_value.nanos);
+        if longer_value.is_default() {
+            help_to_set(longer.role, longer.key, &suggestion)
+        } else {
+            format!("raise `{}` to {suggestion}", longer.key)
+        }
     };
-    warn_of_contradiction(cx, [longer_places, shorter_places].concat(), &message, help);
+    let places = [longer_value.places, shorter_value.places].concat();
+    warn_of_contradiction(cx, places, &message, help);
 }
 
-fn check_timeouts(cx: &Context<'_>, overrides: &Overrides) {
+fn check_endorsement_timeout(cx: &Context<'_>, overrides: &Overrides) {
+    if !cx.version.features().has_gateway {
+        return;
+    }
+    let Some(execution_timeout) = overrides.duration(EXECUTE_TIMEOUT.key) else {
+        return;
+    };
+
     let endorsement_timeout = ENDORSEMENT_TIMEOUT.effective_nanos(overrides);
-    if let Some(execution_timeout) = overrides.duration(EXECUTE_TIMEOUT.key)
-        && cx.version.features().has_gateway
-        && execution_timeout > endorsement_timeout
-    {
+    if execution_timeout > endorsement_timeout {
         let message = format!(
             "chaincodes can run for {}, but the gateway waits only {} for them",
             format_go_duration(execution_timeout),
@@ -134,7 +151,9 @@ fn check_timeouts(cx: &Context<'_>, overrides: &Overrides) {
         let places = overrides.places(&[ENDORSEMENT_TIMEOUT.key, EXECUTE_TIMEOUT.key]);
         warn_of_contradiction(cx, places, &message, help);
     }
+}
 
+fn check_pull_interval(cx: &Context<'_>, overrides: &Overrides) {
     let pull_round_time = DIGEST_WAIT_TIME
         .effective_nanos(overrides)
         .saturating_add(RESPONSE_WAIT_TIME.effective_nanos(overrides));
@@ -156,12 +175,11 @@ fn check_timeouts(cx: &Context<'_>, overrides: &Overrides) {
     }
 }
 
-/// Warns if a peer disables a part that others depend on: discovery or a system chaincode (fabric
+/// Warns if a peer disables discovery, on which its gateway depends (fabric
 /// `internal/peer/node/start.go`).
-fn check_disabled_services(cx: &Context<'_>, overrides: &Overrides) {
+fn check_discovery_enabled(cx: &Context<'_>, overrides: &Overrides) {
     const DISCOVERY: &str = "peer.discovery.enabled";
     const GATEWAY: &str = "peer.gateway.enabled";
-    const ENABLED_VALUES: [&str; 6] = ["enable", "enabled", "true", "t", "1", "yes"];
 
     let features = cx.version.features();
     let is_turned_off = |key: &str| overrides.flag(key) == Some(false);
@@ -173,8 +191,12 @@ fn check_disabled_services(cx: &Context<'_>, overrides: &Overrides) {
         );
         warn_of_contradiction(cx, overrides.places(&[DISCOVERY]), message, help);
     }
+}
 
-    let lifecycle_chaincode = if features.has_v2_lifecycle {
+fn check_system_chaincodes_enabled(cx: &Context<'_>, overrides: &Overrides) {
+    const ENABLED_VALUES: [&str; 6] = ["enable", "enabled", "true", "t", "1", "yes"];
+
+    let lifecycle_chaincode = if cx.version.features().has_v2_lifecycle {
         "_lifecycle"
     } else {
         "lscc"
@@ -211,6 +233,7 @@ impl GossipSettings {
     fn new(cx: &Context<'_>, overrides: &Overrides) -> Self {
         let features = cx.version.features();
         let all_peers_lead_by_default = features.every_peer_pulls_blocks;
+        // `blockGossipEnabled` is off by default in the versions that have the gateway.
         let gossips_blocks_by_default = !features.has_gateway;
         Self {
             is_static_leader: overrides
@@ -293,7 +316,8 @@ fn check_implicit_collection(cx: &Context<'_>, org: &Org, overrides: &Overrides)
         let problem = Problem::new(Code::ContradictorySetting, message)
             .at_places(overrides.places(&[REQUIRED_PEERS]));
         let help = format!("write `requiredPeerCount: {other_peer_count}`, or add peers");
-        cx.report_grouped(problem.help(help), &format!("`{}`", org.msp_id));
+        let affected_org = format!("`{}`", org.msp_id);
+        cx.report_grouped(problem.help(help), &affected_org);
     }
 }
 
@@ -327,20 +351,21 @@ fn check_builder(
 ) {
     const BUILDERS: &str = "chaincode.externalBuilders";
     let name = &chaincode.name;
-    let builder = match content {
+    let needed_builder = match content {
         PackageContent::Service { .. } => "ccaas_builder",
         PackageContent::Job { .. } => "k8s_builder",
         PackageContent::Source { .. } => return,
     };
 
     if let Some(configured_builders) = overrides.get(BUILDERS)
-        && !configured_builders.contains(builder)
+        && !configured_builders.contains(needed_builder)
     {
         let message = format!(
-            "`{BUILDERS}` replaces the builder `{builder}`, which the chaincode `{name}` needs"
+            "`{BUILDERS}` replaces the builder `{needed_builder}`, which the chaincode `{name}` \
+             needs"
         );
         let help = advice!(
-            "add the entry `{builder}` to your list: {} prints it without this setting",
+            "add the entry `{needed_builder}` to your list: {} prints it without this setting",
             command::fabkube("render")
         );
         warn_of_contradiction(cx, overrides.places(&[BUILDERS]), &message, help);
@@ -354,9 +379,13 @@ fn check_plugins(cx: &Context<'_>, chaincode: &Chaincode, overrides: &Overrides)
         (&chaincode.plugins.validation, "validators", "vscc"),
     ];
     for (plugin, section, default_plugin) in plugins {
-        let Some(plugin) = plugin.as_ref().filter(|plugin| *plugin != default_plugin) else {
+        let Some(plugin) = plugin else {
             continue;
         };
+        if plugin == default_plugin {
+            continue;
+        }
+
         let library_key = format!("peer.handlers.{section}.{plugin}.library");
         let name_key = format!("peer.handlers.{section}.{plugin}.name");
         let is_configured =
@@ -374,7 +403,7 @@ fn check_plugins(cx: &Context<'_>, chaincode: &Chaincode, overrides: &Overrides)
 
 fn check_indexes(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageContent, peer: &Node) {
     let name = &chaincode.name;
-    if let Some(folder) = content.indexes()
+    if let Some(index_folder) = content.index_folder()
         && matches!(peer.state_database, Some(StateDatabase::LevelDb))
     {
         let message = format!(
@@ -383,14 +412,17 @@ fn check_indexes(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageConte
         );
 
         // A chaincode with an `image` has a `path` only for its indexes.
-        let path = folder.path.to_string_lossy();
+        let path = index_folder.path.to_string_lossy();
         let has_sources = cx
             .inputs
             .network
             .as_ref()
             .is_some_and(|network_file| network_file.sources.contains_key(&*path));
         let what_to_remove = if has_sources {
-            format!("`{}`", folder.display_path().join("META-INF").display())
+            format!(
+                "`{}`",
+                index_folder.display_path().join("META-INF").display()
+            )
         } else {
             "the chaincode's `path`".to_owned()
         };
@@ -399,6 +431,7 @@ fn check_indexes(cx: &Context<'_>, chaincode: &Chaincode, content: &PackageConte
              no rich queries, remove {what_to_remove}"
         );
         let problem = Problem::new(Code::ContradictorySetting, message).at(&chaincode.place);
-        cx.report_grouped(problem.help(help), &format!("`{}`", peer.name));
+        let affected_peer = format!("`{}`", peer.name);
+        cx.report_grouped(problem.help(help), &affected_peer);
     }
 }

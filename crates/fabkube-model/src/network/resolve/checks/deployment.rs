@@ -34,7 +34,8 @@ fn check_fabric_version(cx: &Context<'_>) {
             cx.version
         );
         let mut problem = Problem::new(Code::FabricTooOld, message);
-        if is_non_empty(&version_setting) {
+        let is_version_explicit = is_non_empty(&version_setting);
+        if is_version_explicit {
             problem = problem.at(&version_setting.place);
         }
         cx.report(problem.help(format!(
@@ -57,14 +58,16 @@ fn check_tls_enabled(cx: &Context<'_>) {
         let message = "`mutualTls` needs TLS, which is disabled";
         Problem {
             severity: Severity::Error,
-            ..Problem::new(Code::NoTls, message).at(&mutual_tls.place)
+            ..Problem::new(Code::NoTls, message)
+                .at(&mutual_tls.place)
+                .at(&tls_enabled.place)
         }
     } else {
         let message = "TLS is disabled: anyone between clients, peers and orderers can read and \
                        change their messages";
-        Problem::new(Code::NoTls, message)
+        Problem::new(Code::NoTls, message).at(&tls_enabled.place)
     };
     let help = "write `tlsEnabled: true`: fabkube generates the certificates (details: `fabkube \
                 explain versions`)";
-    cx.report(problem.at(&tls_enabled.place).help(help));
+    cx.report(problem.help(help));
 }

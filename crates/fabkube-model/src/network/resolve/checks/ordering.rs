@@ -22,30 +22,32 @@ pub(super) fn check(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
             check_consortiums(cx, channel, channels);
         }
 
-        let orderer_type = match channel.config.consensus() {
-            Some(Consensus::Solo) => "solo",
-            Some(Consensus::Kafka { .. }) => "kafka",
-            Some(Consensus::Raft { .. } | Consensus::Bft { .. }) => {
-                check_endpoints(cx, channel);
-                continue;
+        let is_joined_by_block = channel.created_by == CreatedBy::Block;
+        match channel.config.consensus() {
+            Some(Consensus::Raft { .. } | Consensus::Bft { .. }) => check_endpoints(cx, channel),
+            Some(Consensus::Kafka { .. }) if is_joined_by_block => {
+                report_needs_system_channel(cx, channel, "kafka");
             }
-            None => continue,
-        };
-        if channel.created_by == CreatedBy::Block {
-            // Orderers can only join channels with consenters (fabric
-            // `orderer/common/multichannel/registrar.go`, JoinChannel).
-            let message = format!(
-                "the channel `{}` cannot be created without a system channel, because it has \
-                 `OrdererType: {orderer_type}`",
-                channel.name
-            );
-            let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` \
-                        in network.yaml, with the name of a profile that has `Consortiums`";
-            cx.report_at(Code::NeedsSystemChannel, &channel.place, message, help);
-        } else if orderer_type == "solo" {
-            check_solo(cx, &orderer_orgs, channel);
+            Some(Consensus::Solo) if is_joined_by_block => {
+                report_needs_system_channel(cx, channel, "solo");
+            }
+            Some(Consensus::Solo) => check_solo(cx, &orderer_orgs, channel),
+            Some(Consensus::Kafka { .. }) | None => {}
         }
     }
+}
+
+/// Orderers can only join channels with consenters (fabric
+/// `orderer/common/multichannel/registrar.go`, `JoinChannel`).
+fn report_needs_system_channel(cx: &Context<'_>, channel: &Channel, orderer_type: &str) {
+    let message = format!(
+        "the channel `{}` cannot be created without a system channel, because it has \
+         `OrdererType: {orderer_type}`",
+        channel.name
+    );
+    let help = "use `OrdererType: etcdraft`; or write `network: {genesisProfile: NAME}` \
+                in network.yaml, with the name of a profile that has `Consortiums`";
+    cx.report_at(Code::NeedsSystemChannel, &channel.place, message, help);
 }
 
 /// Warns of addresses that lead clients to an orderer which does not order the channel.
@@ -59,13 +61,14 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
         .flat_map(|org| &org.orderer_endpoints);
 
     for address in channel_addresses.chain(org_endpoints) {
-        let is_external = address.node.is_none();
+        let Some(local_node) = address.node else {
+            continue;
+        };
         let is_consenter = consenters.iter().any(|consenter| {
-            let has_its_certificate = consenter.certificate_node() == address.node;
-            let has_its_address = consenter.address.node == address.node;
-            has_its_certificate || has_its_address
+            consenter.certificate_node() == Some(local_node)
+                || consenter.address.node == Some(local_node)
         });
-        if is_external || is_consenter {
+        if is_consenter {
             continue;
         }
 
@@ -82,9 +85,11 @@ fn check_endpoints(cx: &Context<'_>, channel: &Channel) {
 fn check_consortiums(cx: &Context<'_>, system_channel: &Channel, channels: &[Channel]) {
     let consortiums = system_channel.config.consortiums();
     let has_consortium = |name: &str| consortiums.iter().any(|consortium| consortium.name == name);
-    for channel in channels {
+    let created_by_transaction = channels
+        .iter()
+        .filter(|channel| channel.created_by == CreatedBy::Transaction);
+    for channel in created_by_transaction {
         if let Some(name) = &channel.config.consortium
-            && channel.created_by == CreatedBy::Transaction
             && !has_consortium(name)
         {
             let message = format!(
@@ -138,14 +143,14 @@ fn check_system_channel(cx: &Context<'_>, orderer_org: &Org, channels: &[Channel
 }
 
 fn check_solo(cx: &Context<'_>, orderer_orgs: &[&Org], channel: &Channel) {
-    let nodes: Vec<&Node> = orderer_orgs.iter().flat_map(|org| &org.nodes).collect();
-    let [_, second_orderer, ..] = nodes.as_slice() else {
+    let orderers: Vec<&Node> = orderer_orgs.iter().flat_map(|org| &org.nodes).collect();
+    let [_, second_orderer, ..] = orderers.as_slice() else {
         return;
     };
 
     let message = format!(
         "`OrdererType: solo` works with one orderer only, but there are {}",
-        nodes.len()
+        orderers.len()
     );
     let help = "keep one orderer in crypto-config.yaml; to use all of them, write `OrdererType: \
                 etcdraft` and list them in `EtcdRaft.Consenters`";

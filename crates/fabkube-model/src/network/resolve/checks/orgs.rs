@@ -28,24 +28,26 @@ pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
             continue;
         }
         report_inapplicable_settings(cx, &domain.value, &domain_orgs, settings);
+        check_node_names(cx, &domain.value, &domain_orgs, settings);
+    }
+}
 
-        let hostnames: Vec<&str> = domain_orgs
-            .iter()
-            .flat_map(|org| &org.nodes)
-            .map(|node| node.hostname.as_str())
-            .collect();
-        for (hostname, _) in settings.nodes.iter() {
-            if !hostnames.contains(&hostname.as_str()) {
-                let message = format!(
-                    "values.yaml has settings for the unknown node `{hostname}` of `{domain}`"
-                );
-                let help = list_names_or_fallback(
-                    "use the Hostname of a node:",
-                    &hostnames,
-                    "the org has no nodes",
-                );
-                cx.report_at(Code::UnknownOrgOrNode, &hostname.place, message, help);
-            }
+fn check_node_names(cx: &Context<'_>, domain: &str, domain_orgs: &[&Org], settings: &OrgSettings) {
+    let hostnames: Vec<&str> = domain_orgs
+        .iter()
+        .flat_map(|org| &org.nodes)
+        .map(|node| node.hostname.as_str())
+        .collect();
+    for (hostname, _) in settings.nodes.iter() {
+        if !hostnames.contains(&hostname.as_str()) {
+            let message =
+                format!("values.yaml has settings for the unknown node `{hostname}` of `{domain}`");
+            let help = list_names_or_fallback(
+                "use the Hostname of a node:",
+                &hostnames,
+                "the org has no nodes",
+            );
+            cx.report_at(Code::UnknownOrgOrNode, &hostname.place, message, help);
         }
     }
 }
@@ -55,15 +57,16 @@ pub(super) fn check_settings(cx: &Context<'_>, orgs: &[Org]) {
 fn report_inapplicable_settings(
     cx: &Context<'_>,
     domain: &str,
-    orgs: &[&Org],
+    domain_orgs: &[&Org],
     settings: &OrgSettings,
 ) {
     let has_nodes = |kind: OrgKind| {
-        orgs.iter()
+        domain_orgs
+            .iter()
             .any(|org| org.kind == kind && !org.nodes.is_empty())
     };
-    let report_inapplicable = |key: &str, place: &Place, kind: OrgKind| {
-        let (missing_nodes, suitable_org) = match kind {
+    let report_inapplicable = |key: &str, place: &Place, required_kind: OrgKind| {
+        let (missing_nodes, suitable_org) = match required_kind {
             OrgKind::Peer => ("peers", "a peer org"),
             OrgKind::Orderer => ("orderers", "an ordering org"),
         };
@@ -92,9 +95,14 @@ fn report_inapplicable_settings(
 
 /// Reports an MSP folder that is used with two IDs, and IDs that look alike.
 pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]) {
-    let members = || channels.iter().flat_map(|channel| channel.config.orgs());
+    let members: Vec<_> = channels
+        .iter()
+        .flat_map(|channel| channel.config.orgs())
+        .map(|(_group_path, member)| member)
+        .collect();
+
     let mut seen_ids = BTreeSet::new();
-    for (_, member) in members() {
+    for member in &members {
         let msp_id = member.msp_id.as_str();
         if seen_ids.contains(msp_id) {
             continue;
@@ -106,10 +114,10 @@ pub(super) fn check_msp_ids(cx: &Context<'_>, orgs: &[Org], channels: &[Channel]
     }
 
     for org in orgs {
-        let members_with_other_id = members().filter(|(_, member)| {
-            member.msp == MspSource::Org(org.id) && member.msp_id != org.msp_id
-        });
-        for (_, member) in members_with_other_id {
+        let members_with_other_id = members
+            .iter()
+            .filter(|member| member.msp == MspSource::Org(org.id) && member.msp_id != org.msp_id);
+        for member in members_with_other_id {
             let message = format!(
                 "the MSP of `{}` has two IDs, `{}` and `{}`",
                 org.domain, org.msp_id, member.msp_id

@@ -23,37 +23,38 @@ struct SizeChecker<'a> {
 /// Warns of size limits of nodes, CouchDB and Kafka that are too small for their channels.
 pub(super) fn check(cx: &Context<'_>, network: &Network) {
     // A channel without an Orderer section has that of the system channel.
-    let inherited_max_bytes = network.system_channel().and_then(absolute_max_bytes);
+    let system_channel_max_bytes = network.system_channel().and_then(absolute_max_bytes);
     for org in &network.orgs {
-        let max_bytes = network
+        let max_transaction_bytes = network
             .channels
             .iter()
             .filter(|channel| match org.kind {
                 OrgKind::Peer => channel.members.contains(&org.id),
                 OrgKind::Orderer => channel.config.is_ordered_by(org.id),
             })
-            .filter_map(|channel| absolute_max_bytes(channel).or(inherited_max_bytes))
+            .filter_map(|channel| absolute_max_bytes(channel).or(system_channel_max_bytes))
             .max();
-        if let Some(max_transaction_bytes) = max_bytes {
+        if let Some(max_transaction_bytes) = max_transaction_bytes {
             let checker = SizeChecker {
                 cx,
                 max_transaction_bytes,
             };
             for node in &org.nodes {
-                checker.check_node(org, node);
+                checker.check_message_sizes(node);
+                checker.check_state_database(org, node);
             }
         }
     }
 
     if network.kafka.is_some()
-        && let Some(max_transaction_bytes) = inherited_max_bytes
+        && let Some(max_transaction_bytes) = system_channel_max_bytes
     {
-        let config = cx.inputs.values.pod_settings("kafka").config;
+        let kafka_config = cx.inputs.values.pod_settings("kafka").config;
         let checker = SizeChecker {
             cx,
             max_transaction_bytes,
         };
-        checker.check_limits_in(&config, &["log.segment.bytes"]);
+        checker.check_limits_in(&kafka_config, &["log.segment.bytes"]);
     }
 
     for node in network.nodes() {
@@ -67,7 +68,7 @@ fn absolute_max_bytes(channel: &Channel) -> Option<u32> {
 }
 
 impl SizeChecker<'_> {
-    fn check_node(&self, org: &Org, node: &Node) {
+    fn check_message_sizes(&self, node: &Node) {
         let keys = match node.role {
             Role::Peer => ["peer.maxRecvMsgSize", "peer.maxSendMsgSize"],
             Role::Orderer => ["General.MaxRecvMsgSize", "General.MaxSendMsgSize"],
@@ -77,7 +78,9 @@ impl SizeChecker<'_> {
                 self.check_limit(key, limit, &limit.place);
             }
         }
+    }
 
+    fn check_state_database(&self, org: &Org, node: &Node) {
         let couchdb_settings = || {
             self.cx
                 .inputs
@@ -87,8 +90,8 @@ impl SizeChecker<'_> {
         match node.state_database {
             Some(StateDatabase::CouchDb(_)) => {
                 for (_, section) in couchdb_settings().config.iter() {
-                    if let FreeForm::Map(section) = &section.value {
-                        self.check_limits_in(section, COUCHDB_LIMIT_KEYS);
+                    if let FreeForm::Map(entries) = &section.value {
+                        self.check_limits_in(entries, COUCHDB_LIMIT_KEYS);
                     }
                 }
             }
@@ -101,8 +104,8 @@ impl SizeChecker<'_> {
                             the section `[couchdb]`";
                 let problem = Problem::new(Code::ExternalCouchDbLimit, message)
                     .at(&couchdb_settings().external.address.place);
-                self.cx
-                    .report_grouped(problem.help(help), &format!("`{}`", node.name));
+                let affected_peer = format!("`{}`", node.name);
+                self.cx.report_grouped(problem.help(help), &affected_peer);
             }
             _ => {}
         }
@@ -117,12 +120,13 @@ impl SizeChecker<'_> {
     }
 
     fn check_limit(&self, key: &str, text: &str, place: &Place) {
+        let Ok(limit) = units::parse_size(text) else {
+            return;
+        };
+
         let max_bytes = self.max_transaction_bytes;
-        // Fabric replaces 0 with its default.
-        if let Ok(limit) = units::parse_size(text)
-            && limit != 0
-            && limit < max_bytes
-        {
+        let means_fabric_default = limit == 0;
+        if !means_fabric_default && limit < max_bytes {
             let message = format!(
                 "`{key}` allows {limit} bytes, but a transaction can have {max_bytes} \
                  (`AbsoluteMaxBytes`)"
@@ -144,6 +148,10 @@ fn check_join_request_size(cx: &Context<'_>, network: &Network, node: &Node) {
     let Some(setting) = node.overrides.get(KEY) else {
         return;
     };
+    let Ok(limit_bytes) = units::parse_size(setting) else {
+        return;
+    };
+
     let max_block_kb = network
         .channels
         .iter()
@@ -152,7 +160,7 @@ fn check_join_request_size(cx: &Context<'_>, network: &Network, node: &Node) {
         })
         .max()
         .unwrap_or(0);
-    if units::parse_size(setting).is_ok_and(|limit| (limit as usize) < max_block_kb * 1024) {
+    if (limit_bytes as usize) < max_block_kb * 1024 {
         let message = format!(
             "`{KEY}` is {setting}, but orderers join channels with blocks of up to about \
              {max_block_kb} KB"

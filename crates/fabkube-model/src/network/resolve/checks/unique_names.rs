@@ -29,22 +29,21 @@ type OwnersByName<'a> = BTreeMap<(NameScope, &'a str, String), Owner<'a>>;
 /// Checks that every (kind, namespace, name) is unique. Two orgs can have the same slug, and a
 /// hostname can lead to the name of another object. Services in `namespaces` can belong to external
 /// nodes.
-pub(super) fn check<'a>(cx: &Context<'_>, orgs: &'a [Org], namespaces: &[Namespace]) {
+pub(super) fn check(cx: &Context<'_>, orgs: &[Org], namespaces: &[Namespace]) {
     let mut owners_by_name = OwnersByName::new();
     let mut clashes = Vec::new();
-    for org in orgs {
+    for (index, org) in orgs.iter().enumerate() {
         // Two orgs with the same name in one namespace share the names of all their objects. That
         // is one problem.
-        let org_with_same_name = orgs
+        let org_with_same_name = orgs[..index]
             .iter()
-            .take_while(|earlier| earlier.id != org.id)
             .find(|earlier| earlier.name == org.name && earlier.namespace == org.namespace);
         if let Some(earlier_org) = org_with_same_name {
             cx.report(same_name_problem(org, earlier_org));
             continue;
         }
 
-        let mut claim_names = |owner: Owner<'a>, names: Vec<(NameScope, String)>| {
+        for (owner, names) in object_names_by_owner(org) {
             for (scope, name) in names {
                 match owners_by_name.entry((scope, &org.namespace, name.clone())) {
                     Entry::Occupied(entry) => {
@@ -55,18 +54,6 @@ pub(super) fn check<'a>(cx: &Context<'_>, orgs: &'a [Org], namespaces: &[Namespa
                     }
                 }
             }
-        };
-        let owner = Owner {
-            description: format!("the org `{}`", org.short_name),
-            place: &org.place,
-        };
-        claim_names(owner, org_object_names(org));
-        for node in &org.nodes {
-            let owner = Owner {
-                description: format!("the node `{}`", node.common_name),
-                place: &node.place,
-            };
-            claim_names(owner, node_object_names(node));
         }
     }
 
@@ -76,6 +63,23 @@ pub(super) fn check<'a>(cx: &Context<'_>, orgs: &'a [Org], namespaces: &[Namespa
     for problem in clashes {
         cx.report(problem);
     }
+}
+
+/// The objects of an org, and then those of each of its nodes.
+fn object_names_by_owner(org: &Org) -> Vec<(Owner<'_>, Vec<(NameScope, String)>)> {
+    let org_owner = Owner {
+        description: format!("the org `{}`", org.short_name),
+        place: &org.place,
+    };
+    let mut names_by_owner = vec![(org_owner, org_object_names(org))];
+    for node in &org.nodes {
+        let node_owner = Owner {
+            description: format!("the node `{}`", node.common_name),
+            place: &node.place,
+        };
+        names_by_owner.push((node_owner, node_object_names(node)));
+    }
+    names_by_owner
 }
 
 fn clash_problem(name: &str, owner: &Owner<'_>, first_owner: &Owner<'_>) -> Problem {
@@ -199,9 +203,11 @@ fn same_name_problem(org: &Org, earlier_org: &Org) -> Problem {
         "change the Name of one of them in crypto-config.yaml (certificates do not contain it)"
             .to_owned()
     } else {
+        let suggested_name = format!("{}2", org.name);
         format!(
-            "change the name of one of them in values.yaml: `orgs: {{{}: {{name: {}2}}}}`",
-            org.domain, org.name
+            "change the name of one of them in values.yaml: `orgs: {{{}: {{name: \
+             {suggested_name}}}}}`",
+            org.domain
         )
     };
     Problem::new(Code::NameCollision, message)

@@ -43,7 +43,8 @@ fn report_no_channel(cx: &Context<'_>) {
 fn check_orderers(cx: &Context<'_>, network: &Network) {
     let channels = &network.channels;
     let system_channel = network.system_channel();
-    // The files of a channel that a transaction creates do not say who orders it.
+    // The help must name a profile that says who orders its channel, which rules out channels
+    // that a transaction creates.
     let first_block_channel = channels
         .iter()
         .find(|channel| channel.created_by == CreatedBy::Block);
@@ -73,7 +74,8 @@ fn check_orderers(cx: &Context<'_>, network: &Network) {
                 suggested_channel.profile
             );
             let problem = Problem::new(Code::IdleNodes, message).at(&node.place);
-            cx.report_grouped(problem.help(help), &format!("`{}`", node.common_name));
+            let idle_orderer = format!("`{}`", node.common_name);
+            cx.report_grouped(problem.help(help), &idle_orderer);
         }
     }
 }
@@ -127,10 +129,13 @@ fn check_network_file(cx: &Context<'_>) {
         cx.report_at(Code::IgnoredKey, &name.place, message, help);
     }
 
+    // Fabric 1.4 always calls `Init`, so the arguments always have an effect.
+    if !cx.version.features().has_v2_lifecycle {
+        return;
+    }
     for chaincode in &section.chaincodes {
         let is_init_explicit = chaincode.init_required.is_some();
-        // Fabric 1.4 always calls `Init`.
-        if is_init_explicit || !cx.version.features().has_v2_lifecycle {
+        if is_init_explicit {
             continue;
         }
         for (key, arguments) in [

@@ -40,22 +40,30 @@ pub(crate) fn build(
         namespace.network_policies = policy_builder.for_namespace(namespace);
     }
 
-    // The Services of external nodes may be in namespaces with nothing else in them.
+    add_external_services(cx, layout, &mut namespaces);
+    namespaces
+}
+
+fn add_external_services(
+    cx: &Context<'_>,
+    layout: &NetworkLayout<'_>,
+    namespaces: &mut Vec<Namespace>,
+) {
     for (namespace_name, service) in &layout.external_nodes.services {
-        if !has_namespace(&namespaces, namespace_name) {
+        // The Services of external nodes may be in namespaces with nothing else in them.
+        if !has_namespace(namespaces, namespace_name) {
             let labels = names::network_wide_labels(&cx.network_name, "fabric", "network");
             namespaces.push(Namespace {
                 labels,
                 ..empty_namespace(cx, namespace_name, PodSecurity::Restricted)
             });
         }
-        for namespace in &mut namespaces {
+        for namespace in namespaces.iter_mut() {
             if namespace.name == *namespace_name {
                 namespace.external_services.push(service.clone());
             }
         }
     }
-    namespaces
 }
 
 fn has_namespace(namespaces: &[Namespace], name: &str) -> bool {
@@ -70,18 +78,18 @@ fn org_namespaces(
     pod_security_of: impl Fn(&str) -> PodSecurity,
 ) -> Vec<Namespace> {
     let orgs_by_namespace = group_by_namespace(all_orgs);
-    let orderer_counts: Vec<usize> = orgs_by_namespace
+    let orderers_per_namespace: Vec<usize> = orgs_by_namespace
         .iter()
         .map(|(_, orgs)| count_orderers(orgs))
         .collect();
-    let max_unavailable_counts = divide_disruption_budget(
+    let max_unavailable_per_namespace = divide_disruption_budget(
         max_unavailable_orderers(all_orgs, &layout.channels),
-        &orderer_counts,
+        &orderers_per_namespace,
     );
 
     let mut namespaces = Vec::new();
     for (index, (name, orgs)) in orgs_by_namespace.into_iter().enumerate() {
-        let only_org = match (&layout.roster.placement, orgs.as_slice()) {
+        let owner_org_name = match (&layout.roster.placement, orgs.as_slice()) {
             (NamespacePlacement::PerOrg(_), [org]) => Some(org.name.as_str()),
             _ => None,
         };
@@ -91,16 +99,17 @@ fn org_namespaces(
 
         let mut namespace = Namespace {
             hosts: hosts_labels,
-            labels: names::namespace_labels(&cx.network_name, pod_security, only_org),
+            labels: names::namespace_labels(&cx.network_name, pod_security, owner_org_name),
             ..empty_namespace(cx, name, pod_security)
         };
-        if orderer_counts[index] > 0 {
+        if count_orderers(&orgs) > 0 {
             namespace.genesis = layout
                 .ordering
                 .genesis
                 .as_ref()
                 .map(|genesis| genesis_secret(cx, genesis));
-            namespace.orderers_budget = Some(orderers_budget(cx, max_unavailable_counts[index]));
+            namespace.orderers_budget =
+                Some(orderers_budget(cx, max_unavailable_per_namespace[index]));
         }
         namespaces.push(namespace);
     }
@@ -132,7 +141,7 @@ fn required_pod_security(
     let kafka_workloads = kafka
         .into_iter()
         .flat_map(|kafka| [&kafka.pods.workload, &kafka.zookeeper.pods.workload]);
-    let operators = agents
+    let operator_workloads = agents
         .operator
         .iter()
         .flat_map(|operator| operator.workloads.values());
@@ -140,7 +149,7 @@ fn required_pod_security(
         .iter()
         .flat_map(Org::workloads)
         .chain(kafka_workloads)
-        .chain(operators)
+        .chain(operator_workloads)
         .filter(|workload| workload.namespace == namespace)
         .map(|workload| workload.pod.security)
         .collect();
@@ -176,19 +185,20 @@ fn chaincode_job_namespaces(
     orgs: &[Org],
     existing_namespaces: &[Namespace],
 ) -> Vec<Namespace> {
-    let mut job_namespaces: Vec<&str> = Vec::new();
+    let mut new_names: Vec<&str> = Vec::new();
     for builder in orgs.iter().filter_map(Org::k8s_builder) {
         let name = builder.namespace.as_str();
-        if !job_namespaces.contains(&name) && !has_namespace(existing_namespaces, name) {
-            job_namespaces.push(name);
+        if !new_names.contains(&name) && !has_namespace(existing_namespaces, name) {
+            new_names.push(name);
         }
     }
 
     let limits = LimitRange {
+        // The LimitRange shares the name of the builder's ServiceAccount.
         name: names::k8s_builder_account(&cx.network_name),
         resources: settings::resources(cx, &cx.inputs.values.settings.chaincode.resources),
     };
-    job_namespaces
+    new_names
         .into_iter()
         .map(|name| Namespace {
             // In `default`, the limits would also apply to the pods of other applications.
@@ -219,7 +229,6 @@ fn should_create(cx: &Context<'_>, name: &str) -> bool {
 /// Warns of namespaces whose pods need more than the Pod Security level `restricted`, but which
 /// fabkube neither creates nor labels: their owner must allow that level.
 pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
-    let settings = &cx.inputs.values.settings.namespaces;
     for namespace in namespaces {
         if namespace.create || namespace.pod_security == PodSecurity::Restricted {
             continue;
@@ -232,15 +241,6 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
              Security level `{level}`",
             namespace.name
         );
-        let cause_place = if !settings.create.value {
-            Some(settings.create.place.clone())
-        } else if let Some(cli_namespace) = &cx.inputs.namespace {
-            Some(Place::cli_option(&format!("-n {cli_namespace}")))
-        } else if is_default(&settings.name) {
-            None
-        } else {
-            Some(settings.name.place.clone())
-        };
         // `--overwrite`, because most existing namespaces already have this label.
         let help = advice!(
             "if the namespace does not allow this level yet, run {}",
@@ -251,9 +251,23 @@ pub(crate) fn warn_of_unlabelled(cx: &Context<'_>, namespaces: &[Namespace]) {
         );
         cx.report(
             Problem::new(Code::PodSecurityLevel, message)
-                .at_places(cause_place)
+                .at_places(place_that_prevents_creation(cx))
                 .help(help),
         );
+    }
+}
+
+/// The setting or option because of which fabkube does not create a namespace.
+fn place_that_prevents_creation(cx: &Context<'_>) -> Option<Place> {
+    let settings = &cx.inputs.values.settings.namespaces;
+    if !settings.create.value {
+        Some(settings.create.place.clone())
+    } else if let Some(cli_namespace) = &cx.inputs.namespace {
+        Some(Place::cli_option(&format!("-n {cli_namespace}")))
+    } else if is_default(&settings.name) {
+        None
+    } else {
+        Some(settings.name.place.clone())
     }
 }
 

@@ -68,13 +68,17 @@ impl StatefulSetSpec<'_> {
 /// Reads the size for Java's `-Xmx`, and reports one with which Java does not start.
 fn read_heap_size(cx: &Context<'_>, setting: &Spanned<String>) -> String {
     const MIN_BYTES: u64 = 2 * 1024 * 1024;
-    const UNITS: [(char, u64); 3] = [('k', 1 << 10), ('m', 1 << 20), ('g', 1 << 30)];
 
     let size = setting.to_ascii_lowercase();
-    let (digits, unit_bytes) = UNITS
-        .into_iter()
-        .find_map(|(suffix, bytes)| Some((size.strip_suffix(suffix)?, bytes)))
-        .unwrap_or((size.as_str(), 1));
+    let (digits, unit_bytes) = if let Some(digits) = size.strip_suffix('k') {
+        (digits, 1024)
+    } else if let Some(digits) = size.strip_suffix('m') {
+        (digits, 1024 * 1024)
+    } else if let Some(digits) = size.strip_suffix('g') {
+        (digits, 1024 * 1024 * 1024)
+    } else {
+        (size.as_str(), 1)
+    };
     let is_valid = digits
         .parse::<u64>()
         .is_ok_and(|count| count.saturating_mul(unit_bytes) >= MIN_BYTES);
@@ -115,14 +119,14 @@ pub(super) fn with_user_properties(
     settings: &NodeSettings,
     reserved_keys: &[&str],
 ) -> BTreeMap<String, String> {
-    for (key, value) in settings.config.iter() {
-        if value.value == FreeForm::Null {
+    for (key, property) in settings.config.iter() {
+        if property.value == FreeForm::Null {
             continue;
         }
-        let Some(text) = value.scalar_text() else {
+        let Some(text) = property.scalar_text() else {
             let message = format!("`{component}.config.{key}` must have a single value");
             let help = "write `key: value`, as in a properties file";
-            cx.report_at(Code::WrongType, &value.place, message, help);
+            cx.report_at(Code::WrongType, &property.place, message, help);
             continue;
         };
 

@@ -41,6 +41,7 @@ const RESERVED_PROPERTIES: &[&str] = &[
 
 /// The Kafka cluster that the channels use; `None` if fabkube runs none.
 pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft]) -> Option<Kafka> {
+    // This reports channels without brokers, so it runs even if fabkube does not create Kafka.
     let (broker_addresses, max_block_bytes) = brokers_and_max_block_bytes(cx, channels);
     let settings = &cx.inputs.values.settings.kafka;
     if !settings.create {
@@ -84,15 +85,7 @@ pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft])
     let pods = stateful_set.build_pods(cx, &layout, &settings.heap, &pod_settings);
 
     Some(Kafka {
-        services: layout
-            .broker_services
-            .iter()
-            .enumerate()
-            .map(|(ordinal, name)| BrokerService {
-                name: name.clone(),
-                pod: format!("{}-{ordinal}", layout.name),
-            })
-            .collect(),
+        services: broker_services(&layout),
         properties: with_user_properties(
             cx,
             managed_properties,
@@ -108,6 +101,18 @@ pub(super) fn resolve(cx: &Context<'_>, channels: &[Channel], orgs: &[OrgDraft])
         paths: DataPaths::KAFKA,
         zookeeper,
     })
+}
+
+fn broker_services(layout: &KafkaLayout) -> Vec<BrokerService> {
+    layout
+        .broker_services
+        .iter()
+        .enumerate()
+        .map(|(ordinal, name)| BrokerService {
+            name: name.clone(),
+            pod: format!("{}-{ordinal}", layout.name),
+        })
+        .collect()
 }
 
 /// The brokers of all channels that use Kafka, and the size of their largest possible block.

@@ -65,7 +65,9 @@ fn tolerated_failures(server_count: usize) -> usize {
 fn resolve_server_count(cx: &Context<'_>, setting: &Spanned<i64>) -> usize {
     let replicas = read_replica_count(cx, setting, "ZooKeeper servers");
     let user_chose_too_few = replicas < DEFAULT_POD_COUNT && !is_default(setting);
-    if replicas.is_multiple_of(2) || user_chose_too_few {
+    // An even number of servers tolerates no more failures than one server fewer.
+    let has_useless_server = replicas.is_multiple_of(2);
+    if has_useless_server || user_chose_too_few {
         let tolerated_failures = tolerated_failures(replicas);
         let message = match tolerated_failures {
             0 => format!(

@@ -10,12 +10,12 @@ use crate::yaml::Spanned;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-/// A pod's `hostAliases`: the user's own, and the `extra_ips_by_host` (IP address by host) that the
-/// user does not set. Reports invalid addresses and hosts.
+/// A pod's `hostAliases`: the user's own, and the `ips_from_lock_file` (IP address by host) that
+/// the user does not set. Reports invalid addresses and hosts.
 pub(crate) fn resolve(
     cx: &Context<'_>,
     settings: &[Spanned<HostAliasSettings>],
-    extra_ips_by_host: Option<&BTreeMap<String, String>>,
+    ips_from_lock_file: Option<&BTreeMap<String, String>>,
 ) -> Vec<HostAlias> {
     let mut aliases: Vec<HostAlias> = Vec::new();
     for setting in settings {
@@ -39,7 +39,7 @@ pub(crate) fn resolve(
         }
     }
 
-    for (host, ip) in extra_ips_by_host.into_iter().flatten() {
+    for (host, ip) in ips_from_lock_file.into_iter().flatten() {
         let has_alias = aliases.iter().any(|alias| alias.hostnames.contains(host));
         if !has_alias {
             add_host(&mut aliases, ip, host.clone(), &lock::place());

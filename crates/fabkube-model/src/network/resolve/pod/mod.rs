@@ -85,64 +85,72 @@ pub(super) fn workload(
     }
 }
 
-/// Builds a pod template from fabkube's `managed_parts` and the user's `settings`. Reports invalid
-/// settings.
+/// Builds a pod template from fabkube's `managed_parts` and the user's `node_settings`. Reports
+/// invalid settings.
 pub(super) fn template(
     cx: &Context<'_>,
-    settings: &NodeSettings,
+    node_settings: &NodeSettings,
     managed_parts: ManagedParts<'_>,
 ) -> PodTemplate {
-    let pod = pod_options(cx, settings, &managed_parts);
-    settings::check_architecture(cx, &settings.node_selector, &managed_parts.image);
+    let pod = pod_options(cx, node_settings, &managed_parts);
+    settings::check_architecture(cx, &node_settings.node_selector, &managed_parts.image);
     PodTemplate {
         pod,
         labels: managed_parts.labels,
         image: managed_parts.image,
         pull_secrets: settings::pull_secrets(cx),
-        resources: settings::resources(cx, &settings.resources),
-        node_selector: labels::checked_labels(cx, &settings.node_selector),
-        tolerations: tolerations::resolve(cx, &settings.tolerations),
+        resources: settings::resources(cx, &node_settings.resources),
+        node_selector: labels::checked_labels(cx, &node_settings.node_selector),
+        tolerations: tolerations::resolve(cx, &node_settings.tolerations),
     }
 }
 
 /// The user's part of a pod.
 fn pod_options(
     cx: &Context<'_>,
-    settings: &NodeSettings,
+    node_settings: &NodeSettings,
     managed_parts: &ManagedParts<'_>,
 ) -> PodOptions {
-    check_fields(cx, settings);
-    check_reserved_names(cx, settings, managed_parts);
-    references::check_unique_names(cx, settings);
-    security_context::check(cx, settings);
+    check_fields(cx, node_settings);
+    check_reserved_names(cx, node_settings, managed_parts);
+    references::check_unique_names(cx, node_settings);
+    security_context::check(cx, node_settings);
 
     // The greater level is the more permissive one.
     let security_level = managed_parts
         .security_level
-        .max(level_for_user_settings(cx, settings));
+        .max(level_for_user_settings(cx, node_settings));
 
     let mut labels = managed_parts.labels.clone();
-    labels.extend(user_labels(cx, &settings.pod_labels, &managed_parts.labels));
+    labels.extend(user_labels(
+        cx,
+        &node_settings.pod_labels,
+        &managed_parts.labels,
+    ));
     PodOptions {
         labels,
-        annotations: labels::checked_annotations(cx, &settings.pod_annotations),
+        annotations: labels::checked_annotations(cx, &node_settings.pod_annotations),
         service_account_annotations: labels::checked_annotations(
             cx,
-            &settings.service_account.annotations,
+            &node_settings.service_account.annotations,
         ),
-        priority_class: settings::priority_class(cx, &settings.priority_class_name),
-        affinity: settings.affinity.to_value(),
-        anti_affinity: anti_affinity(cx, settings, managed_parts.siblings.as_ref()),
-        topology_spread_constraints: spread_constraints(settings, managed_parts),
-        host_aliases: host_aliases::resolve(cx, &settings.host_aliases, managed_parts.extra_hosts),
-        containers: containers_with_registry(cx, &settings.extra_containers),
-        init_containers: containers_with_registry(cx, &settings.extra_init_containers),
-        volumes: to_values(&settings.extra_volumes),
-        volume_mounts: to_values(&settings.extra_volume_mounts),
-        expected_volumes: references::expected_volumes(settings),
-        security_context: security_context::pod_overrides(settings),
+        priority_class: settings::priority_class(cx, &node_settings.priority_class_name),
+        affinity: node_settings.affinity.to_value(),
+        anti_affinity: anti_affinity(cx, node_settings, managed_parts.siblings.as_ref()),
+        topology_spread_constraints: spread_constraints(node_settings, managed_parts),
+        host_aliases: host_aliases::resolve(
+            cx,
+            &node_settings.host_aliases,
+            managed_parts.extra_hosts,
+        ),
+        containers: containers_with_registry(cx, &node_settings.extra_containers),
+        init_containers: containers_with_registry(cx, &node_settings.extra_init_containers),
+        volumes: to_values(&node_settings.extra_volumes),
+        volume_mounts: to_values(&node_settings.extra_volume_mounts),
+        expected_volumes: references::expected_volumes(node_settings),
+        security_context: security_context::pod_overrides(node_settings),
         container_security_context: security_context::container_overrides(
-            &settings.security_context,
+            &node_settings.security_context,
         ),
         security: security_level,
     }
@@ -213,14 +221,10 @@ fn check_reserved_names(
             check_not_reserved(cx, &name, "container name", RESERVED_CONTAINERS);
         }
     }
+    let reserved_volumes = [COMMON_VOLUMES, OPTIONAL_VOLUMES].concat();
     for volume in &settings.extra_volumes {
         if let Some(name) = text_field(volume, "name") {
-            check_not_reserved(
-                cx,
-                &name,
-                "volume name",
-                &[COMMON_VOLUMES, OPTIONAL_VOLUMES].concat(),
-            );
+            check_not_reserved(cx, &name, "volume name", &reserved_volumes);
         }
     }
     for mount in &settings.extra_volume_mounts {
@@ -271,21 +275,17 @@ pub(super) fn extra_env(
     let names = variables.iter().map(|variable| variable.name.clone());
     references::check_unique(cx, "variable", names);
     let managed_names = managed_env.iter().map(|variable| variable.name.clone());
-    cx.managed_variables.borrow_mut().extend(managed_names);
+    cx.record_managed_variables(managed_names);
 
     let mut env = Vec::new();
-    for variable in variables {
-        let EnvSettings {
-            name,
-            value,
-            value_from,
-        } = &variable.value;
-        check_not_managed_or_secret(cx, &variable.value, managed_env);
-        check_variable(cx, variable);
+    for spanned_variable in variables {
+        let variable: &EnvSettings = spanned_variable;
+        check_not_managed_or_secret(cx, variable, managed_env);
+        check_variable(cx, spanned_variable);
         env.push(EnvVar {
-            name: name.value.clone(),
-            value: value.clone(),
-            value_from: value_from.as_ref().map(FreeMap::to_value),
+            name: variable.name.to_string(),
+            value: variable.value.clone(),
+            value_from: variable.value_from.as_ref().map(FreeMap::to_value),
         });
     }
     env
@@ -316,7 +316,8 @@ fn check_variable(cx: &Context<'_>, variable: &Spanned<EnvSettings>) {
     } = &variable.value;
     // The text after `=` may be a value with credentials, so it is not shown.
     let shown_name = name.split_inclusive('=').next().unwrap_or_default();
-    let is_valid_name = name.starts_with(|first: char| !first.is_ascii_digit())
+    let is_valid_name = !name.is_empty()
+        && !name.starts_with(|c: char| c.is_ascii_digit())
         && name
             .chars()
             .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
@@ -334,7 +335,8 @@ fn check_variable(cx: &Context<'_>, variable: &Spanned<EnvSettings>) {
 
     let Some(source) = value_from else { return };
     cx.check_structure("EnvVarSource", source);
-    if value.as_ref().is_some_and(|text| !text.is_empty()) {
+    let has_literal_value = value.as_ref().is_some_and(|text| !text.is_empty());
+    if has_literal_value {
         let message = format!("the variable `{shown_name}` has both `value` and `valueFrom`");
         cx.report_at(
             Code::UnusableSetting,
@@ -369,21 +371,7 @@ pub(super) fn to_string_map(map: &OrderedMap<Spanned<String>>) -> BTreeMap<Strin
 /// The user's spread constraints. One without a selector would count no pods, so it selects the
 /// pod's siblings, or else the pods of its component.
 fn spread_constraints(settings: &NodeSettings, managed_parts: &ManagedParts<'_>) -> Vec<Value> {
-    let to_yaml_entry = |(key, value): (&String, &String)| {
-        (Value::String(key.clone()), Value::String(value.clone()))
-    };
-    let match_labels: Mapping = match &managed_parts.siblings {
-        Some(siblings) => siblings.selector.iter().map(to_yaml_entry).collect(),
-        None => managed_parts
-            .labels
-            .get_key_value(names::COMPONENT_LABEL)
-            .into_iter()
-            .map(to_yaml_entry)
-            .collect(),
-    };
-    let default_selector =
-        Mapping::from_iter([(Value::from("matchLabels"), Value::Mapping(match_labels))]);
-
+    let default_selector = default_label_selector(managed_parts);
     let mut constraints = to_values(&settings.topology_spread_constraints);
     for constraint in constraints.iter_mut().filter_map(Value::as_mapping_mut) {
         constraint
@@ -393,21 +381,37 @@ fn spread_constraints(settings: &NodeSettings, managed_parts: &ManagedParts<'_>)
     constraints
 }
 
+/// Selects a pod's siblings, or else all pods of its component.
+fn default_label_selector(managed_parts: &ManagedParts<'_>) -> Mapping {
+    let mut match_labels = Mapping::new();
+    if let Some(siblings) = &managed_parts.siblings {
+        for (key, value) in &siblings.selector {
+            match_labels.insert(Value::from(key.as_str()), Value::from(value.as_str()));
+        }
+    } else if let Some(component) = managed_parts.labels.get(names::COMPONENT_LABEL) {
+        match_labels.insert(
+            Value::from(names::COMPONENT_LABEL),
+            Value::from(component.as_str()),
+        );
+    }
+    Mapping::from_iter([(Value::from("matchLabels"), Value::Mapping(match_labels))])
+}
+
 /// The anti-affinity that spreads a pod's siblings over machines; `None` if it has no siblings, if
 /// the setting is `none`, or if the user's `affinity` has its own `podAntiAffinity`.
 fn anti_affinity(
     cx: &Context<'_>,
-    settings: &NodeSettings,
+    node_settings: &NodeSettings,
     siblings: Option<&Siblings>,
 ) -> Option<AntiAffinity> {
-    let choice = settings::parse_choice(cx, &settings.pod_anti_affinity, "anti-affinity");
+    let choice = settings::parse_choice(cx, &node_settings.pod_anti_affinity, "anti-affinity");
     let strength = match choice.unwrap_or(PodAntiAffinity::Soft) {
         PodAntiAffinity::None => return None,
         PodAntiAffinity::Hard => AffinityMode::Hard,
         PodAntiAffinity::Soft => AffinityMode::Soft,
     };
 
-    let has_user_rule = settings
+    let has_user_rule = node_settings
         .affinity
         .get("podAntiAffinity")
         .is_some_and(|rule| rule.value != FreeForm::Null);

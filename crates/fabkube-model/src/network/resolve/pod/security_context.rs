@@ -45,34 +45,43 @@ pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
 
     for container_context in container_contexts(settings) {
         check_seccomp_and_apparmor(cx, container_context);
+        check_root_user(cx, container_context, pod_context);
+        check_privilege_escalation(cx, container_context);
+    }
+}
 
-        if let Some(run_as_user) = run_as_user_if_root(container_context, pod_context)
-            && let Some(run_as_non_root) =
-                effective_field(container_context, pod_context, RUN_AS_NON_ROOT)
-            && run_as_non_root.value == FreeForm::Bool(true)
-        {
-            let message = "a container cannot start with `runAsUser: 0` and `runAsNonRoot: true`";
-            let help = "choose another user, or remove `runAsNonRoot`";
-            cx.report_at_both(
-                Code::UnusableSetting,
-                [&run_as_user.place, &run_as_non_root.place],
-                message,
-                help,
-            );
-        }
+fn check_root_user(cx: &Context<'_>, container_context: &FreeMap, pod_context: &FreeMap) {
+    let Some(run_as_user) = run_as_user_if_root(container_context, pod_context) else {
+        return;
+    };
+    let Some(run_as_non_root) = effective_field(container_context, pod_context, RUN_AS_NON_ROOT)
+    else {
+        return;
+    };
+    if run_as_non_root.value == FreeForm::Bool(true) {
+        let message = "a container cannot start with `runAsUser: 0` and `runAsNonRoot: true`";
+        let help = "choose another user, or remove `runAsNonRoot`";
+        let places = [&run_as_user.place, &run_as_non_root.place];
+        cx.report_at_both(Code::UnusableSetting, places, message, help);
+    }
+}
 
-        if let Some(privilege) = escalating_privilege(container_context)
-            && let Some(allow_escalation) = field(container_context, ESCALATION)
-            && allow_escalation.value == FreeForm::Bool(false)
-        {
-            let message = format!("Kubernetes refuses `{ESCALATION}: false` with `{privilege}`");
-            cx.report_at(
-                Code::UnusableSetting,
-                &allow_escalation.place,
-                message,
-                "remove one of the two",
-            );
-        }
+fn check_privilege_escalation(cx: &Context<'_>, container_context: &FreeMap) {
+    let Some(privilege) = escalating_privilege(container_context) else {
+        return;
+    };
+    let Some(allow_escalation) = field(container_context, ESCALATION) else {
+        return;
+    };
+    if allow_escalation.value == FreeForm::Bool(false) {
+        let message = format!("Kubernetes refuses `{ESCALATION}: false` with `{privilege}`");
+        let help = "remove one of the two";
+        cx.report_at(
+            Code::UnusableSetting,
+            &allow_escalation.place,
+            message,
+            help,
+        );
     }
 }
 
@@ -80,39 +89,37 @@ pub(super) fn check(cx: &Context<'_>, settings: &NodeSettings) {
 /// `runAsNonRoot` forbids. This is only a warning, because the cluster may assign another user.
 fn check_removed_user(cx: &Context<'_>, settings: &NodeSettings) {
     let pod_context = &settings.pod_security_context;
-    let is_unset =
-        |key: &str| effective_field(&settings.security_context, pod_context, key).is_none();
-    let requires_non_root_by_default =
-        pod_context.get(RUN_AS_NON_ROOT).is_none() && is_unset(RUN_AS_NON_ROOT);
-    let image_runs_as_root = settings.image.repository.starts_with("hyperledger/")
-        && !cx.inputs.values.settings.openshift.enabled;
+    let container_context = &settings.security_context;
+    let Some(pod_user) = pod_context.get("runAsUser") else {
+        return;
+    };
 
-    // A field that is written but counts as unset is a null, which removes fabkube's default.
-    if let Some(removed_user) = pod_context.get("runAsUser")
-        && is_unset("runAsUser")
-        && requires_non_root_by_default
-        && image_runs_as_root
-    {
+    // A null in the pod's context removes fabkube's default.
+    let has_no_user =
+        pod_user.value == FreeForm::Null && field(container_context, "runAsUser").is_none();
+    let keeps_non_root_default = pod_context.get(RUN_AS_NON_ROOT).is_none()
+        && field(container_context, RUN_AS_NON_ROOT).is_none();
+    let is_fabric_image = settings.image.repository.starts_with("hyperledger/");
+    let cluster_assigns_users = cx.inputs.values.settings.openshift.enabled;
+    if has_no_user && keeps_non_root_default && is_fabric_image && !cluster_assigns_users {
         let message = "pods cannot start without `runAsUser`, because Fabric's images run as root";
         let help =
             "write `runAsUser: 7051`; if your cluster assigns users, add `runAsNonRoot: true`";
-        cx.report_at(
-            Code::ContradictorySetting,
-            &removed_user.place,
-            message,
-            help,
-        );
+        cx.report_at(Code::ContradictorySetting, &pod_user.place, message, help);
     }
 }
 
 /// Reports seccomp and AppArmor profiles whose `type` does not fit their `localhostProfile`.
 fn check_seccomp_and_apparmor(cx: &Context<'_>, context: &FreeMap) {
     for key in ["seccompProfile", "appArmorProfile"] {
-        // `check_structure` reports a value that is not a map.
-        let is_map = |value: &&Spanned<FreeForm>| value.entries().is_some();
-        let Some(profile) = context.get(key).filter(is_map) else {
+        let Some(profile) = context.get(key) else {
             continue;
         };
+        let is_map = profile.entries().is_some();
+        if !is_map {
+            // The check of the Kubernetes structure reports this.
+            continue;
+        }
 
         let has_localhost_profile = profile.get("localhostProfile").text().is_some();
         let is_valid = match profile.get("type").text() {

@@ -86,8 +86,10 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
     };
     let reference = format!("{name}{}", tag_or_digest_suffix(cx, image, default_tag));
 
-    // The whole reference decides, because users of Helm also write `repository: a@sha256`.
-    let is_invalid = !ImageReference::split(&reference).is_valid();
+    // The parts are only checked if the whole reference is invalid, because users of Helm also
+    // write `repository: a@sha256`.
+    let is_reference_invalid = !ImageReference::split(&reference).is_valid();
+    let is_name_already_reported = !has_valid_registry || !is_non_empty(&image.repository);
     if let Some((other_host, path)) =
         image_reference::split_nested_registry(&image.repository, registry_host)
     {
@@ -98,10 +100,10 @@ pub(crate) fn image(cx: &Context<'_>, image: &ImageSettings, default_tag: &str) 
         );
         let help = format!("write `image: {{registry: {other_host}, repository: {path}}}`");
         cx.report_at(Code::InvalidImage, &image.repository.place, message, help);
-    } else if is_invalid && has_valid_registry && is_non_empty(&image.repository) {
+    } else if is_reference_invalid && !is_name_already_reported {
         check_image_name(cx, &name, &image.repository.place);
     }
-    if is_invalid {
+    if is_reference_invalid {
         check_tag_or_digest(cx, image);
     }
 
@@ -129,7 +131,7 @@ fn tag_or_digest_suffix(cx: &Context<'_>, image: &ImageSettings, default_tag: &s
 /// registry. Reports an invalid reference, and one without a tag or digest.
 pub(crate) fn parse_image(cx: &Context<'_>, text: &Spanned<String>) -> Image {
     let ImageReference { name, tag, digest } = ImageReference::split(text);
-    let (registry_path, _) = text.rsplit_once('/').unwrap_or_default();
+    let (registry_path, _last_segment) = text.rsplit_once('/').unwrap_or_default();
     let has_valid_name = check_no_credentials(cx, registry_path, &text.place)
         && check_image_name(cx, name, &text.place);
     if has_valid_name {
@@ -178,13 +180,20 @@ pub(crate) fn with_registry(cx: &Context<'_>, image: &str) -> String {
 /// Reports an official Fabric image whose tag belongs to another release line than the network.
 /// Custom tags are accepted.
 pub(crate) fn check_image_version(cx: &Context<'_>, image: &ImageSettings) {
+    let is_pinned_by_digest = !image.digest.is_empty();
+    if is_pinned_by_digest {
+        return;
+    }
+    let Some(tag_version) = image_reference::fabric_release_in_tag(&image.repository, &image.tag)
+    else {
+        return;
+    };
+    let Ok(image_version) = tag_version.parse::<FabricVersion>() else {
+        return;
+    };
+
     let network_version = cx.version;
-    if image.digest.is_empty()
-        && let Some(tag_version) =
-            image_reference::fabric_release_in_tag(&image.repository, &image.tag)
-        && let Ok(image_version) = tag_version.parse::<FabricVersion>()
-        && (image_version.major, image_version.minor)
-            != (network_version.major, network_version.minor)
+    if image_version.major != network_version.major || image_version.minor != network_version.minor
     {
         let message = format!(
             "the tag `{}` belongs to Fabric {}.{}, but the network is configured for Fabric \
@@ -207,7 +216,7 @@ pub(crate) fn check_architecture(
 ) {
     let Some((_, architecture)) = node_selector
         .iter()
-        .find(|(key, value)| key.value == "kubernetes.io/arch" && value.value == "arm64")
+        .find(|(key, value)| key.as_str() == "kubernetes.io/arch" && value.as_str() == "arm64")
     else {
         return;
     };
@@ -270,33 +279,39 @@ pub(crate) fn resources(cx: &Context<'_>, settings: &ResourceSettings) -> Resour
     }
 
     for (name, request) in settings.requests.iter() {
-        let limit = settings.limits.get(name);
-        let equals_limit =
-            limit.is_some_and(|limit| parse_quantity(limit) == parse_quantity(request));
-
-        if structures::is_extended_resource(name) && !equals_limit {
-            let message =
-                format!("Kubernetes refuses a request for `{name}` without an equal limit");
-            let help = format!("write `limits: {{{name}: {request}}}` next to `requests`");
-            cx.report_at(Code::UnusableSetting, &request.place, message, help);
-        } else if let Some(limit) = limit
-            && let Some(request_amount) = parse_quantity(request)
-            && let Some(limit_amount) = parse_quantity(limit)
-            && request_amount > limit_amount
-        {
-            let message = format!(
-                "the request of `{request}` for `{name}` is above its limit of `{limit}`, so \
-                 Kubernetes refuses the pod"
-            );
-            let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
-            let places = [&request.place, &limit.place];
-            cx.report_at_both(Code::ContradictorySetting, places, message, help);
-        }
+        check_request_against_limit(cx, name, request, settings.limits.get(name));
     }
 
     Resources {
         requests: pod::to_string_map(&settings.requests),
         limits: pod::to_string_map(&settings.limits),
+    }
+}
+
+fn check_request_against_limit(
+    cx: &Context<'_>,
+    name: &Spanned<String>,
+    request: &Spanned<String>,
+    limit: Option<&Spanned<String>>,
+) {
+    let equals_limit = limit.is_some_and(|limit| parse_quantity(limit) == parse_quantity(request));
+
+    if structures::is_extended_resource(name) && !equals_limit {
+        let message = format!("Kubernetes refuses a request for `{name}` without an equal limit");
+        let help = format!("write `limits: {{{name}: {request}}}` next to `requests`");
+        cx.report_at(Code::UnusableSetting, &request.place, message, help);
+    } else if let Some(limit) = limit
+        && let Some(request_amount) = parse_quantity(request)
+        && let Some(limit_amount) = parse_quantity(limit)
+        && request_amount > limit_amount
+    {
+        let message = format!(
+            "the request of `{request}` for `{name}` is above its limit of `{limit}`, so \
+             Kubernetes refuses the pod"
+        );
+        let help = format!("raise `limits.{name}`, or lower `requests.{name}`");
+        let places = [&request.place, &limit.place];
+        cx.report_at_both(Code::ContradictorySetting, places, message, help);
     }
 }
 

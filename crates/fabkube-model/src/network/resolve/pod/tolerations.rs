@@ -14,6 +14,7 @@ pub(super) fn resolve(
     cx: &Context<'_>,
     settings: &[Spanned<TolerationSettings>],
 ) -> Vec<Toleration> {
+    let without_span = |text: &Spanned<String>| text.value.clone();
     let mut tolerations = Vec::new();
     for Spanned {
         value: toleration,
@@ -25,10 +26,10 @@ pub(super) fn resolve(
             check_combination(cx, toleration, place);
         }
         tolerations.push(Toleration {
-            key: toleration.key.as_deref().cloned(),
-            operator: toleration.operator.as_deref().cloned(),
-            value: toleration.value.as_deref().cloned(),
-            effect: toleration.effect.as_deref().cloned(),
+            key: toleration.key.as_ref().map(without_span),
+            operator: toleration.operator.as_ref().map(without_span),
+            value: toleration.value.as_ref().map(without_span),
+            effect: toleration.effect.as_ref().map(without_span),
             toleration_seconds: toleration.toleration_seconds,
         });
     }

@@ -44,9 +44,10 @@ impl ExternalNodes {
             }
             for node in nodes.values() {
                 let address = &node.address;
-                if let Some(real_address) = &node.at
-                    && let Err(reason) =
-                        external_nodes.add_redirect(cx, org_dir, address, real_address)
+                let Some(real_address) = &node.at else {
+                    continue;
+                };
+                if let Err(reason) = external_nodes.add_redirect(cx, org_dir, address, real_address)
                 {
                     let message = format!(
                         "pods cannot reach `{address}` of `{org_dir}` at `{real_address}`: \
@@ -111,24 +112,14 @@ impl ExternalNodes {
 
         match node.redirect(&cx.network_name, &cx.cluster_domain)? {
             Redirect::Service { namespace, service } => {
-                let is_duplicate =
-                    self.services
-                        .iter()
-                        .any(|(existing_namespace, existing_service)| {
-                            *existing_namespace == namespace
-                                && existing_service.name == service.name
-                        });
-                if is_duplicate {
+                if self.has_service(&namespace, &service.name) {
                     return Err("another external node has the same name".to_owned());
                 }
                 self.services.push((namespace, service));
             }
             Redirect::HostsFile { ip, host } => {
-                let org_domain = org_dir
-                    .rsplit('/')
-                    .next()
-                    .unwrap_or(org_dir)
-                    .to_ascii_lowercase();
+                let dir_name = org_dir.rsplit('/').next().unwrap_or(org_dir);
+                let org_domain = dir_name.to_ascii_lowercase();
                 if !host.ends_with(&format!(".{org_domain}")) {
                     return Err(format!(
                         "only its hosts in `{org_domain}` can be redirected"
@@ -143,5 +134,11 @@ impl ExternalNodes {
 
         self.nodes.push(node);
         Ok(())
+    }
+
+    fn has_service(&self, namespace: &str, name: &str) -> bool {
+        self.services.iter().any(|(service_namespace, service)| {
+            service_namespace == namespace && service.name == name
+        })
     }
 }

@@ -91,21 +91,19 @@ impl HostIndex {
     /// Resolves an address in configtx.yaml where a node of `role` is expected. Recorded addresses
     /// of consenters take precedence over names.
     pub(crate) fn resolve(&self, address: &HostPort, role: Role) -> ResolvedHost {
-        if role == Role::Orderer
-            && let Some(node) = self.orderers_by_address.get(address)
-        {
+        if role != Role::Orderer {
+            return self.resolve_host(&address.host, role);
+        }
+        if let Some(node) = self.orderers_by_address.get(address) {
             return ResolvedHost::Node(*node);
         }
 
         let resolved_host = self.resolve_host(&address.host, role);
-        let names_no_node = matches!(
+        let is_unresolved = matches!(
             resolved_host,
             ResolvedHost::External | ResolvedHost::OtherNamespace(_) | ResolvedHost::Unknown
         );
-        if role == Role::Orderer
-            && names_no_node
-            && let Some(consenter) = self.only_consenter_at(&address.host)
-        {
+        if is_unresolved && let Some(consenter) = self.only_consenter_at(&address.host) {
             return ResolvedHost::Node(consenter);
         }
         resolved_host
@@ -137,11 +135,11 @@ impl HostIndex {
             return ResolvedHost::Loopback;
         }
 
-        if let Some(nodes) = self
+        let candidates = self
             .nodes_by_common_name
             .get(&host)
-            .or_else(|| self.nodes_by_alias.get(&host))
-        {
+            .or_else(|| self.nodes_by_alias.get(&host));
+        if let Some(nodes) = candidates {
             return match self.nodes_with_role(nodes, role)[..] {
                 [] => ResolvedHost::Unknown,
                 [node] => ResolvedHost::Node(node),
@@ -181,6 +179,7 @@ impl HostIndex {
         let (service, namespace) = short_host.split_once('.')?;
         names::check_namespace(namespace).ok()?;
 
+        // The namespace is not compared: with the node's own, the host would have matched an alias.
         let nodes = self.nodes_by_service.get(service)?;
         match self.nodes_with_role(nodes, role)[..] {
             [node] => Some(node),

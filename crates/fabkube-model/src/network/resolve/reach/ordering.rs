@@ -52,11 +52,16 @@ impl OrderingService {
         let system_channel = channels
             .iter()
             .find(|channel| channel.created_by == CreatedBy::SystemBlock);
+        let system_orderer_type = system_channel.and_then(WantedChannel::orderer_type);
         // Without a system channel, any orderer may join a cluster later, so it needs the port.
-        let cluster_port = match (system_channel.and_then(WantedChannel::orderer_type), cx.tls) {
-            (Some("solo" | "kafka"), _) => ClusterPort::None,
-            (_, Tls::On) => ClusterPort::Shared,
-            (_, Tls::Off) => ClusterPort::Separate,
+        let needs_cluster_port = !matches!(system_orderer_type, Some("solo" | "kafka"));
+        let cluster_port = if needs_cluster_port {
+            match cx.tls {
+                Tls::On => ClusterPort::Shared,
+                Tls::Off => ClusterPort::Separate,
+            }
+        } else {
+            ClusterPort::None
         };
         let uses_kafka = channels
             .iter()

@@ -94,10 +94,10 @@ fn build_endpoint(
     addresses: &[ListenerAddress<'_>],
 ) -> ClusterEndpoint {
     let host = hosts::in_cluster_host(cx, node);
-    let discovery_address =
+    let custom_discovery_address =
         discovery_port(cx, org, node).map(|port| HostPort::new(host.clone(), port));
     let mut addresses = addresses.to_vec();
-    if let Some(address) = &discovery_address {
+    if let Some(address) = &custom_discovery_address {
         addresses.push(ListenerAddress::new(address, Listener::Grpc));
     }
 
@@ -112,7 +112,7 @@ fn build_endpoint(
 
     let grpc_address = format!("{host}:{}", port::grpc(node.role));
     ClusterEndpoint {
-        discovery_address: match discovery_address {
+        discovery_address: match custom_discovery_address {
             Some(address) => address.to_string(),
             None => grpc_address.clone(),
         },
@@ -148,12 +148,12 @@ fn collect_node_addresses<'a>(
 ) -> BTreeMap<NodeId, Vec<ListenerAddress<'a>>> {
     let mut addresses_by_node: BTreeMap<NodeId, Vec<ListenerAddress>> = BTreeMap::new();
     for config in channels.iter().map(|channel| &channel.config) {
-        let consenters = config
+        let consenter_addresses = config
             .consenters()
             .into_iter()
             .map(|consenter| (&consenter.address, ordering.cluster_port.listener()));
-        let endpoints = config.endpoints().map(|address| (address, Listener::Grpc));
-        for (address, listener) in consenters.chain(endpoints) {
+        let grpc_addresses = config.endpoints().map(|address| (address, Listener::Grpc));
+        for (address, listener) in consenter_addresses.chain(grpc_addresses) {
             if let Some(node) = address.node {
                 addresses_by_node
                     .entry(node)
@@ -237,9 +237,11 @@ fn add_dialled_ports(
     addresses: &[ListenerAddress<'_>],
 ) {
     // An IP address never leads to the Service.
+    let has_dns_name = |address: &HostPort| address.host.parse::<IpAddr>().is_err();
+    // The set orders the Service's ports by number, and then by the listener's name.
     let dialled_ports: BTreeSet<(u16, &str)> = addresses
         .iter()
-        .filter(|dialled| dialled.address.host.parse::<IpAddr>().is_err())
+        .filter(|dialled| has_dns_name(dialled.address))
         .map(|dialled| (dialled.address.port, dialled.listener.as_str()))
         .collect();
 

@@ -114,7 +114,7 @@ impl OrgDraft {
         max_length: usize,
     ) {
         // An invalid name of the org itself is already reported.
-        if names::check_dns_1035_label(&self.name, names::MAX_LABEL_LENGTH).is_err() {
+        if !self.has_valid_name() {
             return;
         }
         if let Err(reason) = names::check_dns_1035_label(name, max_length) {
@@ -125,6 +125,11 @@ impl OrgDraft {
             );
             cx.report_at(Code::InvalidOrgName, self.place_of_name(cx), message, help);
         }
+    }
+
+    /// Whether the org's name is valid in Kubernetes.
+    pub(crate) fn has_valid_name(&self) -> bool {
+        names::check_dns_1035_label(&self.name, names::MAX_LABEL_LENGTH).is_ok()
     }
 
     /// Where the org's name is set: in values.yaml, or else in crypto-config.yaml.

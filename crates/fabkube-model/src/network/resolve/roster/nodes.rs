@@ -29,6 +29,8 @@ impl OrgExpander<'_> {
     fn add_template_nodes(&self, org: &mut OrgDraft) {
         let template = &self.spec.template.value;
         let prefix = org.role().as_str();
+        // These nodes have no entry of their own, so their problems point to `Count`.
+        let place = &template.count.place;
         for offset in 0..self.read_count(&template.count, "Template.Count") {
             let index = offset.saturating_add(template.start).to_string();
             let hostname_pattern = non_empty_or(&template.hostname, "{{.Prefix}}{{.Index}}");
@@ -45,12 +47,12 @@ impl OrgExpander<'_> {
                 }
             };
             let node_spec = NodeSpec {
-                hostname: Spanned::new(hostname, template.count.place.clone()),
+                hostname: Spanned::new(hostname, place.clone()),
                 sans: template.sans.clone(),
                 public_key_algorithm: template.public_key_algorithm.clone(),
                 ..NodeSpec::default()
             };
-            self.add_node(org, &node_spec, NodeSource::Template, &template.count.place);
+            self.add_node(org, &node_spec, NodeSource::Template, place);
         }
     }
 
@@ -105,14 +107,14 @@ impl OrgExpander<'_> {
     }
 
     /// The names that cryptogen writes into a node's TLS certificate.
-    fn cryptogen_sans(&self, spec: &NodeSpec, common_name: &str) -> Vec<String> {
-        let mut sans = vec![common_name.to_owned(), spec.hostname.value.clone()];
+    fn cryptogen_sans(&self, node_spec: &NodeSpec, common_name: &str) -> Vec<String> {
+        let mut sans = vec![common_name.to_owned(), node_spec.hostname.value.clone()];
         let fields = [
-            ("Hostname", spec.hostname.as_str()),
+            ("Hostname", node_spec.hostname.as_str()),
             ("Domain", self.spec.domain.as_str()),
             ("CommonName", common_name),
         ];
-        for san in &spec.sans {
+        for san in &node_spec.sans {
             match go_template::fill(&san.value, &fields) {
                 Ok(name) if name.is_ascii() => sans.push(name),
                 Ok(name) => {
@@ -135,9 +137,11 @@ impl OrgExpander<'_> {
             name, common_name, ..
         } = node;
         // An invalid name of the org itself is already reported.
-        if names::check_dns_1035_label(&org.name, names::MAX_LABEL_LENGTH).is_ok()
-            && let Err(reason) =
-                names::check_dns_1035_label(name, names::MAX_STATEFUL_SET_NAME_LENGTH)
+        if !org.has_valid_name() {
+            return;
+        }
+
+        if let Err(reason) = names::check_dns_1035_label(name, names::MAX_STATEFUL_SET_NAME_LENGTH)
         {
             let help = if name.len() > names::MAX_STATEFUL_SET_NAME_LENGTH {
                 format!(

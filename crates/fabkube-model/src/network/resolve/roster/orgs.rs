@@ -113,14 +113,14 @@ impl OrgExpander<'_> {
     fn check_domain_and_name(&self) -> Result<(), Stop> {
         let spec = &self.spec.value;
         if spec.domain.is_empty() {
-            let label = short_name(spec).to_ascii_lowercase();
+            let example_subdomain = short_name(spec).to_ascii_lowercase();
             let message = match spec.name.value.as_str() {
                 "" => "an org has no Domain".to_owned(),
                 org_name => format!("the org `{org_name}` has no Domain"),
             };
             let help = format!(
-                "add a Domain, such as `{label}.example.com`: the names of all nodes of the org \
-                 end with it"
+                "add a Domain, such as `{example_subdomain}.example.com`: the names of all nodes \
+                 of the org end with it"
             );
             self.cx
                 .report_at(Code::MissingDomain, &self.spec.place, message, help);
@@ -149,7 +149,7 @@ impl OrgExpander<'_> {
         let short_name = short_name(spec).to_owned();
         let kubernetes_name = self.kubernetes_name(&short_name);
         let ca = self.certificate_authority()?;
-        let node_ous = self.node_ous();
+        let node_ou_mode = self.node_ous();
         let configtx = self.cx.inputs.configtx.as_ref().map(|file| &file.content);
 
         let mut org = OrgDraft {
@@ -163,9 +163,9 @@ impl OrgExpander<'_> {
                 .to_owned(),
             name: kubernetes_name,
             short_name,
-            node_ous,
+            node_ous: node_ou_mode,
             ca,
-            users: self.users(node_ous),
+            users: self.users(node_ou_mode),
             nodes: Vec::new(),
             bootstrap_node: None,
             place: self.place().clone(),
@@ -262,6 +262,7 @@ impl OrgExpander<'_> {
         }
 
         let key_algorithm = self.key_algorithm(&ca.public_key_algorithm);
+        // The defaults are those of cryptogen.
         let subject = Subject {
             country: non_empty_or(&ca.country, "US").to_owned(),
             province: non_empty_or(&ca.province, "California").to_owned(),

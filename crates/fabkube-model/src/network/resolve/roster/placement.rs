@@ -96,21 +96,21 @@ impl<'a> NamespacePlacement<'a> {
             return;
         };
 
-        let org_names: Vec<&str> = orgs
+        let names_and_domains: Vec<&str> = orgs
             .iter()
             .flat_map(|org| [org.short_name.as_str(), org.domain.as_str()])
             .collect();
         let unknown_keys = namespaces_by_org
             .iter()
             .map(|(key, _)| key)
-            .filter(|key| !org_names.contains(&key.value.as_str()));
+            .filter(|key| !names_and_domains.contains(&key.value.as_str()));
         for key in unknown_keys {
             let message = format!("unknown org `{key}` in `namespaces.of`");
-            let help = match closest_match(&key.value, &org_names) {
+            let help = match closest_match(&key.value, &names_and_domains) {
                 Some(name) => format!("did you mean `{name}`?"),
                 None => list_names_or_fallback(
                     "use the Name or the Domain of an org:",
-                    &org_names,
+                    &names_and_domains,
                     "crypto-config.yaml has no organizations",
                 ),
             };
@@ -119,7 +119,7 @@ impl<'a> NamespacePlacement<'a> {
 
         for org in orgs {
             let mut entries = entries_for_org(namespaces_by_org, &org.short_name, &org.domain);
-            let Some((key, namespace)) = entries.next() else {
+            let Some((first_key, namespace)) = entries.next() else {
                 // An org may use a system namespace only if `namespaces.of` names it.
                 if is_system_namespace(&org.namespace) {
                     cx.report(system_namespace_problem(org));
@@ -132,11 +132,11 @@ impl<'a> NamespacePlacement<'a> {
             for (other_key, other_namespace) in conflicting_entries {
                 let message = format!(
                     "`namespaces.of` has two namespaces for the same org: `{namespace}` for \
-                     `{key}`, and `{other_namespace}` for `{other_key}`"
+                     `{first_key}`, and `{other_namespace}` for `{other_key}`"
                 );
                 let help =
-                    format!("remove one of them: `{key}` and `{other_key}` are the same org");
-                let places = [&other_key.place, &key.place];
+                    format!("remove one of them: `{first_key}` and `{other_key}` are the same org");
+                let places = [&other_key.place, &first_key.place];
                 cx.report_at_both(Code::OrgInTwoNamespaces, places, message, help);
             }
         }
@@ -171,18 +171,18 @@ fn system_namespace_problem(org: &OrgDraft) -> Problem {
 
 fn report_conflicting_namespace_option(
     cx: &Context<'_>,
-    option: &Spanned<String>,
+    namespace: &Spanned<String>,
     mode: &Spanned<VariantName<NamespaceMode>>,
 ) {
     let message = format!(
-        "`-n {option}` cannot be used with `namespaces.mode: per-org`, where each org has its own \
-         namespace"
+        "`-n {namespace}` cannot be used with `namespaces.mode: per-org`, where each org has its \
+         own namespace"
     );
     let help = format!(
         "remove `-n` and set the namespaces in `namespaces.of`; for one common namespace, use \
-         `--set namespaces.mode=single -n {option}`"
+         `--set namespaces.mode=single -n {namespace}`"
     );
-    let places = [&option.place, &mode.place];
+    let places = [&namespace.place, &mode.place];
     cx.report_at_both(Code::NamespaceOptionPerOrg, places, message, help);
 }
 

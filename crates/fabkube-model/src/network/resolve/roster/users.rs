@@ -12,7 +12,7 @@ use crate::yaml::Spanned;
 impl OrgExpander<'_> {
     /// The org's users: `User1` to `UserN` of a peer org, the named users of values.yaml, and
     /// `Admin` last. Reports invalid and duplicate names.
-    pub(super) fn users(&self, node_ous: NodeOus) -> Vec<User> {
+    pub(super) fn users(&self, node_ou_mode: NodeOus) -> Vec<User> {
         let users_spec = &self.spec.users;
         let domain = &self.spec.domain.value;
         let new_user = |name: &str, key_algorithm| User {
@@ -25,10 +25,12 @@ impl OrgExpander<'_> {
         };
 
         // In cryptogen, an ordering org has only an Admin, and an Admin always has an ECDSA key.
+        let user_key_algorithm = match self.kind {
+            OrgKind::Peer => self.key_algorithm(&users_spec.public_key_algorithm),
+            OrgKind::Orderer => KeyAlgorithm::Ecdsa,
+        };
         let mut users = Vec::new();
-        let mut user_key_algorithm = KeyAlgorithm::Ecdsa;
         if self.kind == OrgKind::Peer {
-            user_key_algorithm = self.key_algorithm(&users_spec.public_key_algorithm);
             let count = self.read_count(&users_spec.count, "Users.Count");
             users.extend((1..=count).map(|i| new_user(&format!("User{i}"), user_key_algorithm)));
         } else if users_spec.count.value > 0 {
@@ -46,11 +48,12 @@ impl OrgExpander<'_> {
         };
 
         let org_settings = self.cx.inputs.values.settings.orgs.get(domain);
-        for (name, settings) in org_settings.iter().flat_map(|org| org.users.iter()) {
+        let named_users = org_settings.into_iter().flat_map(|org| org.users.iter());
+        for (name, settings) in named_users {
             // An invalid name does not skip the user, so that its other settings are checked too.
             let _ = check_file_name(self.cx, name, "user name", &name.place);
             let user = User {
-                named: Some(self.named_user(name, settings, node_ous)),
+                named: Some(self.named_user(name, settings, node_ou_mode)),
                 ..new_user(name, user_key_algorithm)
             };
             self.check_unique_user(&user, users.iter().chain([&admin]), &name.place);
@@ -80,14 +83,14 @@ impl OrgExpander<'_> {
         &self,
         name: &Spanned<String>,
         settings: &UserSettings,
-        node_ous: NodeOus,
+        node_ou_mode: NodeOus,
     ) -> NamedUser {
         let role = if settings.role.is_set() {
             parse_choice(self.cx, &settings.role, "role")
         } else {
             None
         };
-        if role == Some(UserRole::Admin) && node_ous.uses_admincerts() {
+        if role == Some(UserRole::Admin) && node_ou_mode.uses_admincerts() {
             let message = format!(
                 "`{name}` cannot be an administrator, because its organization has no NodeOUs"
             );
@@ -98,17 +101,8 @@ impl OrgExpander<'_> {
         }
 
         let namespace = &settings.secret_namespace;
-        let check_label = |label: &str| names::check_dns_1035_label(label, names::MAX_LABEL_LENGTH);
-        if is_non_empty(namespace)
-            && let Err(reason) =
-                check_label(namespace).and_then(|()| check_label(&name.to_lowercase()))
-        {
-            let message =
-                format!("the user `{name}` cannot have a Secret in `{namespace}`: {reason}");
-            let help =
-                "use only letters, digits and `-` in the names of the user and the namespace";
-            self.cx
-                .report_at(Code::InvalidKubernetesName, &namespace.place, message, help);
+        if is_non_empty(namespace) {
+            self.check_secret_names(name, namespace);
         }
 
         NamedUser {
@@ -120,6 +114,20 @@ impl OrgExpander<'_> {
                 .collect(),
             secret_namespace: is_non_empty(namespace).then(|| namespace.value.clone()),
             place: name.place.clone(),
+        }
+    }
+
+    /// Checks that a user's name and namespace are valid for its Secret.
+    fn check_secret_names(&self, user_name: &str, namespace: &Spanned<String>) {
+        let check_label = |label: &str| names::check_dns_1035_label(label, names::MAX_LABEL_LENGTH);
+        let result = check_label(namespace).and_then(|()| check_label(&user_name.to_lowercase()));
+        if let Err(reason) = result {
+            let message =
+                format!("the user `{user_name}` cannot have a Secret in `{namespace}`: {reason}");
+            let help =
+                "use only letters, digits and `-` in the names of the user and the namespace";
+            self.cx
+                .report_at(Code::InvalidKubernetesName, &namespace.place, message, help);
         }
     }
 }

@@ -51,18 +51,17 @@ impl<'a> WantedChannels<'a> {
             .iter()
             .any(|channel| channel.created_by == CreatedBy::SystemBlock);
 
-        let entries = inputs
-            .network
-            .iter()
-            .flat_map(|file| &file.content.network.channels);
         let mut partner_channels: Vec<&Spanned<ChannelEntry>> = Vec::new();
-        for entry in entries {
+        for entry in channel_entries(inputs) {
             let name = &entry.name.value;
-            let is_duplicate = partner_channels
+            let is_listed = partner_channels
                 .iter()
-                .any(|earlier| earlier.name.value == *name)
-                || channels.iter().any(|channel| channel.name == *name);
-            if is_partner_channel(entry, &configtx.content, lock) && !is_duplicate {
+                .any(|earlier| earlier.name.value == *name);
+            let is_defined_locally = channels.iter().any(|channel| channel.name == *name);
+            if is_partner_channel(entry, &configtx.content, lock)
+                && !is_listed
+                && !is_defined_locally
+            {
                 partner_channels.push(entry);
             }
         }
@@ -132,11 +131,7 @@ fn channels_with_profile<'a>(
         channels.push(channel);
     }
 
-    let entries = inputs
-        .network
-        .as_ref()
-        .map(|file| file.content.network.channels.as_slice())
-        .unwrap_or_default();
+    let entries = channel_entries(inputs);
     if entries.is_empty() {
         channels.extend(channels_from_profiles(
             configtx,
@@ -182,6 +177,14 @@ fn channels_with_profile<'a>(
     channels
 }
 
+/// The channels that network.yaml lists.
+fn channel_entries(inputs: &Inputs) -> &[Spanned<ChannelEntry>] {
+    match &inputs.network {
+        Some(file) => &file.content.network.channels,
+        None => &[],
+    }
+}
+
 fn missing_profile_problem(entry: &ChannelEntry, configtx: &ConfigTx) -> Problem {
     let profile_name = entry.profile.as_ref().unwrap_or(&entry.name);
     let mut problem = unknown_profile_problem(&entry.name, "profile", profile_name, configtx);
@@ -212,8 +215,8 @@ fn channel_profiles<'a>(
         .filter(|(_, profile)| is_candidate(profile))
         .collect();
 
-    // A profile with Consortiums can also define an application channel. It does so only if no
-    // other profile defines one.
+    // Profiles without Consortiums take precedence. If there are none, only the system channel's
+    // profile also defines an application channel.
     let has_one_without_consortiums = candidates
         .iter()
         .any(|(_, profile)| profile.consortiums.is_none());
@@ -256,12 +259,13 @@ fn channels_from_profiles<'a>(
         } else {
             derive_channel_name(profile_name)
         };
+        let all_local_peer_orgs = None;
         channels.push(WantedChannel {
             name,
             profile_name: profile_name.value.clone(),
             profile,
             created_by: created_by(profile, system_channel),
-            members: None,
+            members: all_local_peer_orgs,
             place: profile_name.place.clone(),
         });
     }

@@ -112,10 +112,9 @@ fn infer_version(inputs: &Inputs, channels: &WantedChannels<'_>) -> InferredVers
     let uses_skip_as_foreign = configtx
         .organizations()
         .any(|org| org.skip_as_foreign.is_some());
-    if has_system_channel
-        && !uses_skip_as_foreign
-        && channels.with_profile.iter().all(runs_on_fabric_1_4)
-    {
+    let suits_fabric_1_4 =
+        !uses_skip_as_foreign && channels.with_profile.iter().all(runs_on_fabric_1_4);
+    if has_system_channel && suits_fabric_1_4 {
         return InferredVersion {
             version: versions::NEWEST_1_4_RELEASE,
             reason: "configtx.yaml has a system channel, and no capability of Fabric 2",

@@ -47,8 +47,7 @@ impl DerivedNames<'_> {
             .iter()
             .map(|channel| channel.name.clone())
             .collect();
-        let duplicate_index =
-            (0..names.len()).find(|&index| names[..index].contains(&names[index]));
+        let duplicate_index = index_of_first_duplicate(&names);
         let drops_locked_default_channel = lock.channels.contains_key(DEFAULT_CHANNEL)
             && !names.iter().any(|name| name == DEFAULT_CHANNEL);
 
@@ -123,4 +122,8 @@ impl DerivedNames<'_> {
         }
         clauses.join(", ")
     }
+}
+
+fn index_of_first_duplicate(names: &[String]) -> Option<usize> {
+    (0..names.len()).find(|&index| names[..index].contains(&names[index]))
 }

@@ -9,7 +9,12 @@ use crate::project::AddressForm;
 
 /// The features that the files need, with the releases that support each.
 pub(crate) struct RequiredFeatures {
-    features: Vec<(String, ReleaseRange)>,
+    features: Vec<Feature>,
+}
+
+struct Feature {
+    description: String,
+    releases: ReleaseRange,
 }
 
 impl RequiredFeatures {
@@ -21,9 +26,12 @@ impl RequiredFeatures {
     ) -> Self {
         let is_for_deployment = address_form == AddressForm::Deployed;
         let mut features = Vec::new();
-        let mut require = |feature: String, releases: Option<ReleaseRange>| {
-            if let Some(releases) = releases {
-                features.push((feature, releases));
+        let mut require = |description: String, known_releases: Option<ReleaseRange>| {
+            if let Some(releases) = known_releases {
+                features.push(Feature {
+                    description,
+                    releases,
+                });
             }
         };
 
@@ -61,7 +69,11 @@ impl RequiredFeatures {
     /// The help for an unsupported feature. It names the Fabric version that supports everything in
     /// the files, or else two features that exclude each other.
     pub(crate) fn version_help(&self) -> String {
-        let ranges: Vec<ReleaseRange> = self.features.iter().map(|(_, range)| *range).collect();
+        let ranges: Vec<ReleaseRange> = self
+            .features
+            .iter()
+            .map(|feature| feature.releases)
+            .collect();
         if let Some(version) = versions::recommended_release(&ranges) {
             let uses_removed_feature = ranges.iter().any(|range| range.until.is_some());
             let upgrade_hint = if uses_removed_feature {
@@ -79,19 +91,23 @@ impl RequiredFeatures {
         let newest_feature = self
             .features
             .iter()
-            .max_by_key(|(_, range)| range.since)
-            .map(|(feature, range)| {
-                let (major, minor) = range.since;
-                format!("{feature}, which needs Fabric {major}.{minor} or later")
+            .max_by_key(|feature| feature.releases.since)
+            .map(|feature| {
+                let description = &feature.description;
+                let (major, minor) = feature.releases.since;
+                format!("{description}, which needs Fabric {major}.{minor} or later")
             })
             .unwrap_or_default();
         let first_removed_feature = self
             .features
             .iter()
-            .filter_map(|(feature, range)| Some((feature, range.until?)))
-            .min_by_key(|(_, until)| *until)
-            .map(|(feature, (major, minor))| {
-                format!("{feature}, which works only up to Fabric {major}.{minor}")
+            .filter_map(|feature| {
+                let last_release = feature.releases.until?;
+                Some((&feature.description, last_release))
+            })
+            .min_by_key(|(_, last_release)| *last_release)
+            .map(|(description, (major, minor))| {
+                format!("{description}, which works only up to Fabric {major}.{minor}")
             })
             .unwrap_or_default();
         format!("change either {first_removed_feature}, or {newest_feature}")

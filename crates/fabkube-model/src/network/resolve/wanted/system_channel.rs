@@ -53,10 +53,10 @@ pub(super) fn find_system_channel<'a>(
             .iter()
             .any(|(_, profile)| is_standalone_channel(profile))
     } else {
+        let is_unambiguous = candidates.len() == 1;
         // Without orderers, the system channel belongs to another company.
-        candidates.len() == 1
-            && orderer_count > 0
-            && all_need_system_channel(channel_entries, configtx, lock)
+        let has_orderers = orderer_count > 0;
+        is_unambiguous && has_orderers && all_need_system_channel(channel_entries, configtx, lock)
     };
     if !is_needed {
         return None;
@@ -76,17 +76,14 @@ fn all_need_system_channel(
         .iter()
         .filter(|entry| !is_partner_channel(entry, configtx, lock))
         .collect();
-    if local_entries.is_empty() {
-        return false;
-    }
-
-    local_entries.iter().all(|entry| {
+    let implies_system_channel = |entry: &Spanned<ChannelEntry>| {
         // An entry from `--profile` asks for only that channel.
         let is_from_file = entry.place.line().is_some();
         let profile_name = entry.profile.as_ref().unwrap_or(&entry.name);
         let profile = configtx.profiles.get(profile_name);
         is_from_file && profile.is_some_and(|profile| needs_system_channel(profile))
-    })
+    };
+    !local_entries.is_empty() && local_entries.into_iter().all(implies_system_channel)
 }
 
 /// The name of the first candidate, or of one with Raft if the first cannot run all orderers.

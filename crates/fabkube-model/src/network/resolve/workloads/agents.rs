@@ -98,12 +98,12 @@ pub(crate) fn resolve(cx: &Context<'_>, orgs: &[Org]) -> AgentConfig {
     let operator_enabled = &values.operator.enabled;
     let schedule = &values.backup.schedule;
     if !has_image && operator_enabled.value {
-        cx.report(
-            missing_image_problem("the operator", &command::apply()).at(&operator_enabled.place),
-        );
+        let alternative_command = command::apply();
+        let problem = missing_image_problem("the operator", &alternative_command);
+        cx.report(problem.at(&operator_enabled.place));
     } else if !has_image && is_non_empty(schedule) {
-        let problem =
-            missing_image_problem("`backup.schedule`", &command::on_cluster("backup create"));
+        let alternative_command = command::on_cluster("backup create");
+        let problem = missing_image_problem("`backup.schedule`", &alternative_command);
         cx.report(problem.at(&schedule.place));
     }
 
@@ -175,9 +175,11 @@ fn check_scheduling_constraints(cx: &Context<'_>, orgs: &[Org], component: &str)
 fn check_name_length(cx: &Context<'_>, agent_name: &str, max_length: usize) {
     let network_name = &cx.inputs.values.settings.network.name;
     // An invalid name of the network itself is already reported.
-    if names::check_dns_1035_label(network_name, names::MAX_LABEL_LENGTH).is_ok()
-        && let Err(reason) = names::check_dns_1035_label(agent_name, max_length)
-    {
+    if names::check_dns_1035_label(network_name, names::MAX_LABEL_LENGTH).is_err() {
+        return;
+    }
+
+    if let Err(reason) = names::check_dns_1035_label(agent_name, max_length) {
         let message = format!("invalid name `{agent_name}`: {reason}");
         let help = "shorten `network.name`";
         cx.report_at(
@@ -242,13 +244,13 @@ fn read_backup_config(cx: &Context<'_>, backup_settings: &BackupSettings) -> Bac
         cx.report_at(Code::InvalidBackupSettings, &keep.place, message, help);
     }
 
-    let schedule = Schedule {
-        cron: schedule.value.clone(),
-        keep: keep.value.unsigned_abs(),
-    };
     BackupConfig {
         store,
-        schedule: Some(schedule),
+        schedule: Some(Schedule {
+            cron: schedule.value.clone(),
+            // A negative number is reported above, so its sign does not matter.
+            keep: keep.value.unsigned_abs(),
+        }),
     }
 }
 
@@ -261,22 +263,9 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         ..
     } = backup_settings;
     settings::check_name(cx, claim, "a PersistentVolumeClaim", EXISTING_OBJECT_HELP);
-    for (store_setting, store_url) in [
-        (&s3.region, &s3.url),
-        (&s3.secret, &s3.url),
-        (&azure.secret, &azure.url),
-    ] {
-        if is_non_empty(store_setting) && store_url.is_empty() {
-            let message = "this store for backups has no `url`";
-            let help = "add `url`, or remove this setting";
-            cx.report_at(
-                Code::InvalidBackupSettings,
-                &store_setting.place,
-                message,
-                help,
-            );
-        }
-    }
+    check_store_has_url(cx, &s3.region, &s3.url);
+    check_store_has_url(cx, &s3.secret, &s3.url);
+    check_store_has_url(cx, &azure.secret, &azure.url);
 
     if let Err(reason) = names::check_label_value(&s3.region) {
         let message = format!("invalid region `{}`: {reason}", s3.region);
@@ -284,6 +273,7 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         cx.report_at(Code::InvalidBackupSettings, &s3.region.place, message, help);
     }
 
+    // Both stores are read, so that the mistakes in each are reported.
     let s3_url = read_store_url(cx, &s3.url);
     let s3_secret = read_store_secret(cx, &s3.secret);
     let azure_url = read_store_url(cx, &azure.url);
@@ -309,6 +299,15 @@ fn read_backup_location(cx: &Context<'_>, backup_settings: &BackupSettings) -> B
         BackupLocation::Folder {
             path: input::non_empty_or(folder, "backups").into(),
         }
+    }
+}
+
+/// Reports a setting of a store whose `url` is not set.
+fn check_store_has_url(cx: &Context<'_>, setting: &Spanned<String>, url: &Spanned<String>) {
+    if is_non_empty(setting) && url.is_empty() {
+        let message = "this store for backups has no `url`";
+        let help = "add `url`, or remove this setting";
+        cx.report_at(Code::InvalidBackupSettings, &setting.place, message, help);
     }
 }
 

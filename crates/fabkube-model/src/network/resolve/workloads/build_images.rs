@@ -33,11 +33,11 @@ pub(super) fn chaincode_build_images(
         };
 
         let mut image = expand_placeholders(configured_image, cx.version);
-        // A variable overrides the file, and reaches the peer as it is.
-        let is_set_by_variable = env
+        // An environment variable overrides core.yaml, so no registry can be added to its image.
+        let is_set_by_env = env
             .iter()
             .any(|variable| variable.value.as_ref() == Some(&configured_image.value));
-        if !is_set_by_variable {
+        if !is_set_by_env {
             image = settings::with_registry(cx, &image);
             set_config_value(config, config_key, image.as_str().into());
         }
@@ -64,7 +64,8 @@ fn build_images_for(version: FabricVersion) -> [BuildImage; 4] {
     } else {
         &release_line
     };
-    let (go_image, node_image) = if version.features().has_v2_lifecycle {
+    let is_fabric_2_or_later = version.features().has_v2_lifecycle;
+    let (go_image, node_image) = if is_fabric_2_or_later {
         (
             format!("baseos:{release_line}"),
             format!("nodeenv:{java_and_node_tag}"),

@@ -140,10 +140,11 @@ fn orderer_env(layout: &NetworkLayout<'_>, org: &OrgDraft) -> Vec<EnvVar> {
     };
     let mut env = Vec::new();
 
-    // Prefer the org's own orderers.
-    let orderer_org = std::iter::once(org)
-        .chain(&layout.roster.orgs)
-        .find(|candidate| candidate.has_orderers());
+    let orderer_org = if org.has_orderers() {
+        Some(org)
+    } else {
+        layout.roster.orgs.iter().find(|other| other.has_orderers())
+    };
     if let Some(orderer_org) = orderer_org {
         if let Some(orderer) = bootstrap_endpoint(orderer_org) {
             env.push(EnvVar::plain("ORDERER_ADDRESS", &orderer.address));
@@ -199,6 +200,7 @@ fn endpoints_script(layout: &NetworkLayout<'_>, cli_org: &OrgDraft) -> String {
                 &format!("ADDRESS_{node_suffix}"),
                 &endpoint.address,
             ));
+            // Orderers only accept administrators of their own org.
             if org.id == cli_org.id
                 && let Some(address) = admin_address(endpoint)
             {

@@ -129,20 +129,23 @@ pub(crate) fn user_overrides(settings: &NodeSettings, role: Role) -> Overrides {
         Role::Peer => "CORE_",
         Role::Orderer => "ORDERER_",
     };
-    for variable in &settings.extra_env {
+    for Spanned {
+        value: variable,
+        place,
+    } in &settings.extra_env
+    {
         if let Some(key) = variable.name.strip_prefix(env_prefix) {
-            let literal_value = &variable.value.value;
-            let value = literal_value.clone().unwrap_or_default();
-            overrides.set(key, Spanned::new(value, variable.place.clone()));
+            let literal_value = variable.value.clone().unwrap_or_default();
+            overrides.set(key, Spanned::new(literal_value, place.clone()));
         }
     }
     overrides
 }
 
 fn add_flattened_keys(overrides: &mut Overrides, prefix: &str, map: &FreeMap) {
-    for (name, value) in map.iter() {
+    for (name, entry) in map.iter() {
         let key = format!("{prefix}{name}");
-        match &value.value {
+        match &entry.value {
             FreeForm::Null => {}
             FreeForm::Map(section) => add_flattened_keys(overrides, &format!("{key}."), section),
             leaf => {
@@ -167,9 +170,8 @@ pub(crate) fn add_implied_settings(
         value,
     } in implied_settings(features, &overrides)
     {
-        if let Some(cause) = overrides.get(cause_key)
-            && overrides.get(key).is_none()
-        {
+        let is_already_set = overrides.get(key).is_some();
+        if !is_already_set && let Some(cause) = overrides.get(cause_key) {
             let text = Spanned::new(value.scalar_text().unwrap_or_default(), cause.place.clone());
             overrides.set(key, text);
             set_config_value(config, key, value.to_value());
@@ -212,15 +214,17 @@ fn implied_settings(features: &Features, overrides: &Overrides) -> Vec<ImpliedSe
     if overrides.flag(ORG_LEADER) == Some(true) {
         imply(ORG_LEADER, LEADER_ELECTION, FreeForm::Bool(false));
     }
+
+    let is_block_gossip_off_by_default = features.has_gateway;
     // A leader passes blocks on to the peers that do not ask orderers.
-    if features.has_gateway && overrides.flag(STATE_TRANSFER) == Some(true) {
+    if is_block_gossip_off_by_default && overrides.flag(STATE_TRANSFER) == Some(true) {
         imply(STATE_TRANSFER, BLOCK_GOSSIP, FreeForm::Bool(true));
     }
     if overrides.flag(LEADER_ELECTION) == Some(true) {
         imply(LEADER_ELECTION, ORG_LEADER, FreeForm::Bool(false));
         // Only the elected peer asks orderers, so the others need its new and its past blocks.
         imply(LEADER_ELECTION, STATE_TRANSFER, FreeForm::Bool(true));
-        if features.has_gateway {
+        if is_block_gossip_off_by_default {
             imply(LEADER_ELECTION, BLOCK_GOSSIP, FreeForm::Bool(true));
         }
     }

@@ -137,11 +137,6 @@ fn set_chaincode_runtime(env: &mut Env, node: &NodeInputs<'_>, runtime: &Chainco
 
 /// The environment variables that fabkube sets for an orderer.
 pub(super) fn for_orderer(node: &NodeInputs<'_>, ordering: &OrderingService) -> Vec<EnvVar> {
-    let certificate = tls_file("tls.crt");
-    let key = tls_file("tls.key");
-    let root_cas = format!("[{}/ca.crt]", PATHS.tls);
-    let features = node.cx.version.features();
-
     let mut env = Env::new(node.settings);
     env.set("ORDERER_GENERAL_LISTENADDRESS", "0.0.0.0");
     env.set("ORDERER_GENERAL_LISTENPORT", port::ORDERER_GRPC.to_string());
@@ -151,40 +146,14 @@ pub(super) fn for_orderer(node: &NodeInputs<'_>, ordering: &OrderingService) -> 
         "ORDERER_GENERAL_TLS_ENABLED",
         tls_enabled_value(node.cx.tls),
     );
-    env.set("ORDERER_GENERAL_TLS_CERTIFICATE", &certificate);
-    env.set("ORDERER_GENERAL_TLS_PRIVATEKEY", &key);
-    env.set("ORDERER_GENERAL_TLS_ROOTCAS", &root_cas);
+    env.set("ORDERER_GENERAL_TLS_CERTIFICATE", tls_file("tls.crt"));
+    env.set("ORDERER_GENERAL_TLS_PRIVATEKEY", tls_file("tls.key"));
+    env.set("ORDERER_GENERAL_TLS_ROOTCAS", tls_file_list("ca.crt"));
 
-    let defaults_to_server_certificate = features.cluster_shows_server_certificate;
-    let needs_cluster_client_tls = match ordering.cluster_port {
-        ClusterPort::Separate => true,
-        ClusterPort::Shared => !defaults_to_server_certificate,
-        ClusterPort::None => false,
-    };
-    if needs_cluster_client_tls {
-        env.set("ORDERER_GENERAL_CLUSTER_CLIENTCERTIFICATE", &certificate);
-        env.set("ORDERER_GENERAL_CLUSTER_CLIENTPRIVATEKEY", &key);
-        env.set("ORDERER_GENERAL_CLUSTER_ROOTCAS", root_cas);
-    }
-    if ordering.cluster_port == ClusterPort::Separate {
-        let port = port::ORDERER_CLUSTER.to_string();
-        env.set("ORDERER_GENERAL_CLUSTER_LISTENADDRESS", "0.0.0.0");
-        env.set("ORDERER_GENERAL_CLUSTER_LISTENPORT", port);
-        env.set("ORDERER_GENERAL_CLUSTER_SERVERCERTIFICATE", &certificate);
-        env.set("ORDERER_GENERAL_CLUSTER_SERVERPRIVATEKEY", &key);
-    }
-
+    set_cluster_tls_and_listener(&mut env, node.cx, ordering);
     env.extend(bootstrap_env(node.cx, ordering));
-    if features.has_channel_participation {
-        let address = listen_address(port::ORDERER_ADMIN);
-        let admin_cas = format!("[{}/admins.crt]", PATHS.tls);
-        env.set("ORDERER_CHANNELPARTICIPATION_ENABLED", "true");
-        env.set("ORDERER_ADMIN_LISTENADDRESS", address);
-        env.set("ORDERER_ADMIN_TLS_ENABLED", "true");
-        env.set("ORDERER_ADMIN_TLS_CERTIFICATE", certificate);
-        env.set("ORDERER_ADMIN_TLS_PRIVATEKEY", key);
-        env.set("ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED", "true");
-        env.set("ORDERER_ADMIN_TLS_CLIENTROOTCAS", admin_cas);
+    if node.cx.version.features().has_channel_participation {
+        set_admin_listener(&mut env);
     }
     let name = &node.draft.name;
     env.extend(operations::env(node.operations, Role::Orderer, name));
@@ -200,6 +169,48 @@ pub(super) fn for_orderer(node: &NodeInputs<'_>, ordering: &OrderingService) -> 
         format!("{data_dir}/etcdraft/snapshot"),
     );
     env.variables
+}
+
+/// A list with one TLS file, as orderers read it from a variable.
+fn tls_file_list(file_name: &str) -> String {
+    format!("[{}]", tls_file(file_name))
+}
+
+fn set_cluster_tls_and_listener(env: &mut Env, cx: &Context<'_>, ordering: &OrderingService) {
+    let certificate = tls_file("tls.crt");
+    let key = tls_file("tls.key");
+
+    let defaults_to_server_certificate = cx.version.features().cluster_shows_server_certificate;
+    let needs_client_certificate = match ordering.cluster_port {
+        ClusterPort::Separate => true,
+        ClusterPort::Shared => !defaults_to_server_certificate,
+        ClusterPort::None => false,
+    };
+    if needs_client_certificate {
+        env.set("ORDERER_GENERAL_CLUSTER_CLIENTCERTIFICATE", &certificate);
+        env.set("ORDERER_GENERAL_CLUSTER_CLIENTPRIVATEKEY", &key);
+        env.set("ORDERER_GENERAL_CLUSTER_ROOTCAS", tls_file_list("ca.crt"));
+    }
+
+    if ordering.cluster_port == ClusterPort::Separate {
+        let port = port::ORDERER_CLUSTER.to_string();
+        env.set("ORDERER_GENERAL_CLUSTER_LISTENADDRESS", "0.0.0.0");
+        env.set("ORDERER_GENERAL_CLUSTER_LISTENPORT", port);
+        env.set("ORDERER_GENERAL_CLUSTER_SERVERCERTIFICATE", certificate);
+        env.set("ORDERER_GENERAL_CLUSTER_SERVERPRIVATEKEY", key);
+    }
+}
+
+fn set_admin_listener(env: &mut Env) {
+    let address = listen_address(port::ORDERER_ADMIN);
+    let admin_cas = tls_file_list("admins.crt");
+    env.set("ORDERER_CHANNELPARTICIPATION_ENABLED", "true");
+    env.set("ORDERER_ADMIN_LISTENADDRESS", address);
+    env.set("ORDERER_ADMIN_TLS_ENABLED", "true");
+    env.set("ORDERER_ADMIN_TLS_CERTIFICATE", tls_file("tls.crt"));
+    env.set("ORDERER_ADMIN_TLS_PRIVATEKEY", tls_file("tls.key"));
+    env.set("ORDERER_ADMIN_TLS_CLIENTAUTHREQUIRED", "true");
+    env.set("ORDERER_ADMIN_TLS_CLIENTROOTCAS", admin_cas);
 }
 
 /// The variables that start an orderer with or without the genesis block of a system channel.
@@ -231,32 +242,31 @@ fn bootstrap_env(cx: &Context<'_>, ordering: &OrderingService) -> Vec<EnvVar> {
 /// `overrides` ask for that. Those that the user sets are left out. A node trusts the TLS CAs of
 /// its channels, but needs its own before it joins one.
 pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, overrides: &Overrides) -> Vec<EnvVar> {
-    let ca_file = tls_file("ca.crt");
     let (client_auth_variable, root_cas_variable, root_cas) = match role {
         Role::Peer => (
             "CORE_PEER_TLS_CLIENTAUTHREQUIRED",
             "CORE_PEER_TLS_CLIENTROOTCAS_FILES",
-            ca_file,
+            tls_file("ca.crt"),
         ),
         Role::Orderer => (
             "ORDERER_GENERAL_TLS_CLIENTAUTHREQUIRED",
             "ORDERER_GENERAL_TLS_CLIENTROOTCAS",
-            format!("[{ca_file}]"),
+            tls_file_list("ca.crt"),
         ),
     };
 
-    let mut env = Vec::new();
-    let is_set_by_user = |variable: &str| overrides.get(override_key(variable)).is_some();
-    if cx.has_mutual_tls() && !is_set_by_user(client_auth_variable) {
-        env.push(EnvVar::plain(client_auth_variable, "true"));
-    }
     let requires_client_auth = overrides
         .flag(override_key(client_auth_variable))
         .unwrap_or(cx.has_mutual_tls());
     if !requires_client_auth {
-        return env;
+        return Vec::new();
     }
 
+    let is_set_by_user = |variable: &str| overrides.get(override_key(variable)).is_some();
+    let mut env = Vec::new();
+    if !is_set_by_user(client_auth_variable) {
+        env.push(EnvVar::plain(client_auth_variable, "true"));
+    }
     if !is_set_by_user(root_cas_variable) {
         env.push(EnvVar::plain(root_cas_variable, root_cas));
     }
@@ -264,7 +274,8 @@ pub(super) fn mutual_tls(cx: &Context<'_>, role: Role, overrides: &Overrides) ->
     // With Fabric's default, a BFT orderer that lags never catches up: it asks for blocks without
     // the hash of its TLS certificate (fabric `orderer/consensus/smartbft/synchronizer_bft.go`).
     let policy_variable = "ORDERER_GENERAL_CLUSTER_REPLICATIONPOLICY";
-    if role == Role::Orderer && cx.version.major >= 3 && !is_set_by_user(policy_variable) {
+    let is_bft_capable_orderer = role == Role::Orderer && cx.version.major >= 3;
+    if is_bft_capable_orderer && !is_set_by_user(policy_variable) {
         env.push(EnvVar::plain(policy_variable, "simple"));
     }
     env

@@ -206,7 +206,7 @@ fn check_key_algorithm(cx: &Context<'_>, org: &OrgDraft, place: &Place) {
 /// Reports unknown and reserved keys in `ca.config`, the user's part of
 /// fabric-ca-server-config.yaml.
 fn check_config(cx: &Context<'_>, config: &FreeMap) {
-    for (key, value) in config.iter() {
+    for (key, content) in config.iter() {
         let section = key.value.to_ascii_lowercase();
         if !SECTIONS.contains(&section.as_str()) {
             let message = format!("unknown key `{key}` in `ca.config`");
@@ -218,7 +218,7 @@ fn check_config(cx: &Context<'_>, config: &FreeMap) {
         }
 
         check_not_reserved(cx, &section, &key.place);
-        let FreeForm::Map(entries) = &value.value else {
+        let FreeForm::Map(entries) = &content.value else {
             continue;
         };
         for (nested_key, _) in entries.iter() {

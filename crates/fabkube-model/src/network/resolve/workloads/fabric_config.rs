@@ -41,6 +41,7 @@ pub(super) fn resolve(
         cx,
     };
     let mut path = Vec::new();
+    // This also removes the variables that would override the user's settings.
     checker.check_map(&mut path, user_config);
     NodeConfig {
         config: user_config.to_value(),
@@ -147,17 +148,19 @@ impl Checker<'_> {
     /// Reports an unknown key. Peers ignore it, but orderers do not start (`ErrorUnused` in
     /// Fabric's viperutil).
     fn report_unknown_key(&mut self, path: &[&str], place: &Place) {
-        let (Some(valid_keys), Some((last_segment, section))) =
-            (&self.valid_keys, path.split_last())
-        else {
+        let Some(valid_keys) = &self.valid_keys else {
             return;
         };
+        let Some((last_segment, section)) = path.split_last() else {
+            return;
+        };
+
         let file = self.file_name();
         let FabricVersion { major, minor, .. } = self.cx.version;
         let key = path.join(".");
         let message = format!("unknown key `{key}` for {file} of Fabric {major}.{minor}");
 
-        let section_keys = valid_keys.names_in_section(section);
+        let keys_including_managed = valid_keys.names_in_section(section);
         let settable_keys = self.settable_keys(section);
         let help = if last_segment.contains('.') {
             let nested_keys = last_segment.replace('.', ": {");
@@ -165,7 +168,7 @@ impl Checker<'_> {
             format!("write nested maps: `{nested_keys}: …{closing_braces}`")
         } else if let Some(name) = closest_match(last_segment, &settable_keys) {
             format!("did you mean `{name}`?")
-        } else if let Some(managed_key) = closest_match(last_segment, &section_keys) {
+        } else if let Some(managed_key) = closest_match(last_segment, &keys_including_managed) {
             let managed_path = [section, &[managed_key]].concat();
             let variable = self.env_var_name(&managed_path);
             let remedy =

@@ -21,17 +21,19 @@ pub(super) fn env(cx: &Context<'_>, hsm: &HsmSettings, role: Role) -> Vec<EnvVar
         ("label", label),
         ("pinSecret", pin_secret),
     ];
-    let Some((_, first_set_value)) = required_settings
-        .iter()
-        .find(|(_, value)| is_non_empty(value))
-    else {
+    let first_set_value = required_settings
+        .into_iter()
+        .map(|(_, value)| value)
+        .find(|value| is_non_empty(value));
+    let Some(first_set_value) = first_set_value else {
+        // The node uses no HSM.
         return Vec::new();
     };
 
-    for (key, _) in required_settings
-        .iter()
-        .filter(|(_, value)| value.is_empty())
-    {
+    for (key, value) in required_settings {
+        if is_non_empty(value) {
+            continue;
+        }
         let help = "write `hsm: {library: /usr/lib/softhsm/libsofthsm2.so, label: fabric, \
                     pinSecret: hsm}`";
         let message = format!("`hsm` needs `{key}`, which is empty");

@@ -55,7 +55,8 @@ fn check_settings(cx: &Context<'_>) {
     }
 
     let tls = &cx.inputs.values.settings.operations.tls;
-    if service_monitor.enabled.value && tls.enabled && tls.client_secret.is_empty() {
+    let scrapes_with_admin_keys = tls.enabled && tls.client_secret.is_empty();
+    if service_monitor.enabled.value && scrapes_with_admin_keys {
         let message = "Prometheus would get the TLS keys of your administrators";
         let help = "give it its own certificate with `operations.tls.clientSecret` (`fabkube \
                     explain monitoring`)";
@@ -94,11 +95,14 @@ fn check_scrape_times(cx: &Context<'_>, settings: &ServiceMonitorSettings) {
         }
     }
 
-    if let Some(interval_millis) = parse_milliseconds(interval)
-        && let Some(timeout_millis) = parse_milliseconds(scrape_timeout)
-        && interval_millis > 0
-        && timeout_millis > interval_millis
-    {
+    let (Some(interval_millis), Some(timeout_millis)) = (
+        parse_milliseconds(interval),
+        parse_milliseconds(scrape_timeout),
+    ) else {
+        return;
+    };
+    let is_interval_set = interval_millis > 0;
+    if is_interval_set && timeout_millis > interval_millis {
         let message =
             format!("the scrape timeout `{scrape_timeout}` exceeds the interval `{interval}`");
         let help = "lower `scrapeTimeout`, or raise `interval`";
@@ -170,6 +174,13 @@ pub(crate) fn for_network(
     let rule_labels = with_user_labels(cx, base_labels.clone(), &prometheus_rule.labels);
     let dashboard_labels = with_user_labels(cx, base_labels, &dashboard.labels);
     let first_namespace = namespaces.first().copied().unwrap_or_default().to_owned();
+    let kafka_claims = match kafka {
+        Some(kafka) => vec![
+            monitored_claims(&kafka.pods),
+            monitored_claims(&kafka.zookeeper.pods),
+        ],
+        None => Vec::new(),
+    };
 
     Monitoring {
         matchers: format!("network=\"{}\",{namespace_matcher}", cx.network_name),
@@ -179,13 +190,7 @@ pub(crate) fn for_network(
             namespace: first_namespace.clone(),
             labels: rule_labels,
             certificate_days: prometheus_rule.certificate_days.value,
-            volumes: match kafka {
-                Some(kafka) => vec![
-                    monitored_claims(&kafka.pods),
-                    monitored_claims(&kafka.zookeeper.pods),
-                ],
-                None => Vec::new(),
-            },
+            volumes: kafka_claims,
             quorums: channels
                 .iter()
                 .filter_map(|channel| monitored_quorum(orgs, channel))
@@ -196,12 +201,16 @@ pub(crate) fn for_network(
             namespace: read_dashboard_namespace(cx, &dashboard.namespace)
                 .unwrap_or(first_namespace),
             labels: dashboard_labels,
-            uid: format!("fabric-{}", cx.network_name)
-                .chars()
-                .take(MAX_DASHBOARD_UID_LENGTH)
-                .collect(),
+            uid: dashboard_uid(&cx.network_name),
         }),
     }
+}
+
+fn dashboard_uid(network_name: &str) -> String {
+    format!("fabric-{network_name}")
+        .chars()
+        .take(MAX_DASHBOARD_UID_LENGTH)
+        .collect()
 }
 
 /// The network's own consenters of a channel, or its orderers with Solo and Kafka; `None` if only
@@ -317,12 +326,15 @@ fn build_service_monitor(
         interval,
         scrape_timeout,
     } = &cx.inputs.values.settings.monitoring.service_monitor;
+    if !enabled.value {
+        return None;
+    }
 
     let selector_keys = ["org", COMPONENT_LABEL, PART_OF];
     let mut selector = base_labels.clone();
     selector.retain(|key, _| selector_keys.contains(&key.as_str()));
 
-    enabled.value.then(|| ServiceMonitor {
+    Some(ServiceMonitor {
         name,
         labels: with_user_labels(cx, base_labels, user_labels),
         selector,
@@ -387,6 +399,10 @@ fn claims_pattern(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> Option<String
         .map(|node| node.name.as_str())
         .chain(ca_name)
         .collect();
+    if stateful_sets.is_empty() {
+        return None;
+    }
+
     let has_couchdb = nodes
         .iter()
         .any(|node| matches!(node.state_database, Some(StateDatabase::CouchDb(_))));
@@ -396,7 +412,7 @@ fn claims_pattern(nodes: &[Node], fabric_ca: Option<&FabricCa>) -> Option<String
         "data"
     };
     // A StatefulSet names its claims `<volume>-<name>-<ordinal>`.
-    (!stateful_sets.is_empty()).then(|| format!("{volume_pattern}-({})-0", stateful_sets.join("|")))
+    Some(format!("{volume_pattern}-({})-0", stateful_sets.join("|")))
 }
 
 fn read_dashboard_namespace(cx: &Context<'_>, setting: &Spanned<String>) -> Option<String> {

@@ -47,31 +47,33 @@ impl NodeBuilder<'_> {
         used_couchdbs: &mut state_database::UsedCouchDbs,
     ) -> Node {
         let values = &self.cx.inputs.values;
-        let mut settings =
+        let mut node_settings =
             values.node_settings(draft.role.as_str(), &self.org.domain, &draft.hostname);
-        self.cx.check_log_spec(&settings.log_spec);
-        let hsm_env = hsm::env(self.cx, &settings.hsm, draft.role);
+        self.cx.check_log_spec(&node_settings.log_spec);
+        let hsm_env = hsm::env(self.cx, &node_settings.hsm, draft.role);
         let uses_hsm = !hsm_env.is_empty();
         if uses_hsm {
-            settings.log_spec.value = hsm::log_spec_hiding_pin(&settings.log_spec, draft.role);
+            node_settings.log_spec.value =
+                hsm::log_spec_hiding_pin(&node_settings.log_spec, draft.role);
         }
 
         let secrets = names::node_secrets(&draft.name);
-        let state_database = self.state_database(draft, &settings, &secrets.couchdb, used_couchdbs);
-        let operations = operations::resolve(self.cx, &settings.metrics);
+        let state_database =
+            self.state_database(draft, &node_settings, &secrets.couchdb, used_couchdbs);
+        let operations = operations::resolve(self.cx, &node_settings.metrics);
         monitoring::check_metrics_provider(
             self.cx,
-            &settings.metrics.provider,
+            &node_settings.metrics.provider,
             &operations.metrics,
         );
-        operations::check_log_format(self.cx, &settings.log_format);
+        operations::check_log_format(self.cx, &node_settings.log_format);
         if let Some(database) = &state_database {
-            operations::warn_if_password_is_logged(self.cx, &settings.log_spec, database);
+            operations::warn_if_password_is_logged(self.cx, &node_settings.log_spec, database);
         }
 
-        let mut env = self.managed_env(draft, &settings, &operations, state_database.as_ref());
+        let mut env = self.managed_env(draft, &node_settings, &operations, state_database.as_ref());
         env.extend(hsm_env);
-        let merged = self.merge_configuration(draft.role, &settings, env);
+        let merged = self.merge_configuration(draft.role, &node_settings, env);
 
         let endpoint = self.layout.endpoints.for_node(draft.id);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
@@ -79,7 +81,7 @@ impl NodeBuilder<'_> {
         Node {
             id: draft.id,
             role: draft.role,
-            workload: self.build_workload(draft, &settings, &operations),
+            workload: self.build_workload(draft, &node_settings, &operations),
             hostname: draft.hostname.clone(),
             common_name: draft.common_name.clone(),
             key_algorithm: draft.key_algorithm,
@@ -100,7 +102,7 @@ impl NodeBuilder<'_> {
             overrides: merged.overrides,
             build_images: merged.build_images,
             claims: volumes::claims(
-                settings::storage(self.cx, &settings.storage),
+                settings::storage(self.cx, &node_settings.storage),
                 state_database.as_ref(),
                 chaincode_runtime,
             ),
@@ -112,15 +114,19 @@ impl NodeBuilder<'_> {
             chaincode_runtime: chaincode_runtime.cloned(),
             genesis: self.genesis_secret(draft.role).cloned(),
             paths: Paths::STANDARD,
-            rollout: settings::parse_choice(self.cx, &settings.rollout, "rollout")
+            rollout: settings::parse_choice(self.cx, &node_settings.rollout, "rollout")
                 .unwrap_or(Rollout::Ordered),
-            join_by: match draft.role {
-                Role::Peer => settings::parse_choice(self.cx, &settings.join_by, "way to join")
-                    .unwrap_or(JoinBy::Genesis),
-                Role::Orderer => JoinBy::Genesis,
-            },
-            termination_grace_period_seconds: self.grace_period(draft.role, &settings),
+            join_by: self.join_by(draft.role, &node_settings),
+            termination_grace_period_seconds: self.grace_period(draft.role, &node_settings),
             place: draft.place.clone(),
+        }
+    }
+
+    fn join_by(&self, role: Role, node_settings: &NodeSettings) -> JoinBy {
+        match role {
+            Role::Peer => settings::parse_choice(self.cx, &node_settings.join_by, "way to join")
+                .unwrap_or(JoinBy::Genesis),
+            Role::Orderer => JoinBy::Genesis,
         }
     }
 
@@ -206,12 +212,12 @@ impl NodeBuilder<'_> {
     fn build_workload(
         &self,
         draft: &NodeDraft,
-        settings: &NodeSettings,
+        node_settings: &NodeSettings,
         operations: &OperationsPort,
     ) -> Workload {
-        settings::check_image_version(self.cx, &settings.image);
+        settings::check_image_version(self.cx, &node_settings.image);
         let default_tag = self.cx.version.to_string();
-        let image = settings::image(self.cx, &settings.image, &default_tag);
+        let image = settings::image(self.cx, &node_settings.image, &default_tag);
         let labels = names::node_labels(&self.cx.network_name, draft.role, Some(&self.org.name));
         let genesis_secret = self.genesis_secret(draft.role);
         let chaincode_runtime = self.layout.runtimes.for_org(self.org.id);
@@ -232,7 +238,7 @@ impl NodeBuilder<'_> {
             self.cx,
             &draft.name,
             &draft.namespace,
-            settings,
+            node_settings,
             managed_parts,
         )
     }
@@ -258,14 +264,14 @@ impl NodeBuilder<'_> {
             return None;
         }
 
-        let grace_period = u64::try_from(seconds.value).ok();
-        if grace_period.is_none() {
+        let Ok(grace_period) = u64::try_from(seconds.value) else {
             let message = format!("invalid `terminationGracePeriodSeconds`: `{seconds}`");
             let help = "write a whole number of seconds, 0 or more";
             self.cx
                 .report_at(Code::InvalidQuantity, &seconds.place, message, help);
-        }
-        grace_period
+            return None;
+        };
+        Some(grace_period)
     }
 
     /// The host from which gossip starts.
@@ -372,18 +378,7 @@ impl NodeBuilder<'_> {
         used_couchdbs: &mut state_database::UsedCouchDbs,
     ) -> Option<StateDatabase> {
         if draft.role == Role::Orderer {
-            let report_inapplicable = |key: &str, place: &Place| {
-                let message = format!("`{key}` is set for an orderer, which has no state database");
-                let help = "remove it, or move it to a peer";
-                self.cx
-                    .report_at(Code::InapplicableSetting, place, message, help);
-            };
-            if settings.state_database.is_set() {
-                report_inapplicable("stateDatabase", &settings.state_database.place);
-            }
-            if let Some(couchdb) = &settings.couchdb {
-                report_inapplicable("couchdb", &couchdb.place);
-            }
+            self.report_database_settings_of_orderer(settings);
             return None;
         }
 
@@ -394,6 +389,21 @@ impl NodeBuilder<'_> {
             used_couchdbs.claim(self.cx, &draft.name, &couchdb.external.address);
         }
         Some(database)
+    }
+
+    fn report_database_settings_of_orderer(&self, settings: &NodeSettings) {
+        let report_inapplicable = |key: &str, place: &Place| {
+            let message = format!("`{key}` is set for an orderer, which has no state database");
+            let help = "remove it, or move it to a peer";
+            self.cx
+                .report_at(Code::InapplicableSetting, place, message, help);
+        };
+        if settings.state_database.is_set() {
+            report_inapplicable("stateDatabase", &settings.state_database.place);
+        }
+        if let Some(couchdb) = &settings.couchdb {
+            report_inapplicable("couchdb", &couchdb.place);
+        }
     }
 
     fn couchdb_ini(&self, draft: &NodeDraft) -> Option<String> {

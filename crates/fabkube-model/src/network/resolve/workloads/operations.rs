@@ -158,10 +158,9 @@ pub(super) fn warn_if_password_is_logged(
             "with the logging specification `{spec}`, peers print the password of their CouchDB \
              to the log"
         );
-        let help = format!(
-            "write `{}:{logger}=info` to keep the password out of the log",
-            spec.replace(&format!(":{logger}=debug"), "")
-        );
+        let other_levels = spec.replace(&format!(":{logger}=debug"), "");
+        let help =
+            format!("write `{other_levels}:{logger}=info` to keep the password out of the log");
         cx.report_at(Code::PasswordInLog, &spec.place, message, help);
     }
 }

@@ -16,11 +16,11 @@ use std::collections::BTreeMap;
 /// CouchDB.
 pub(super) fn resolve(
     cx: &Context<'_>,
-    settings: &NodeSettings,
+    node_settings: &NodeSettings,
     couchdb: &CouchDbSettings,
     credentials_secret: &str,
 ) -> StateDatabase {
-    let kind_setting = &settings.state_database;
+    let kind_setting = &node_settings.state_database;
     let kind =
         settings::parse_choice(cx, kind_setting, "state database").unwrap_or(DatabaseKind::CouchDb);
     match kind {
@@ -47,7 +47,7 @@ pub(super) fn couchdb_ini(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String
         "[chttpd]\nbind_address = 127.0.0.1\nport = {}\n",
         port::COUCHDB
     );
-    // Peers of Fabric 1.4 do not start without it: they change the security of `_users`.
+    // Peers of Fabric 1.4 only start if they can change the security of `_users`.
     ini += "[couchdb]\nusers_db_security_editable = true\n";
     // A peer panics if CouchDB refuses a value of a valid block, and private data can be larger
     // than any block. This is the default of CouchDB 2, and still that of
@@ -89,14 +89,14 @@ fn user_ini_sections(cx: &Context<'_>, couchdb: &CouchDbSettings) -> String {
 
         ini += &format!("[{section}]\n");
         check_ini_text(cx, section, section.as_str(), SPECIAL_IN_SECTION);
-        for (key, value) in entries.iter() {
+        for (key, setting) in entries.iter() {
             check_ini_text(cx, key, key.as_str(), SPECIAL_IN_KEY);
-            if let Some(text) = value.scalar_text() {
+            if let Some(text) = setting.scalar_text() {
                 // A YAML block scalar ends with a line break.
                 let text = text.trim_end_matches('\n');
                 check_ini_text(cx, key, text, SPECIAL_IN_VALUE);
                 ini += &format!("{key} = {text}\n");
-            } else if !matches!(value.value, FreeForm::Null) {
+            } else if !matches!(setting.value, FreeForm::Null) {
                 let message = format!("`couchdb.config.{section}.{key}` must be a single value");
                 let help = "write it as in CouchDB's ini files, in quotes";
                 cx.report_at(Code::WrongType, &key.place, message, help);
@@ -139,14 +139,18 @@ fn check_probes_can_connect(cx: &Context<'_>, chttpd: &FreeMap) {
 fn check_ini_text(cx: &Context<'_>, key: &Spanned<String>, text: &str, special_tokens: &[&str]) {
     // Text that is special after a space is also special at the start.
     let padded_text = format!(" {text}");
-    let what_to_remove = match special_tokens
+    let special_token = special_tokens
         .iter()
-        .find(|token| padded_text.contains(**token))
-    {
-        Some(token) => format!("`{}`", token.trim()),
-        None if text.contains(char::is_control) => "line breaks and control characters".to_owned(),
-        None if text.trim() != text => "leading and trailing spaces".to_owned(),
-        None => return,
+        .copied()
+        .find(|&token| padded_text.contains(token));
+    let what_to_remove = if let Some(token) = special_token {
+        format!("`{}`", token.trim())
+    } else if text.contains(char::is_control) {
+        "line breaks and control characters".to_owned()
+    } else if text.trim() != text {
+        "leading and trailing spaces".to_owned()
+    } else {
+        return;
     };
 
     let message = format!(
@@ -166,7 +170,8 @@ fn couchdb_env(cx: &Context<'_>, couchdb: &CouchDbSettings, secret: &str) -> Vec
     ];
     let user_env = pod::extra_env(cx, &couchdb.extra_env, &env);
     if !user_env.iter().any(|variable| variable.name == ERL_FLAGS) {
-        // `+Q`: Erlang allocates memory for every file that it may open, 1.5 GB for a billion.
+        // `+Q`: Erlang allocates memory for every file that it may open, which is 1.5 GB if the
+        // container allows a billion files.
         // `+sbwt*`: its idle schedulers would spin, and take CPU from the peer.
         let mut flags = "+Q 65536 +sbwt none".to_owned();
         if has_erlang_21_or_later(couchdb) {
@@ -227,24 +232,8 @@ fn read_external_couchdb(
         }
     }
 
-    if is_non_empty(address)
-        && let Err(reason) = HostPort::parse_dialable(address)
-    {
-        let is_url = address.contains("://");
-        let has_user = address.contains('@');
-        let message = if is_url || has_user {
-            format!("`{}` is not `host:port`", redact_userinfo(address))
-        } else {
-            reason
-        };
-        let help = if is_url {
-            "remove the scheme: Fabric only supports plain HTTP with CouchDB"
-        } else if has_user {
-            "remove the user: `couchdb.external.existingSecret` has the user and the password"
-        } else {
-            "write the address of CouchDB: `couchdb.example.com:5984`"
-        };
-        cx.report_at(Code::InvalidAddress, &address.place, message, help);
+    if is_non_empty(address) {
+        check_external_address(cx, address);
     }
 
     let help = "write the name of a Secret that exists in the peer's namespace";
@@ -253,6 +242,28 @@ fn read_external_couchdb(
         address: address.value.clone(),
         secret: secret.value.clone(),
     }
+}
+
+fn check_external_address(cx: &Context<'_>, address: &Spanned<String>) {
+    let Err(reason) = HostPort::parse_dialable(address) else {
+        return;
+    };
+
+    let is_url = address.contains("://");
+    let has_user = address.contains('@');
+    let message = if is_url || has_user {
+        format!("`{}` is not `host:port`", redact_userinfo(address))
+    } else {
+        reason
+    };
+    let help = if is_url {
+        "remove the scheme: Fabric only supports plain HTTP with CouchDB"
+    } else if has_user {
+        "remove the user: `couchdb.external.existingSecret` has the user and the password"
+    } else {
+        "write the address of CouchDB: `couchdb.example.com:5984`"
+    };
+    cx.report_at(Code::InvalidAddress, &address.place, message, help);
 }
 
 /// The peer's variables for the type and the address of its state database.
@@ -306,12 +317,14 @@ impl UsedCouchDbs {
     /// Records that `peer` uses the external CouchDB at `address`, and reports it if another peer
     /// already does.
     pub(super) fn claim(&mut self, cx: &Context<'_>, peer: &str, address: &Spanned<String>) {
+        if address.is_empty() {
+            return;
+        }
+
         let earlier_peer = self
             .peers_by_address
             .insert(address.to_ascii_lowercase(), peer.to_owned());
-        if is_non_empty(address)
-            && let Some(earlier_peer) = earlier_peer
-        {
+        if let Some(earlier_peer) = earlier_peer {
             let message = format!(
                 "`{earlier_peer}` and `{peer}` would share the CouchDB at `{}`",
                 redact_userinfo(address)

@@ -39,6 +39,7 @@ impl ChaincodeTrial<'_> {
         let required_peers = &collection.required_peers;
         // The endorsing peer does not count towards `requiredPeerCount`.
         let has_enough_peers = peers.len() > required_peers.value;
+        // Peers outside the project cannot be counted, so there may be enough of them.
         let has_external_peers = peers.iter().any(|peer| peer.is_assumed());
         if has_enough_peers || has_external_peers {
             return None;
@@ -91,7 +92,9 @@ impl ChaincodeTrial<'_> {
         }
 
         let member_peers = self.member_peers(collection, &channel_settings.orgs);
+        // There is no problem if the members can endorse without other orgs.
         let policy = self.unsatisfied_policy(&member_peers, endorsement)?;
+
         let message = format!(
             "gateways refuse to write transient data to the collection `{}` in `{}`: `{policy}` \
              needs endorsers that are not members of the collection",
@@ -100,8 +103,9 @@ impl ChaincodeTrial<'_> {
         let mut problem = Problem::new(Code::EndorsersOutsideCollection, message)
             .at(&collection.place)
             .help(endorsement_policy_help(&member_peers));
-        // The user has chosen these endorsers, and applications can name them.
-        if collection.endorsement.is_some() {
+        let has_own_policy = collection.endorsement.is_some();
+        if has_own_policy {
+            // The user has chosen these endorsers, and applications can name them.
             problem.severity = Severity::Note;
         }
         Some(problem)
@@ -128,7 +132,7 @@ fn endorsement_policy_help(member_peers: &[&ChannelSigner]) -> String {
 
     let mut member_msp_ids = msp_ids(member_peers);
     member_msp_ids.dedup();
-    let rule = Rule::OutOf {
+    let all_members_rule = Rule::OutOf {
         n: u32::try_from(member_msp_ids.len()).unwrap_or(u32::MAX),
         rules: member_msp_ids
             .into_iter()
@@ -138,9 +142,9 @@ fn endorsement_policy_help(member_peers: &[&ChannelSigner]) -> String {
 
     let mut help = format!(
         "to let its members endorse without other orgs, write `endorsementPolicy: \
-         {{signaturePolicy: \"{rule}\"}}` in the collection"
+         {{signaturePolicy: \"{all_members_rule}\"}}` in the collection"
     );
-    if !satisfies_signature_policy(member_peers, &signature_policy(&rule)) {
+    if !satisfies_signature_policy(member_peers, &signature_policy(&all_members_rule)) {
         help += "; `.peer` needs `EnableNodeOUs` (`fabkube explain FK0416`)";
     }
     help

@@ -34,7 +34,7 @@ const MAX_LISTED_ORGS: usize = 4;
 pub(crate) fn capability_problems(network: &Network, channel: &Channel) -> Vec<Problem> {
     let mut problems = Vec::new();
     for ChaincodeInChannel { chaincode, .. } in defined_chaincodes(network, channel) {
-        let needs_v2_lifecycle = chaincode.lifecycle != Lifecycle::Instantiation;
+        let needs_v2_lifecycle = chaincode.lifecycle == Lifecycle::Definition;
         if !needs_v2_lifecycle || channel.supports_v2_lifecycle() {
             continue;
         }
@@ -90,8 +90,6 @@ pub(crate) fn chaincode_problems(
 
     let root = assume_partners_can_endorse(root, channel);
     let evaluator = PolicyEvaluator::new(&root, identities, certificates);
-    // If the channel rejects one of the project's identities, it already gets a warning, and an
-    // error here would block a revocation.
     let project_signers = evaluator.signers(
         &[
             IdentityKind::Orderer,
@@ -100,7 +98,9 @@ pub(crate) fn chaincode_problems(
         ],
         Assumption::ProjectOnly,
     );
-    if !project_signers.iter().all(|signer| signer.is_valid()) {
+    let rejects_project_identity = project_signers.iter().any(|signer| !signer.is_valid());
+    if rejects_project_identity {
+        // That already gets a warning, and an error here would block a revocation.
         return Vec::new();
     }
 
@@ -174,12 +174,14 @@ impl ChaincodeTrial<'_> {
     fn check_deployment(&self) -> Result<(), Obstacle> {
         let chaincode = self.definition.chaincode;
         let channel_settings = self.definition.channel_settings;
+        // With BFT, `BlockValidation` needs a quorum of consenters, not a single orderer.
         if !is_bft(self.evaluator.root) {
             let orderers = self
                 .evaluator
                 .signers(&[IdentityKind::Orderer], Assumption::ManyOfEachKind);
             self.check_any_satisfies(&orderers, "orderer", BLOCK_VALIDATION)?;
         }
+
         if chaincode.lifecycle == Lifecycle::Instantiation {
             let admins = self.project_signers(IdentityKind::Admin, &channel_settings.orgs);
             return self.check_any_satisfies(&admins, "administrator", WRITERS);
@@ -220,12 +222,13 @@ impl ChaincodeTrial<'_> {
     /// Checks that a member can approve the definition. Each of the project's orgs approves if its
     /// peers join, even if they do not run the chaincode.
     fn check_approval(&self, member: &MemberOrg) -> Result<(), Obstacle> {
-        let Some(org) = member
-            .local_org_id()
-            .filter(|org| self.channel.members.contains(org))
-        else {
+        let Some(org) = member.local_org_id() else {
             return Ok(());
         };
+        let joins_channel = self.channel.members.contains(&org);
+        if !joins_channel {
+            return Ok(());
+        }
         let peers = self.project_signers(IdentityKind::Peer, &[org]);
         if peers.is_empty() {
             return Ok(());
@@ -299,6 +302,7 @@ impl ChaincodeTrial<'_> {
         }
 
         let is_satisfied = match &self.channel.config.application {
+            // Fabric has a default rule for channels without this policy.
             Some(application) if !self.has_policy(LIFECYCLE_ENDORSEMENT) => {
                 application.commit_rule().is_endorsed_by(&msp_ids(&peers))
             }
@@ -362,23 +366,20 @@ impl ChaincodeTrial<'_> {
         peers: &[&ChannelSigner],
         endorsement: Option<&Endorsement>,
     ) -> Option<String> {
-        let (policy_text, is_satisfied) = match endorsement {
-            Some(Endorsement::Signature(Policy::Signature(rule))) => (
-                rule.to_string(),
-                satisfies_signature_policy(peers, &signature_policy(rule)),
-            ),
+        if let Some(Endorsement::Signature(Policy::Signature(rule))) = endorsement {
+            let is_satisfied = satisfies_signature_policy(peers, &signature_policy(rule));
+            return (!is_satisfied).then(|| rule.to_string());
+        }
+        if self.definition.chaincode.lifecycle == Lifecycle::Instantiation {
             // The default of Fabric 1.4 is any member.
-            _ if self.definition.chaincode.lifecycle == Lifecycle::Instantiation => return None,
-            _ => {
-                let path = application_policy(endorsement)
-                    .channel_config_policy_reference
-                    .unwrap_or_default();
-                let is_satisfied = self.evaluator.satisfies(peers, &path);
-                (path, is_satisfied)
-            }
-        };
+            return None;
+        }
 
-        (!is_satisfied).then_some(policy_text)
+        let policy_path = application_policy(endorsement)
+            .channel_config_policy_reference
+            .unwrap_or_default();
+        let is_satisfied = self.evaluator.satisfies(peers, &policy_path);
+        (!is_satisfied).then_some(policy_path)
     }
 
     /// The problems that appear only after the deployment: with endorsements and with private data.
@@ -428,11 +429,14 @@ impl ChaincodeTrial<'_> {
         role: &str,
         policy: &str,
     ) -> Result<(), Obstacle> {
-        if signers.is_empty()
-            || signers
-                .iter()
-                .any(|signer| self.evaluator.signer_satisfies_all(signer, &[policy]))
-        {
+        // Without signers, nothing is known about the policy.
+        if signers.is_empty() {
+            return Ok(());
+        }
+        let is_satisfied = signers
+            .iter()
+            .any(|signer| self.evaluator.signer_satisfies_all(signer, &[policy]));
+        if is_satisfied {
             return Ok(());
         }
 
@@ -460,6 +464,13 @@ impl ChaincodeTrial<'_> {
     /// The peers of some of the project's orgs, and plenty for each member whose peers run
     /// elsewhere. For an org of the project, only its anchor peers show that it has such peers.
     fn endorsers(&self, orgs: &[OrgId]) -> Vec<&ChannelSigner> {
+        let mut endorsers = self.project_signers(IdentityKind::Peer, orgs);
+        endorsers.extend(self.assumed_external_peers());
+        endorsers
+    }
+
+    /// Stand-ins for the peers that members run outside the project.
+    fn assumed_external_peers(&self) -> Vec<&ChannelSigner> {
         let msps_with_external_peers: Vec<_> = self
             .channel
             .config
@@ -473,15 +484,11 @@ impl ChaincodeTrial<'_> {
             .map(|member| &member.msp_id)
             .collect();
 
-        let mut assumed_peers = self
+        let mut peers = self
             .evaluator
             .signers(&[IdentityKind::Peer], Assumption::ManyOfEachKind);
-        assumed_peers
-            .retain(|peer| peer.is_assumed() && msps_with_external_peers.contains(&&peer.msp_id));
-
-        let mut endorsers = self.project_signers(IdentityKind::Peer, orgs);
-        endorsers.extend(assumed_peers);
-        endorsers
+        peers.retain(|peer| peer.is_assumed() && msps_with_external_peers.contains(&&peer.msp_id));
+        peers
     }
 
     fn has_policy(&self, policy: &str) -> bool {
@@ -509,6 +516,7 @@ fn unsatisfied_policy_reason(action: &str, policy: &str, peers: &[&ChannelSigner
     let mut org_phrases = Vec::new();
     for org_peers in peers.chunk_by(|peer, next| peer.msp_id == next.msp_id) {
         let peers_phrase = if org_peers[0].is_assumed() {
+            // The number of peers outside the project is unknown.
             "the peers".to_owned()
         } else {
             count(org_peers.len(), "peer")

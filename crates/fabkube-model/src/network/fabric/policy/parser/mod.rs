@@ -50,17 +50,16 @@ pub(super) fn signature(text: &str) -> Result<Rule, String> {
     let depth = 0;
     let rule = parser.parse_rule(depth)?;
 
-    let trailing_token = parser.next_token();
-    match (trailing_token, rule) {
-        (Some(token), _) => Err(format!(
+    if let Some(trailing_token) = parser.next_token() {
+        return Err(format!(
             "{} after the end of the rule",
-            token.describe_as_unexpected()
-        )),
-        (None, Rule::SignedBy(principal)) => {
-            Err(format!("write a single principal as `OR('{principal}')`"))
-        }
-        (None, rule) => Ok(rule),
+            trailing_token.describe_as_unexpected()
+        ));
     }
+    if let Rule::SignedBy(principal) = &rule {
+        return Err(format!("write a single principal as `OR('{principal}')`"));
+    }
+    Ok(rule)
 }
 
 impl Policy {
@@ -290,7 +289,7 @@ impl Parser {
         let token = match self.next_token() {
             // The number may be in quotes.
             Some(Token::Text(text)) => match tokenize(&text)?.as_slice() {
-                [token] => Some(token.clone()),
+                [unquoted_token] => Some(unquoted_token.clone()),
                 _ => return Err(format!("`OutOf` needs a number first, not `'{text}'`")),
             },
             token => token,

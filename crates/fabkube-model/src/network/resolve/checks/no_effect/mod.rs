@@ -7,7 +7,7 @@ mod rules;
 use crate::diag::{Code, Place, Problem};
 use crate::input::values::ChangedSetting;
 use crate::network::resolve::context::Context;
-use crate::network::{Network, Role};
+use crate::network::{Network, Node, Org, Role};
 use crate::words::list_at_most;
 use rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,10 +33,11 @@ pub(super) fn check(cx: &Context<'_>, network: &Network) {
             .entry((rule.reason, rule.help))
             .or_default();
         ignored.places.insert(setting.place.clone());
-        ignored.names.insert(match setting.section {
+        let quoted_name = match setting.section {
             "nodes" => format!("`{path}`"),
             section => format!("`{section}.{path}`"),
-        });
+        };
+        ignored.names.insert(quoted_name);
     }
 
     for ((reason, help), IgnoredSettings { names, places }) in ignored_by_reason {
@@ -60,64 +61,87 @@ fn find_rule(
     network: &Network,
     setting: &ChangedSetting<'_>,
 ) -> Option<(Rule, &'static str)> {
-    let orgs = network
+    let nodes = affected_nodes(network, setting);
+    match setting.section {
+        "nodes" => {
+            let rules_per_node = nodes.map(|(org, node)| rules::for_node(cx, org, node));
+            rule_if_ignored_by_all(setting, rules_per_node)
+        }
+        role @ ("peer" | "orderer") => {
+            let rules_per_node = nodes
+                .filter(|(_, node)| node.role.as_str() == role)
+                .map(|(org, node)| rules::for_node(cx, org, node));
+            rule_if_ignored_by_all(setting, rules_per_node)
+        }
+        "defaults" if setting.is_in("podAntiAffinity") => {
+            find_anti_affinity_rule(cx, network, setting)
+        }
+        "couchdb" => {
+            let rules_per_peer = nodes
+                .filter(|(_, node)| node.role == Role::Peer)
+                .map(|(org, peer)| rules::for_couchdb(cx, org, peer));
+            rule_if_ignored_by_all(setting, rules_per_peer)
+        }
+        "gateway" | "chaincode" | "ca" | "cli" => {
+            let rules_per_org =
+                affected_orgs(network, setting).filter_map(|org| rules::for_org(cx, org, setting));
+            rule_if_ignored_by_all(setting, rules_per_org)
+        }
+        section => matching_rule(setting, &rules::for_network(cx, network, section)),
+    }
+}
+
+/// The rule by which all pods that inherit `defaults.podAntiAffinity` ignore it.
+fn find_anti_affinity_rule(
+    cx: &Context<'_>,
+    network: &Network,
+    setting: &ChangedSetting<'_>,
+) -> Option<(Rule, &'static str)> {
+    let values = &cx.inputs.values;
+    let node_pods = affected_nodes(network, setting)
+        .map(|(org, node)| values.node_settings(node.role.as_str(), &org.domain, &node.hostname));
+    let chaincode_pods = affected_orgs(network, setting)
+        .filter(|org| !org.chaincodes.is_empty())
+        .map(|org| values.org_pod_settings(&org.domain, "chaincode"));
+
+    let is_network_wide = setting.domain.is_none();
+    let kafka_components: &[&str] = if is_network_wide && network.kafka.is_some() {
+        &["kafka", "zookeeper"]
+    } else {
+        &[]
+    };
+    let kafka_pods = kafka_components
+        .iter()
+        .map(|component| values.pod_settings(component));
+
+    let rules_per_pod = node_pods
+        .chain(chaincode_pods)
+        .chain(kafka_pods)
+        .map(|pod| vec![rules::for_anti_affinity(&pod)]);
+    rule_if_ignored_by_all(setting, rules_per_pod)
+}
+
+fn affected_orgs<'a>(
+    network: &'a Network,
+    setting: &ChangedSetting<'_>,
+) -> impl Iterator<Item = &'a Org> {
+    network
         .orgs
         .iter()
-        .filter(|org| setting.domain.is_none_or(|domain| domain == org.domain));
-    let nodes = orgs
-        .clone()
+        .filter(move |org| setting.domain.is_none_or(|domain| domain == org.domain))
+}
+
+fn affected_nodes<'a>(
+    network: &'a Network,
+    setting: &ChangedSetting<'_>,
+) -> impl Iterator<Item = (&'a Org, &'a Node)> {
+    affected_orgs(network, setting)
         .flat_map(|org| org.nodes.iter().map(move |node| (org, node)))
-        .filter(|(_, node)| {
+        .filter(move |(_, node)| {
             setting
                 .hostname
                 .is_none_or(|hostname| hostname == node.hostname)
-        });
-
-    match setting.section {
-        "peer" | "orderer" | "nodes" => rule_if_ignored_by_all(
-            setting,
-            nodes
-                .filter(|(_, node)| {
-                    setting.section == "nodes" || setting.section == node.role.as_str()
-                })
-                .map(|(org, node)| rules::for_node(cx, org, node)),
-        ),
-        "defaults" if setting.is_in("podAntiAffinity") => {
-            let values = &cx.inputs.values;
-            let node_pods = nodes.map(|(org, node)| {
-                values.node_settings(node.role.as_str(), &org.domain, &node.hostname)
-            });
-            let chaincode_pods = orgs
-                .filter(|org| !org.chaincodes.is_empty())
-                .map(|org| values.org_pod_settings(&org.domain, "chaincode"));
-            let applies_to_kafka = network.kafka.is_some() && setting.domain.is_none();
-            let kafka_components: &[&str] = if applies_to_kafka {
-                &["kafka", "zookeeper"]
-            } else {
-                &[]
-            };
-            let kafka_pods = kafka_components
-                .iter()
-                .map(|component| values.pod_settings(component));
-
-            let rules_per_pod = node_pods
-                .chain(chaincode_pods)
-                .chain(kafka_pods)
-                .map(|pod| vec![rules::for_anti_affinity(&pod)]);
-            rule_if_ignored_by_all(setting, rules_per_pod)
-        }
-        "couchdb" => rule_if_ignored_by_all(
-            setting,
-            nodes
-                .filter(|(_, node)| node.role == Role::Peer)
-                .map(|(org, node)| rules::for_couchdb(cx, org, node)),
-        ),
-        "gateway" | "chaincode" | "ca" | "cli" => rule_if_ignored_by_all(
-            setting,
-            orgs.filter_map(|org| rules::for_org(cx, org, setting)),
-        ),
-        section => matching_rule(setting, &rules::for_network(cx, network, section)),
-    }
+        })
 }
 
 /// The rule by which the first component ignores a setting, if all others ignore it too.

@@ -32,6 +32,7 @@ pub(super) struct Rule {
 pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) -> Vec<Rule> {
     let settings = &cx.inputs.values.settings;
     let agents = &network.agents;
+    let has_fabkube_image = agents.image.is_some();
     match section {
         "namespaces" => vec![
             Rule {
@@ -41,7 +42,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
                 help: "set the namespace of each org in `namespaces.of`; an org that is not \
                    listed there gets a namespace with its own name",
             },
-            // An explicit `single` turns the orgs' namespaces off.
+            // No warning with an explicit `mode: single`, which turns `of` off on purpose.
             Rule {
                 paths: &["of"],
                 is_ignored: is_default(&settings.namespaces.mode),
@@ -65,7 +66,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
         "fabkube" => vec![
             Rule {
                 paths: &["image"],
-                is_ignored: agents.image.is_none(),
+                is_ignored: !has_fabkube_image,
                 reason: "without both a `repository` and a `tag` or `digest`",
                 help: "complete the image's name (`fabkube explain operator`), or remove it",
             },
@@ -74,7 +75,7 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
         "jobs" if agents.has_jobs => vec![
             Rule {
                 paths: &["image"],
-                is_ignored: agents.image.is_some(),
+                is_ignored: has_fabkube_image,
                 reason: "because the Jobs run `fabkube.image`",
                 help: "remove `jobs.image`",
             },
@@ -83,12 +84,14 @@ pub(super) fn for_network(cx: &Context<'_>, network: &Network, section: &str) ->
         ],
         "kafka" | "zookeeper" if network.kafka.is_some() => {
             let pod = cx.inputs.values.pod_settings(section);
-            [for_pod(cx, &pod.image), vec![for_anti_affinity(&pod)]].concat()
+            let mut rules = for_pod(cx, &pod.image);
+            rules.push(for_anti_affinity(&pod));
+            rules
         }
         "operator" if agents.operator.is_some() => vec![for_user_and_group_ids(cx)],
         "operator" => vec![Rule {
             paths: &["allow"],
-            is_ignored: agents.has_jobs && agents.image.is_none(),
+            is_ignored: agents.has_jobs && !has_fabkube_image,
             reason: "on Jobs without `fabkube.image`",
             help: "remove it, and make destructive changes yourself (`fabkube explain apply`)",
         }],
@@ -142,7 +145,8 @@ pub(super) fn for_org(
         }
         "chaincode" => {
             let runtime = org.chaincode_runtime()?.kind();
-            (runtime != RuntimeKind::None).then(|| for_chaincode(cx, org, runtime, setting))
+            let runs_chaincodes = runtime != RuntimeKind::None;
+            runs_chaincodes.then(|| for_chaincode(cx, org, runtime, setting))
         }
         "ca" if org.fabric_ca.is_some() => {
             let ca = values.ca_settings(&org.domain);
@@ -157,21 +161,16 @@ fn for_chaincode(
     cx: &Context<'_>,
     org: &Org,
     runtime: RuntimeKind,
-    setting: &ChangedSetting<'_>,
+    changed: &ChangedSetting<'_>,
 ) -> Vec<Rule> {
     let settings = cx.inputs.values.chaincode(&org.domain);
+    let has_servers = !org.chaincodes.is_empty();
     // A chaincode can have `runtime: ccaas` although its org has another runtime.
-    let has_servers = runtime == RuntimeKind::Ccaas || !org.chaincodes.is_empty();
+    let uses_ccaas = runtime == RuntimeKind::Ccaas || has_servers;
     // Orgs can share the namespace of their Jobs, so its LimitRange has the general `resources`.
-    let applies_to_limit_range = runtime == RuntimeKind::K8s && setting.domain.is_none();
+    let is_network_wide = changed.domain.is_none();
+    let applies_to_limit_range = runtime == RuntimeKind::K8s && is_network_wide;
     let has_docker_pod = org.docker.is_some();
-    // A `path` counts even beside an `image`, which CI may set for only some commands.
-    let has_sources = cx
-        .inputs
-        .network
-        .iter()
-        .flat_map(|file| &file.content.network.chaincodes)
-        .any(|chaincode| non_empty_text(&chaincode.path).is_some());
 
     vec![
         Rule {
@@ -187,13 +186,13 @@ fn for_chaincode(
                 "podSecurityContext",
                 "securityContext",
             ],
-            is_ignored: !has_servers,
+            is_ignored: !uses_ccaas,
             reason: "without `runtime: ccaas`",
             help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["resources"],
-            is_ignored: !has_servers && !applies_to_limit_range,
+            is_ignored: !uses_ccaas && !applies_to_limit_range,
             reason: "without `runtime: ccaas`",
             help: CHANGE_RUNTIME_HELP,
         },
@@ -208,13 +207,13 @@ fn for_chaincode(
                 "podAnnotations",
                 "serviceAccount",
             ],
-            is_ignored: !has_servers && !has_docker_pod,
+            is_ignored: !uses_ccaas && !has_docker_pod,
             reason: "without `runtime: ccaas`",
             help: CHANGE_RUNTIME_HELP,
         },
         Rule {
             paths: &["registry", "platform", "buildArgs"],
-            is_ignored: !org.chaincodes.is_empty() && !has_sources,
+            is_ignored: has_servers && !any_chaincode_has_path(cx),
             reason: "because no chaincode is built from a `path`",
             help: "remove the setting; a chaincode's `image` is pulled from the registry in \
                    its name, or else from `image.registry`",
@@ -249,6 +248,15 @@ fn for_chaincode(
         for_anti_affinity(&cx.inputs.values.org_pod_settings(&org.domain, "chaincode")),
         for_user_and_group_ids(cx),
     ]
+}
+
+/// A `path` counts even beside an `image`, which CI may set for only some commands.
+fn any_chaincode_has_path(cx: &Context<'_>) -> bool {
+    cx.inputs
+        .network
+        .iter()
+        .flat_map(|file| &file.content.network.chaincodes)
+        .any(|chaincode| non_empty_text(&chaincode.path).is_some())
 }
 
 /// The rule for a pod that is kept apart from its siblings.
@@ -335,7 +343,7 @@ pub(super) fn for_couchdb(cx: &Context<'_>, org: &Org, peer: &Node) -> Vec<Rule>
 fn for_exposure(settings: &ExposureSettings) -> Vec<Rule> {
     let expose_type = &settings.kind;
     if expose_type.is(ExposeType::None) {
-        // An explicit `none` turns the exposure off.
+        // No warning with an explicit `type: none`, which turns the exposure off on purpose.
         return vec![Rule {
             paths: &["expose"],
             is_ignored: is_default(expose_type),

@@ -43,11 +43,11 @@ pub(crate) struct PolicyBuilder<'a> {
 impl<'a> PolicyBuilder<'a> {
     pub(crate) fn new(
         cx: &'a Context<'_>,
-        namespaces: &[Namespace],
+        all_namespaces: &[Namespace],
         orgs: &'a [Org],
         kafka: Option<&'a Kafka>,
     ) -> Self {
-        let namespaces_with_pods = namespaces
+        let namespaces = all_namespaces
             .iter()
             .filter(|namespace| !namespace.has_only_chaincode_jobs())
             .map(|namespace| namespace.name.clone())
@@ -66,7 +66,7 @@ impl<'a> PolicyBuilder<'a> {
             agent_components,
             settings: &settings.network_policies,
             network_name: &cx.network_name,
-            namespaces: namespaces_with_pods,
+            namespaces,
             orgs,
             kafka,
         }
@@ -75,7 +75,7 @@ impl<'a> PolicyBuilder<'a> {
     /// The NetworkPolicies of one namespace. If network policies are disabled, only those that
     /// protect a shared Docker are returned.
     pub(crate) fn for_namespace(&self, namespace: &Namespace) -> Vec<NetworkPolicy> {
-        let orgs: Vec<&Org> = self
+        let resident_orgs: Vec<&Org> = self
             .orgs
             .iter()
             .filter(|org| org.namespace == namespace.name)
@@ -83,7 +83,7 @@ impl<'a> PolicyBuilder<'a> {
 
         let mut policies = Vec::new();
         // Access to Docker means control of its machine, so it is always protected.
-        for org in &orgs {
+        for org in &resident_orgs {
             if let Some(docker) = &org.docker {
                 policies.push(self.docker_policy(org, docker));
             }
@@ -95,16 +95,20 @@ impl<'a> PolicyBuilder<'a> {
         if !namespace.has_only_chaincode_jobs() {
             policies.push(self.default_deny_policy());
         }
-        if let Some(policy) = self.orderer_policy(&orgs) {
+        if let Some(policy) = self.orderer_policy(&resident_orgs) {
             policies.push(policy);
         }
-        for org in orgs.iter().filter(|org| org.has_peers()) {
+        for org in resident_orgs.iter().filter(|org| org.has_peers()) {
             policies.push(self.peer_policy(org));
         }
-        for org in orgs.iter().filter(|org| !org.chaincodes.is_empty()) {
+        for org in resident_orgs
+            .iter()
+            .filter(|org| !org.chaincodes.is_empty())
+        {
             policies.push(self.chaincode_server_policy(org));
         }
 
+        // An org's chaincode Jobs can run in another namespace than the org itself.
         let has_chaincode_jobs = self
             .orgs
             .iter()
@@ -113,10 +117,13 @@ impl<'a> PolicyBuilder<'a> {
         if has_chaincode_jobs {
             policies.push(self.chaincode_job_policy());
         }
-        for ca in orgs.iter().filter_map(|org| org.fabric_ca.as_ref()) {
+        for ca in resident_orgs
+            .iter()
+            .filter_map(|org| org.fabric_ca.as_ref())
+        {
             policies.push(self.fabric_ca_policy(ca));
         }
-        if !orgs.is_empty()
+        if !resident_orgs.is_empty()
             && let Some(policy) = self.operator_policy()
         {
             policies.push(policy);
@@ -152,31 +159,18 @@ impl<'a> PolicyBuilder<'a> {
         }
 
         let consenter_sources = &self.settings.consenters;
-        let admin_sources = &self.settings.admins;
+        let grpc_components = self.with_agent_components(&["peer", "orderer", "cli"]);
+        // Orderers without a separate cluster port accept external consenters on the gRPC port.
+        let grpc_clients = self.allow_clients(&grpc_components, consenter_sources);
+        let cluster_clients = allow_only(self.component_pods(&["orderer"]), consenter_sources);
+        let admin_pods = self.component_pods(&self.with_agent_components(&["cli"]));
+        let admin_clients = allow_only(admin_pods, &self.settings.admins);
+        let operations_clients = self.allow_monitors(&self.agent_components);
         let rules = [
-            // Orderers without a separate cluster port accept external consenters here.
-            (
-                Listener::Grpc,
-                self.allow_clients(
-                    &self.with_agent_components(&["peer", "orderer", "cli"]),
-                    consenter_sources,
-                ),
-            ),
-            (
-                Listener::Cluster,
-                allow_only(self.component_pods(&["orderer"]), consenter_sources),
-            ),
-            (
-                Listener::Admin,
-                allow_only(
-                    self.component_pods(&self.with_agent_components(&["cli"])),
-                    admin_sources,
-                ),
-            ),
-            (
-                Listener::Operations,
-                self.allow_monitors(&self.agent_components),
-            ),
+            (Listener::Grpc, grpc_clients),
+            (Listener::Cluster, cluster_clients),
+            (Listener::Admin, admin_clients),
+            (Listener::Operations, operations_clients),
         ];
 
         let no_org = None;
@@ -192,7 +186,31 @@ impl<'a> PolicyBuilder<'a> {
     fn peer_policy(&self, org: &Org) -> NetworkPolicy {
         let selector =
             self.with_instance_label(names::org_selector(&org.name, Role::Peer.as_str()));
-        let chaincode_pods = match org.chaincode_runtime() {
+
+        let grpc_components = self.with_agent_components(&["peer", "cli"]);
+        let no_extra_sources = &[];
+        let grpc_clients = self.allow_clients(&grpc_components, no_extra_sources);
+        let chaincode_clients = allow_only(
+            self.chaincode_pods_dialling_peers(org),
+            &self.settings.chaincodes,
+        );
+        let operations_clients = self.allow_monitors(&self.agent_components);
+        let rules = [
+            (Listener::Grpc, grpc_clients),
+            (Listener::Chaincode, chaincode_clients),
+            (Listener::Operations, operations_clients),
+        ];
+
+        NetworkPolicy {
+            name: names::node_group(&org.name, Role::Peer),
+            labels: names::node_labels(self.network_name, Role::Peer, Some(&org.name)),
+            selector,
+            ingress: ingress_rules(org.nodes.iter().flat_map(|node| &node.ports), rules),
+        }
+    }
+
+    fn chaincode_pods_dialling_peers(&self, org: &Org) -> Vec<PodSource> {
+        match org.chaincode_runtime() {
             Some(ChaincodeRuntime::Docker(docker)) => match docker.host {
                 // Chaincodes have the IP address of the pod in which their Docker runs.
                 DockerHost::Pod(_) => vec![self.org_pods(org, Role::Peer.as_str())],
@@ -206,32 +224,6 @@ impl<'a> PolicyBuilder<'a> {
             }],
             // Peers dial chaincodes that run as services.
             Some(ChaincodeRuntime::Ccaas | ChaincodeRuntime::None) | None => Vec::new(),
-        };
-
-        let no_extra_sources = &[];
-        let rules = [
-            (
-                Listener::Grpc,
-                self.allow_clients(
-                    &self.with_agent_components(&["peer", "cli"]),
-                    no_extra_sources,
-                ),
-            ),
-            (
-                Listener::Chaincode,
-                allow_only(chaincode_pods, &self.settings.chaincodes),
-            ),
-            (
-                Listener::Operations,
-                self.allow_monitors(&self.agent_components),
-            ),
-        ];
-
-        NetworkPolicy {
-            name: names::node_group(&org.name, Role::Peer),
-            labels: names::node_labels(self.network_name, Role::Peer, Some(&org.name)),
-            selector,
-            ingress: ingress_rules(org.nodes.iter().flat_map(|node| &node.ports), rules),
         }
     }
 
@@ -239,7 +231,7 @@ impl<'a> PolicyBuilder<'a> {
     /// they run.
     fn chaincode_server_policy(&self, org: &Org) -> NetworkPolicy {
         let selector = self.with_instance_label(names::org_selector(&org.name, names::CHAINCODE));
-        let ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
+        let unique_ports: BTreeSet<u16> = org.chaincodes.iter().map(|server| server.port).collect();
         let peer_pods = self.org_pods(org, Role::Peer.as_str());
         let flow_pods = PodSource {
             namespaces: vec![org.namespace.clone()],
@@ -251,7 +243,7 @@ impl<'a> PolicyBuilder<'a> {
             labels: names::chaincode_labels(self.network_name, Some(&org.name)),
             selector,
             ingress: vec![ingress_from_pods(
-                &Vec::from_iter(ports),
+                &Vec::from_iter(unique_ports),
                 vec![peer_pods, flow_pods],
             )],
         }
@@ -318,10 +310,13 @@ impl<'a> PolicyBuilder<'a> {
         broker_clients.push(source_for(brokers));
         let broker_rules = vec![ingress_from_pods(&[kafka.port], broker_clients)];
 
-        let ports = kafka.zookeeper.ports;
+        let zookeeper_ports = kafka.zookeeper.ports;
         let zookeeper_rules = vec![
-            ingress_from_pods(&[ports.client], vec![source_for(brokers)]),
-            ingress_from_pods(&[ports.peer, ports.election], vec![source_for(zookeepers)]),
+            ingress_from_pods(&[zookeeper_ports.client], vec![source_for(brokers)]),
+            ingress_from_pods(
+                &[zookeeper_ports.peer, zookeeper_ports.election],
+                vec![source_for(zookeepers)],
+            ),
         ];
 
         [
@@ -412,22 +407,21 @@ fn ingress_rules<'a, const N: usize>(
     ports: impl Iterator<Item = &'a Port>,
     rules: [(Listener, AllowedClients); N],
 ) -> Vec<Ingress> {
-    let named_ports: BTreeSet<(&str, u16)> =
-        ports.map(|port| (port.name.as_str(), port.port)).collect();
+    let ports: Vec<&Port> = ports.collect();
     let mut ingress = Vec::new();
     for (listener, allowed_clients) in rules {
         let has_sources = match &allowed_clients {
             AllowedClients::Everywhere => true,
             AllowedClients::Only { pods, written } => !pods.is_empty() || !written.is_empty(),
         };
-        let listener_ports: Vec<u16> = named_ports
+        let port_numbers: BTreeSet<u16> = ports
             .iter()
-            .filter(|(name, _)| *name == listener.as_str())
-            .map(|(_, port)| *port)
+            .filter(|port| port.name == listener)
+            .map(|port| port.port)
             .collect();
-        if has_sources && !listener_ports.is_empty() {
+        if has_sources && !port_numbers.is_empty() {
             ingress.push(Ingress {
-                ports: listener_ports,
+                ports: port_numbers.into_iter().collect(),
                 from: allowed_clients,
             });
         }

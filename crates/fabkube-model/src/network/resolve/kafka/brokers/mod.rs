@@ -68,6 +68,12 @@ struct InvalidBroker {
     help: String,
 }
 
+/// How two brokers differ, and how to correct it.
+struct Mismatch {
+    difference: String,
+    help: String,
+}
+
 /// The Kafka cluster that the brokers of all channels describe; `None` if there are no brokers, if
 /// they are external, or if they are invalid, which is reported.
 pub(super) fn layout(
@@ -113,25 +119,25 @@ fn layout_behind_services(
     let domain =
         addresses::service_fqdn(&headless_service, &first_broker.namespace, cluster_domain);
 
-    let has_service_per_broker = services.len() > 1;
-    let listed_broker_count = has_service_per_broker.then_some(services.len());
-    let (shared_service, broker_services) = if has_service_per_broker {
-        (None, services)
-    } else {
-        (services.first().cloned(), Vec::new())
-    };
-
-    KafkaLayout {
+    let mut layout = KafkaLayout {
         name,
         headless_service,
         namespace: first_broker.namespace.clone(),
         port: first_broker.port,
         domain,
-        listed_broker_count,
-        shared_service,
-        broker_services,
+        listed_broker_count: None,
+        shared_service: None,
+        broker_services: Vec::new(),
         place: place.clone(),
+    };
+    let has_service_per_broker = services.len() > 1;
+    if has_service_per_broker {
+        layout.listed_broker_count = Some(services.len());
+        layout.broker_services = services;
+    } else {
+        layout.shared_service = services.first().cloned();
     }
+    layout
 }
 
 /// Each broker with its meaning, if all are valid and belong to one Kafka cluster that fabkube
@@ -170,7 +176,7 @@ fn parse_local_brokers<'b>(
         cx.report_at_both(Code::InvalidBrokers, places, message, help);
     }
     for (address, broker) in &local_brokers {
-        if let Some((difference, help)) = cluster_mismatch(first_broker, broker) {
+        if let Some(Mismatch { difference, help }) = cluster_mismatch(first_broker, broker) {
             has_errors = true;
             let message = format!("the brokers `{first_address}` and `{address}` {difference}");
             let places = [&address.place, &first_address.place];
@@ -206,11 +212,10 @@ fn stateful_set_name(services: &[String]) -> String {
     }
 
     let mut common_prefix = first.clone();
-    while !rest
-        .iter()
-        .all(|service| service.starts_with(&common_prefix))
-    {
-        common_prefix.pop();
+    for service in rest {
+        while !service.starts_with(&common_prefix) {
+            common_prefix.pop();
+        }
     }
     match common_prefix.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-') {
         "" => "kafka".to_owned(),
@@ -242,21 +247,13 @@ fn parse_broker_if_local(
     }
     addresses::check_host(&host).map_err(invalid_broker)?;
 
-    let cluster_suffix = format!(".svc.{}", network_names.cluster_domain);
-    let host_without_suffix = host
-        .strip_suffix(&cluster_suffix)
-        .or_else(|| host.strip_suffix(".svc"));
-    let has_svc_suffix = host_without_suffix.is_some();
-    let dns_labels: Vec<&str> = host_without_suffix.unwrap_or(&host).split('.').collect();
-    let pod_in_first_label = dns_labels.first().and_then(|label| parse_pod_name(label));
-    let is_namespace = |label: &str| has_svc_suffix || network_names.namespaces.contains(label);
-
-    let (pod, service, namespace) = match (dns_labels.as_slice(), pod_in_first_label) {
-        (&[service], _) if !has_svc_suffix => (None, service, None),
-        (&[service, namespace], _) if is_namespace(namespace) => (None, service, Some(namespace)),
-        (&[_pod_name, service], Some(pod)) => (Some(pod), service, None),
-        (&[_pod_name, service, namespace], Some(pod)) => (Some(pod), service, Some(namespace)),
-        _ => return Ok(None),
+    let Some(ClusterHost {
+        pod,
+        service,
+        namespace,
+    }) = parse_cluster_host(&host, network_names)
+    else {
+        return Ok(None);
     };
     let namespace = match namespace {
         Some(namespace) => namespace,
@@ -279,6 +276,50 @@ fn parse_broker_if_local(
     }))
 }
 
+/// The parts of a host name in the cluster: `[pod.]service[.namespace]`.
+struct ClusterHost<'h> {
+    pod: Option<PodName>,
+    service: &'h str,
+    namespace: Option<&'h str>,
+}
+
+fn parse_cluster_host<'h>(
+    host: &'h str,
+    network_names: NetworkNames<'_>,
+) -> Option<ClusterHost<'h>> {
+    let cluster_suffix = format!(".svc.{}", network_names.cluster_domain);
+    let host_without_suffix = host
+        .strip_suffix(&cluster_suffix)
+        .or_else(|| host.strip_suffix(".svc"));
+    let has_svc_suffix = host_without_suffix.is_some();
+    let is_namespace = |label: &str| has_svc_suffix || network_names.namespaces.contains(label);
+
+    let dns_labels: Vec<&str> = host_without_suffix.unwrap_or(host).split('.').collect();
+    match dns_labels[..] {
+        [service] if !has_svc_suffix => Some(ClusterHost {
+            pod: None,
+            service,
+            namespace: None,
+        }),
+        [service, namespace] if is_namespace(namespace) => Some(ClusterHost {
+            pod: None,
+            service,
+            namespace: Some(namespace),
+        }),
+        [pod, service] => Some(ClusterHost {
+            pod: Some(parse_pod_name(pod)?),
+            service,
+            namespace: None,
+        }),
+        [pod, service, namespace] => Some(ClusterHost {
+            pod: Some(parse_pod_name(pod)?),
+            service,
+            namespace: Some(namespace),
+        }),
+        _ => None,
+    }
+}
+
 fn loopback_reason(broker: &str) -> String {
     let default_brokers = versions::DEFAULT_VERSION
         .configtxgen_defaults()
@@ -299,15 +340,19 @@ fn default_namespace<'a>(
     network_names: NetworkNames<'a>,
 ) -> Result<&'a str, InvalidBroker> {
     let orderer_namespaces: Vec<&str> = network_names.orderer_namespaces.iter().copied().collect();
-    let reason = match orderer_namespaces[..] {
-        [namespace] => return Ok(namespace),
-        [] => format!(
+    if let [only_namespace] = orderer_namespaces[..] {
+        return Ok(only_namespace);
+    }
+
+    let reason = if orderer_namespaces.is_empty() {
+        format!(
             "`{broker}` has no namespace, and there are no orderers whose namespace could be used"
-        ),
-        _ => format!(
+        )
+    } else {
+        format!(
             "`{broker}` has no namespace, and orderers are in several: `{}`",
             orderer_namespaces.join("`, `")
-        ),
+        )
     };
     let example_namespace = orderer_namespaces.first().unwrap_or(&"default");
     let help = format!("add the namespace: `{host}.{example_namespace}:{port}`");
@@ -329,13 +374,16 @@ fn parse_pod_name(label: &str) -> Option<PodName> {
 }
 
 /// Why two brokers belong to different Kafka clusters, and the help.
-fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<(String, String)> {
+fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<Mismatch> {
+    let mixes_pod_and_service = first.pod.is_some() != second.pod.is_some();
+    if mixes_pod_and_service {
+        return Some(Mismatch {
+            difference: "cannot be mixed: one is a pod, the other a Service".to_owned(),
+            help: "list either all pods, or only their Service".to_owned(),
+        });
+    }
+
     let differing_part = match (&first.pod, &second.pod) {
-        (Some(_), None) | (None, Some(_)) => {
-            let difference = "cannot be mixed: one is a pod, the other a Service";
-            let help = "list either all pods, or only their Service";
-            return Some((difference.to_owned(), help.to_owned()));
-        }
         (Some(first_pod), Some(second_pod))
             if first_pod.stateful_set != second_pod.stateful_set =>
         {
@@ -350,7 +398,10 @@ fn cluster_mismatch(first: &LocalBroker, second: &LocalBroker) -> Option<(String
         "use the same {differing_part} for all brokers, in every channel: a network has one Kafka \
          cluster"
     );
-    Some((format!("have different {differing_part}s"), help))
+    Some(Mismatch {
+        difference: format!("have different {differing_part}s"),
+        help,
+    })
 }
 
 /// The number of brokers; `None` if the numbers of their pods have a gap, which is reported.
@@ -365,11 +416,9 @@ fn count_brokers(
         .collect();
     let count = addresses_by_ordinal.len();
     let first_gap = (0..count).find(|ordinal| !addresses_by_ordinal.contains_key(ordinal));
-    let Some(missing_ordinal) = first_gap else {
-        return Some(count);
-    };
-
-    if let Some((last_ordinal, address)) = addresses_by_ordinal.last_key_value() {
+    if let Some(missing_ordinal) = first_gap
+        && let Some((last_ordinal, last_address)) = addresses_by_ordinal.last_key_value()
+    {
         let missing_pod = format!("{stateful_set}-{missing_ordinal}");
         let message = format!(
             "the brokers include the pod `{stateful_set}-{last_ordinal}`, but not `{missing_pod}`"
@@ -377,9 +426,10 @@ fn count_brokers(
         let help = format!(
             "add the pod `{missing_pod}`: a StatefulSet numbers its pods from 0 without a gap"
         );
-        cx.report_at(Code::InvalidBrokers, &address.place, message, help);
+        cx.report_at(Code::InvalidBrokers, &last_address.place, message, help);
+        return None;
     }
-    None
+    Some(count)
 }
 
 /// Notes brokers that fabkube does not run.

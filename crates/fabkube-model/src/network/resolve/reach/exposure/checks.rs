@@ -22,28 +22,41 @@ pub(super) fn read_port(cx: &Context<'_>, setting: &Spanned<i64>) -> Option<u16>
     port.ok().filter(|port| *port > 0)
 }
 
+/// Why an external host is rejected, and how to correct it.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct InvalidHost {
+    pub reason: String,
+    pub help: &'static str,
+}
+
+impl InvalidHost {
+    fn new(reason: impl Into<String>, help: &'static str) -> Self {
+        Self {
+            reason: reason.into(),
+            help,
+        }
+    }
+}
+
 /// Checks an external host; with `RoutedByName::Yes`, it must be a DNS name. The error is the
 /// reason and the remedy.
-pub(super) fn check_host(
-    host: &str,
-    routed_by_name: RoutedByName,
-) -> Result<(), (String, &'static str)> {
+pub(super) fn check_host(host: &str, routed_by_name: RoutedByName) -> Result<(), InvalidHost> {
     if addresses::check_host(host).is_err() {
         let reason = "it is neither a DNS name nor an IP address";
         let help =
             "write only the host, without `*` or a port; the port has its own setting, `port`";
-        return Err((reason.to_owned(), help));
+        return Err(InvalidHost::new(reason, help));
     }
     if host.ends_with('.') {
         let reason = "names in certificates do not end with a dot";
         let help = "remove the dot at the end";
-        return Err((reason.to_owned(), help));
+        return Err(InvalidHost::new(reason, help));
     }
     if addresses::is_loopback(host) {
         let reason = "it always means the client's own machine";
         let help = "write a host that other machines can reach, or remove it: certificates \
                     contain `localhost` anyway";
-        return Err((reason.to_owned(), help));
+        return Err(InvalidHost::new(reason, help));
     }
 
     // Fabric does not put IPv6 addresses in brackets (orderer/consensus/etcdraft/chain.go and
@@ -52,7 +65,7 @@ pub(super) fn check_host(
     if is_ipv6 {
         let reason = "Fabric cannot connect to IPv6 addresses in a channel's configuration";
         let help = "write a DNS name for that address";
-        return Err((reason.to_owned(), help));
+        return Err(InvalidHost::new(reason, help));
     }
 
     if routed_by_name == RoutedByName::Yes {
@@ -60,9 +73,9 @@ pub(super) fn check_host(
                     the Ingress or Gateway controller";
         if host.parse::<IpAddr>().is_ok() {
             let reason = "`ingress` and `tlsRoute` select nodes by DNS name, not by IP address";
-            return Err((reason.to_owned(), help));
+            return Err(InvalidHost::new(reason, help));
         }
-        names::check_subdomain(host).map_err(|reason| (reason, help))?;
+        names::check_subdomain(host).map_err(|reason| InvalidHost::new(reason, help))?;
     }
     Ok(())
 }

@@ -128,6 +128,7 @@ impl Exposures {
             for exposed_port in &mut exposure.ports {
                 let dir_and_listener = (target.crypto_dir.as_str(), exposed_port.name.as_str());
                 exposed_port.node_port = assigned_ports.get(&dir_and_listener).copied();
+                // Without a declared port, clients connect to the node port itself.
                 if exposed_port.port == target::PENDING_NODE_PORT {
                     exposed_port.port = exposed_port.node_port.unwrap_or_default();
                 }

@@ -60,7 +60,8 @@ pub(super) fn allocate<'a>(
 
     // Declared ports take precedence over those in the lock file.
     for (request, port) in declared_requests.into_iter().chain(locked_requests) {
-        let is_in_range = DEFAULT_NODE_PORT_RANGE.contains(&port) || range.contains(&port);
+        let is_in_range = DEFAULT_NODE_PORT_RANGE.contains(&port)
+            || range.as_ref().is_some_and(|range| range.contains(&port));
         if request.declared_port.is_some() && !is_in_range {
             cx.report(port_range_warning(port, &request.place));
         }
@@ -68,31 +69,31 @@ pub(super) fn allocate<'a>(
         assigned_ports.insert((&request.crypto_dir, request.listener.as_str()), port);
     }
 
+    let Some(range) = range else {
+        // The invalid range is already reported.
+        return (assigned_ports, Vec::new());
+    };
     let reserved_ports: BTreeSet<u16> = locked_ports
         .values()
         .flat_map(|ports| ports.values())
         .copied()
         .collect();
-    let is_range_valid = !range.is_empty();
     let mut free_ports =
         range.filter(|port| !reserved_ports.contains(port) && !requests_by_port.contains_key(port));
     let mut new_allocations = Vec::new();
     for request in unassigned_requests {
-        match free_ports.next() {
-            Some(port) => {
-                assigned_ports.insert((&request.crypto_dir, request.listener.as_str()), port);
-                new_allocations.push(PortAllocation {
-                    crypto_dir: request.crypto_dir.clone(),
-                    listener: request.listener,
-                    port,
-                    service_name: request.service_name.clone(),
-                    place: request.place.clone(),
-                });
-            }
-            // An invalid range is already reported.
-            None if !is_range_valid => {}
-            None => cx.report(range_exhausted_problem(request, &range_setting.place)),
-        }
+        let Some(port) = free_ports.next() else {
+            cx.report(range_exhausted_problem(request, &range_setting.place));
+            continue;
+        };
+        assigned_ports.insert((&request.crypto_dir, request.listener.as_str()), port);
+        new_allocations.push(PortAllocation {
+            crypto_dir: request.crypto_dir.clone(),
+            listener: request.listener,
+            port,
+            service_name: request.service_name.clone(),
+            place: request.place.clone(),
+        });
     }
     (assigned_ports, new_allocations)
 }
@@ -147,23 +148,21 @@ fn port_range_warning(port: u16, place: &Place) -> Problem {
     )
 }
 
-/// Parses a port range such as `30000-32767`. Reports an invalid one, and returns an empty range.
-fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> RangeInclusive<u16> {
-    const EMPTY_RANGE: RangeInclusive<u16> = RangeInclusive::new(1, 0);
-
+/// Parses a port range such as `30000-32767`. Reports an invalid one, and returns `None`.
+fn read_range(cx: &Context<'_>, range: &Spanned<String>) -> Option<RangeInclusive<u16>> {
     if let Some((first, last)) = range.split_once('-')
         && let Ok(first) = first.trim().parse::<u16>()
         && let Ok(last) = last.trim().parse::<u16>()
         && 0 < first
         && first <= last
     {
-        return first..=last;
+        return Some(first..=last);
     }
 
     let message = format!("invalid port range `{range}`");
     let help = "write the first and the last port: `30000-32767`";
     cx.report_at(Code::InvalidNodePorts, &range.place, message, help);
-    EMPTY_RANGE
+    None
 }
 
 #[cfg(test)]

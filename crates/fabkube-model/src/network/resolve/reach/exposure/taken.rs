@@ -61,13 +61,13 @@ fn collect_name_claims<'a>(cx: &Context<'_>, orgs: &'a [OrgDraft]) -> ClaimsByNa
             }
         }
 
-        let service = org.service_name();
+        let org_service = org.service_name();
         if !org.nodes.is_empty() {
-            for name in cx.service_names(&service, &org.namespace) {
+            for name in cx.service_names(&org_service, &org.namespace) {
                 let claim = NameClaim {
                     owner: Owner::OrgService(org.id),
                     kind: NameKind::Exclusive,
-                    description: format!("the Service `{service}`"),
+                    description: format!("the Service `{org_service}`"),
                     place: &org.place,
                 };
                 add_claim(&mut claims_by_name, &name, claim);
@@ -154,13 +154,14 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
         .values()
         .flat_map(|exposure| exposure.ports.iter().map(move |port| (exposure, port)));
     for (exposure, port) in exposed_ports {
-        // Port 0 and duplicate node ports are already reported.
-        let Some(address) = exposure
-            .address(port.name)
-            .filter(|address| address.port > 0)
-        else {
+        let Some(address) = exposure.address(port.name) else {
             continue;
         };
+        let is_port_unallocated = address.port == 0;
+        if is_port_unallocated {
+            // The allocation of node ports has reported this.
+            continue;
+        }
 
         let normalized_address =
             HostPort::new(addresses::normalize_host(&address.host), address.port);
@@ -170,10 +171,10 @@ fn check_addresses(cx: &Context<'_>, exposures: &Exposures) {
             continue;
         };
         let shares_node_port = port.node_port.is_some() && port.node_port == earlier_node_port;
-        if shares_node_port {
-            continue;
+        // A duplicate node port is already reported.
+        if !shares_node_port {
+            report_duplicate_address(cx, earlier_exposure, exposure, &address.to_string());
         }
-        report_duplicate_address(cx, earlier_exposure, exposure, &address.to_string());
     }
 }
 
@@ -187,10 +188,11 @@ fn check_controllers(cx: &Context<'_>, exposures: &Exposures) {
         };
         let first_port = |exposure: &Exposure| exposure.ports.first().map(|port| port.port);
         let route = (controller, addresses::normalize_host(host));
-        if let Some(earlier_exposure) = exposures_by_route.insert(route, exposure)
-            // With the same port, they are already reported.
-            && first_port(earlier_exposure) != first_port(exposure)
-        {
+        let Some(earlier_exposure) = exposures_by_route.insert(route, exposure) else {
+            continue;
+        };
+        // `check_addresses` reports exposures that share the port too.
+        if first_port(earlier_exposure) != first_port(exposure) {
             report_duplicate_address(cx, earlier_exposure, exposure, host);
         }
     }

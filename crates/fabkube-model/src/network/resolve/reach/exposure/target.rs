@@ -65,7 +65,10 @@ impl ExposureTarget {
         let selector = names::node_selector(&node.name);
         let mut labels = names::node_labels(&cx.network_name, node.role, Some(&org.name));
         labels.extend(selector.clone());
-        let listeners = ports::listeners(cx, node.role, ordering);
+        let exposable_listeners = ports::listeners(cx, node.role, ordering)
+            .into_iter()
+            .filter(|(listener, _port)| matches!(listener, Listener::Grpc | Listener::Cluster))
+            .collect();
 
         Self {
             crypto_dir: format!("{}/{role}s/{}", org.crypto_dir(), node.common_name),
@@ -74,10 +77,7 @@ impl ExposureTarget {
             common_name: Some(node.common_name.clone()),
             labels,
             selector,
-            listeners: listeners
-                .into_iter()
-                .filter(|(listener, _)| matches!(listener, Listener::Grpc | Listener::Cluster))
-                .collect(),
+            listeners: exposable_listeners,
             selected_pods: match node.role {
                 Role::Peer => SelectedPods::All,
                 Role::Orderer => SelectedPods::Ready,
@@ -129,12 +129,12 @@ impl ExposureTarget {
         let session_affinity = self.session_affinity;
         Some(match expose_type? {
             ExposeType::NodePort => ExposedBy::NodePort {
-                behind: selected_pods,
+                selected_pods,
                 session_affinity,
                 traffic_policy,
             },
             ExposeType::LoadBalancer => ExposedBy::LoadBalancer {
-                behind: selected_pods,
+                selected_pods,
                 session_affinity,
                 traffic_policy,
                 class: checks::read_object_name(
@@ -282,7 +282,9 @@ impl ExposureTarget {
     fn exposure_name(&self, cx: &Context<'_>) -> String {
         let name = names::external_service(&self.service);
         // An invalid name of the Service itself is reported elsewhere.
-        if names::check_dns_1035_label(&self.service, names::MAX_LABEL_LENGTH).is_ok()
+        let is_service_name_valid =
+            names::check_dns_1035_label(&self.service, names::MAX_LABEL_LENGTH).is_ok();
+        if is_service_name_valid
             && let Err(reason) = names::check_dns_1035_label(&name, names::MAX_LABEL_LENGTH)
         {
             let message = format!(
@@ -315,7 +317,7 @@ impl ExposureTarget {
             ExposedBy::NodePort { .. } | ExposedBy::LoadBalancer { .. } => {
                 self.listeners.as_slice()
             }
-            // A host is routed to one port, so only the main listener is exposed.
+            // A host is routed to one port, so only the main listener, the first, is exposed.
             ExposedBy::Ingress { .. } | ExposedBy::TlsRoute { .. } => {
                 self.listeners.get(..1).unwrap_or_default()
             }
@@ -351,12 +353,12 @@ impl ExposureTarget {
         settings: &ExposureSettings,
         routed_by_name: RoutedByName,
     ) -> Option<Spanned<String>> {
-        let kind = &settings.kind;
+        let expose_type = &settings.kind;
         let Some(host) = declared_host(settings, &self.service, self.common_name.as_deref()) else {
             if routed_by_name == RoutedByName::Yes {
-                let message = format!("`type: {kind}` needs a `host`");
+                let message = format!("`type: {expose_type}` needs a `host`");
                 let help = "set `host` or `domain` next to `type`";
-                cx.report_at(Code::InvalidExternalHost, &kind.place, message, help);
+                cx.report_at(Code::InvalidExternalHost, &expose_type.place, message, help);
             } else {
                 let message = "`expose` has no `host`: certificates and channels will contain no \
                                external address";
@@ -367,12 +369,13 @@ impl ExposureTarget {
                      parties`)",
                     command::fabkube("export")
                 );
-                cx.report_at(Code::NoExternalHost, &kind.place, message, help);
+                cx.report_at(Code::NoExternalHost, &expose_type.place, message, help);
             }
             return None;
         };
 
-        if let Err((reason, help)) = checks::check_host(&host, routed_by_name) {
+        if let Err(checks::InvalidHost { reason, help }) = checks::check_host(&host, routed_by_name)
+        {
             let message = format!("invalid external host `{host}`: {reason}");
             cx.report_at(Code::InvalidExternalHost, &host.place, message, help);
             return None;

@@ -1,0 +1,50 @@
+//! Queries a node's operations service.
+
+use crate::engine::Live;
+use crate::reconcile::observed::{ObservedPod, PodState};
+use fabkube_generate::desired::DesiredNode;
+use fabkube_model::network::{Listener, Role};
+use fabric_client::operations::{NodeMetrics, OperationsClient};
+
+/// The answers of an operations service. All are optional: users can disable metrics, or reserve
+/// them for Prometheus.
+#[derive(Default)]
+pub(super) struct OperationsAnswers {
+    pub version: Option<String>,
+    /// An orderer's metrics.
+    pub metrics: Option<NodeMetrics>,
+    /// The failed health checks of a peer that is not ready.
+    pub failed_checks: Vec<String>,
+}
+
+/// Asks a node's operations service, and stops at the first failure.
+pub(super) async fn query_operations(
+    live: &Live,
+    node: &DesiredNode,
+    pod: &ObservedPod,
+) -> OperationsAnswers {
+    let mut answers = OperationsAnswers {
+        version: live.with_session(node, |session| session.version.clone()),
+        ..OperationsAnswers::default()
+    };
+    let admin = live.admin(&node.org).ok();
+    let Ok(endpoint) = live.endpoint(node, Listener::Operations, admin) else {
+        return answers;
+    };
+    let mut client = OperationsClient::new(endpoint);
+
+    if answers.version.is_none() {
+        let Ok(version) = client.version().await else {
+            return answers;
+        };
+        live.with_session(node, |session| session.version = Some(version.clone()));
+        answers.version = Some(version);
+    }
+
+    match node.role {
+        Role::Orderer => answers.metrics = client.metrics().await.ok(),
+        Role::Peer if pod.state == PodState::Ready => {}
+        Role::Peer => answers.failed_checks = client.failed_checks().await.unwrap_or_default(),
+    }
+    answers
+}

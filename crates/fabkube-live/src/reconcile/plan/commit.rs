@@ -1,0 +1,147 @@
+//! Plans the commit of a chaincode definition: who endorses it, and whose approvals it waits for.
+
+use super::planner::Planner;
+use super::rollout::Rollout;
+use crate::reconcile::action::{LifecycleCall, Step, Wait};
+use fabkube_generate::desired::DesiredNode;
+use fabkube_model::network::Rule;
+use fabric_proto::rpc::lifecycle::Definition;
+use std::collections::BTreeSet;
+
+impl<'a> Planner<'a> {
+    /// The step that commits the definition in the files with this sequence.
+    pub(super) fn commit_step(&self, rollout: &Rollout<'_, 'a>, sequence: i64) -> Step {
+        let policy = rollout
+            .view
+            .comparison
+            .map(|comparison| &comparison.commit_policy);
+        let sufficient_endorsers = self.fewest_sufficient_endorsers(rollout, policy);
+
+        let one_peer_per_org = self.commit_endorsers(rollout, 1);
+        let ready_orgs: BTreeSet<_> = one_peer_per_org
+            .iter()
+            .map(|peer| peer.msp_id.as_str())
+            .collect();
+        let all_peers_of_ready_orgs = ready_orgs
+            .iter()
+            .flat_map(|org| &rollout.peers_by_org[org])
+            .copied()
+            .collect();
+        let awaits_unready_peers = sufficient_endorsers.is_none()
+            && choose_endorsers(policy, all_peers_of_ready_orgs).is_some();
+        let call = if sufficient_endorsers.is_some() || awaits_unready_peers {
+            LifecycleCall::Commit
+        } else {
+            LifecycleCall::CommitWithOthers
+        };
+
+        let definition = Definition {
+            sequence,
+            ..rollout.chaincode.definition.clone()
+        };
+        let mut endorsers = sufficient_endorsers.unwrap_or(one_peer_per_org);
+        // Managed peers come first, because the administrator of the first endorser signs.
+        endorsers.sort_by_key(|peer| !self.scope.manages(&peer.org));
+        let mut step = rollout.lifecycle_step(call, definition, &endorsers);
+        // Transactions that were endorsed with the old definition are invalid after the commit.
+        step.interrupts = rollout.observed.committed.is_some();
+
+        let mut awaited_orgs = self.partners_without_approval(rollout);
+        let unmet_policy = policy.filter(|rule| !self.has_enough_approvals(rollout, rule));
+        if let Some(rule) = unmet_policy {
+            for msp_id in rule.msp_ids() {
+                if !self.counts_as_approved(rollout, msp_id) {
+                    awaited_orgs.insert(msp_id);
+                }
+            }
+        }
+        let awaits_approvals = !awaited_orgs.is_empty() || unmet_policy.is_some();
+        if awaits_approvals && !rollout.awaits_config_update {
+            step.awaited_orgs = awaited_orgs.into_iter().map(str::to_owned).collect();
+            return step.with_wait(Some(Wait::OtherOrgs));
+        }
+
+        let awaits_managed_org = self
+            .managed_msp_ids(rollout)
+            .into_iter()
+            .any(|org| !ready_orgs.contains(org) || self.awaits_package(rollout, org));
+        step.deferred_if(awaits_unready_peers || awaits_managed_org)
+    }
+
+    /// Ready peers that satisfy the policy, with as few of each org as it allows.
+    fn fewest_sufficient_endorsers(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        policy: Option<&Rule>,
+    ) -> Option<Vec<&'a DesiredNode>> {
+        let max_peers_per_org = rollout.peers_by_org.values().map(Vec::len).max()?;
+        (1..=max_peers_per_org)
+            .map(|limit_per_org| self.commit_endorsers(rollout, limit_per_org))
+            .find_map(|peers| choose_endorsers(policy, peers))
+    }
+
+    /// The MSP IDs of the partners in the channel that have not approved yet. A partner approves
+    /// when its peers and its server are ready for the commit.
+    fn partners_without_approval(&self, rollout: &Rollout<'_, 'a>) -> BTreeSet<&str> {
+        self.scope
+            .partners()
+            .map(|partner| partner.msp_id.as_str())
+            .filter(|msp_id| rollout.peers_by_org.contains_key(msp_id))
+            .filter(|msp_id| !self.counts_as_approved(rollout, msp_id))
+            .collect()
+    }
+
+    fn has_enough_approvals(&self, rollout: &Rollout<'_, 'a>, policy: &Rule) -> bool {
+        policy.is_satisfiable_by(|principal| {
+            principal.role.is_satisfied_by_peers()
+                && self.counts_as_approved(rollout, &principal.msp_id)
+        })
+    }
+
+    /// Whether an org has approved the next definition, or this run approves it for the org.
+    fn counts_as_approved(&self, rollout: &Rollout<'_, 'a>, org: &str) -> bool {
+        self.acts_for(rollout, org) || rollout.observed.is_next_approved_by(org)
+    }
+
+    /// The ready peers of the orgs that count as approved.
+    fn commit_endorsers(
+        &self,
+        rollout: &Rollout<'_, 'a>,
+        limit_per_org: usize,
+    ) -> Vec<&'a DesiredNode> {
+        rollout
+            .peers_by_org
+            .keys()
+            .filter(|org| self.counts_as_approved(rollout, org))
+            .flat_map(|org| {
+                self.ready_endorsers(rollout, org)
+                    .into_iter()
+                    .take(limit_per_org)
+            })
+            .collect()
+    }
+}
+
+/// All `peers` if they satisfy the policy, or else some of them that do. `None` if none do.
+fn choose_endorsers<'a>(
+    policy: Option<&Rule>,
+    peers: Vec<&'a DesiredNode>,
+) -> Option<Vec<&'a DesiredNode>> {
+    let Some(rule) = policy else {
+        return Some(peers);
+    };
+    let msp_ids: Vec<_> = peers.iter().map(|peer| peer.msp_id.as_str()).collect();
+    if rule.is_endorsed_by(&msp_ids) {
+        return Some(peers);
+    }
+
+    // A set repeats an MSP ID for each peer that it needs from that org.
+    let endorser_sets = rule.endorser_sets(&msp_ids);
+    let needed_msp_ids = endorser_sets.first()?;
+    let mut endorsers = Vec::new();
+    for repeated_id in needed_msp_ids.chunk_by(PartialEq::eq) {
+        let org_peers = peers.iter().filter(|peer| peer.msp_id == repeated_id[0]);
+        endorsers.extend(org_peers.take(repeated_id.len()));
+    }
+    Some(endorsers)
+}
